@@ -28,7 +28,7 @@ export function nextDeadline(state: State): number {
   consider(state.pace.restUntilMs);
   consider(state.startedAtMs + state.periods.electionMs);
   if (state.untoldSwitch !== null) consider(state.untoldSwitch.sinceMs + TELL_LIMIT_MS);
-  consider(leaseEndMs(state));
+  if (state.lease.heldUntilMs > state.now) consider(leaseEndMs(state));
   consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);
   consider(state.tableSinceMs + state.periods.regainMs + 1);

@@ -1,3 +1,4 @@
+import type { View } from '../model/message.js';
 import { completed } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import type { State } from '../state/state.js';
@@ -14,8 +15,12 @@ export function withAncestors(state: State, report: ServerReport): ServerReport 
 
 /** Masters first: a replica names the place where it changed over to the new history, which may be before the fork. */
 function knownPositions(state: State): readonly Position[] {
-  const own = [...state.serverHealth.values()].flatMap(({ report }) => report ?? []);
-  const told = [...state.peers.values()].flatMap(({ heartbeat }) => heartbeat?.views ?? []);
-  const seen = [...own, ...told].toSorted((a, b) => Number(b.role === 'master') - Number(a.role === 'master'));
-  return [state.record.floor, ...seen.map(({ position }) => position)].flatMap((position) => position ?? []);
+  const masters: Position[] = state.record.floor === null ? [] : [state.record.floor];
+  const others: Position[] = [];
+  const add = ({ role, position }: Pick<View, 'role' | 'position'>): void => {
+    if (position !== null) (role === 'master' ? masters : others).push(position);
+  };
+  for (const { report } of state.serverHealth.values()) if (report !== null) add(report);
+  for (const { heartbeat } of state.peers.values()) heartbeat?.views.forEach(add);
+  return masters.concat(others);
 }

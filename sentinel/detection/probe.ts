@@ -190,7 +190,7 @@ function standpoint(state: State, health: ServerHealth): Standpoint {
     provenGoneAtMs: keeper === null ? null : (state.peers.get(keeper)?.goneAtMs ?? null),
     isMaster: table?.phase === 'stable' && table.master === health.server,
     lease: leaseOf(state, keeper),
-    usualMs: usualMs(state, health.server),
+    usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server),
     agreementMs: health.fencedSinceMs === null ? 0 : agreementMs(state),
     hasLostData: hasLostData(state, health),
   };

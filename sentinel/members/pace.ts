@@ -36,11 +36,13 @@ function echoTo({ config }: State, beat: Heartbeat | null): Heartbeat['echoes'][
  * answers none (number 0 is never sent). It only tells the peer what the peer once promised.
  */
 export function echoesOf(state: State): Heartbeat['echoes'] {
-  return [...state.peers].flatMap(([monitor, { heartbeat, heardAtMs, isLinked, kept }]) => {
-    if (heartbeat === null || !isLinked) return [];
-    if (heardAtMs === null) return [{ monitor, seq: 0, heldMs: 0, kept }];
-    return [{ monitor, seq: heartbeat.seq, heldMs: Math.round(state.now - heardAtMs), kept }];
-  });
+  const echoes: Heartbeat['echoes'][number][] = [];
+  for (const [monitor, { heartbeat, heardAtMs, isLinked, kept }] of state.peers) {
+    if (heartbeat === null || !isLinked) continue;
+    if (heardAtMs === null) echoes.push({ monitor, seq: 0, heldMs: 0, kept });
+    else echoes.push({ monitor, seq: heartbeat.seq, heldMs: Math.round(state.now - heardAtMs), kept });
+  }
+  return echoes;
 }
 
 /** Notes how late a step came. A monitor that is always late gets too little CPU time on its host. */
@@ -68,7 +70,7 @@ export function lateMs({ pace }: State): number {
 export function mostLateMs(state: State): number {
   const server = serverKeptHere(state);
   const answerMs = server === null ? 0 : Math.min(state.periods.fenceLeadMs, usualMs(state, server));
-  return Math.max(answerMs, ...state.pace.late);
+  return state.pace.late.reduce((a, b) => Math.max(a, b), answerMs);
 }
 
 /** Whether a monitor that acts `ms` late could fail to fence its server in time. */

@@ -29,10 +29,10 @@ export function furthest(a: Position | null, b: Position | null): Position | nul
 /** `position`, with the older ancestors that only `known` names. */
 export function completed(position: Position, known: Position): Position {
   const oldest = position.ancestors.at(-1)?.history ?? position.history;
-  const place = [known, ...known.ancestors].findIndex(({ history }) => history === oldest);
-  const older = place < 0 ? [] : known.ancestors.slice(place);
-  const ancestors = [...position.ancestors, ...older].slice(0, MOST_ANCESTORS);
-  return ancestors.length === position.ancestors.length ? position : { ...position, ancestors };
+  const place = known.history === oldest ? 0 : known.ancestors.findIndex(({ history }) => history === oldest) + 1;
+  const hasOlder = (place > 0 || known.history === oldest) && place < known.ancestors.length;
+  if (!hasOlder || position.ancestors.length >= MOST_ANCESTORS) return position;
+  return { ...position, ancestors: [...position.ancestors, ...known.ancestors.slice(place)].slice(0, MOST_ANCESTORS) };
 }
 
 /**

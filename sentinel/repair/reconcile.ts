@@ -50,13 +50,11 @@ function isAnythingOdd(state: State, table: Table): boolean {
  * was away would undo what the others did meanwhile.
  */
 function isConfirmed(state: State, table: Table): boolean {
-  const told = new Map(
-    usableVoters(state).map((voter) => [
-      voter,
-      voter === state.config.self ? 0 : compareTables(table, state.peers.get(voter)?.heartbeat?.version ?? null),
-    ]),
-  );
-  return [...told.values()].every((order) => order >= 0) && isEnough(state, (voter) => told.get(voter) === 0);
+  const usable = usableVoters(state);
+  const orderOf = (voter: MonitorId): number =>
+    voter === state.config.self ? 0 : compareTables(table, state.peers.get(voter)?.heartbeat?.version ?? null);
+  const hasIt = (voter: MonitorId): boolean => usable.includes(voter) && orderOf(voter) === 0;
+  return usable.every((voter) => orderOf(voter) >= 0) && isEnough(state, hasIt);
 }
 
 function isAsInTable(state: State, server: ServerId, table: Table): boolean {

@@ -86,7 +86,10 @@ export interface Standpoint {
    * that.
    */
   readonly lease: 'none' | 'fresh' | 'old';
-  /** How long its answers usually take, so that a slow network does not make it look silent. */
+  /**
+   * How long its answers usually take, so that a slow network does not make it look silent. Needed only while an answer
+   * is missing.
+   */
   readonly usualMs: number;
   /**
    * How long it takes until a majority has a new table on disk: the keeper gets no lease, and opens nothing, before that.

@@ -21,5 +21,5 @@ export function medianOf(recent: Recent): number {
  * lasting change shows after some measurements.
  */
 export function usualOf(recent: Recent): number {
-  return recent.length < LEAST ? 0 : Math.min(...recent);
+  return recent.length < LEAST ? 0 : recent.reduce((a, b) => Math.min(a, b));
 }

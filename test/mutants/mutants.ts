@@ -230,8 +230,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'servers are corrected only by a table that a majority has',
     'repair/reconcile.ts',
-    'order >= 0) && isEnough(state, (voter) => told.get(voter) === 0)',
-    'order >= -1)',
+    'orderOf(voter) >= 0) && isEnough(state, hasIt)',
+    'orderOf(voter) >= -1)',
   ),
   mutant(
     'a master that comes back without its data is not the master',

@@ -14,10 +14,11 @@ export function watchClaims(): Observer {
     onEffect: (host, effect) => {
       if (host.foreign !== null || effect.kind !== 'send') return;
       const { disk } = host;
-      const seq = effect.message.kind === 'leased' ? effect.message.seq : null;
-      const lengthMs = askedMs.get(`${host.monitor} ${effect.to} ${seq}`) ?? 0;
-      const wrong = unbacked(effect.message, { to: effect.to, disk, lengthMs });
-      if (wrong !== null) throw broken(host, `${effect.message.kind} ${wrong}`);
+      const { message } = effect;
+      const lengthMs =
+        message.kind === 'leased' ? (askedMs.get(`${host.monitor} ${effect.to} ${message.seq}`) ?? 0) : 0;
+      const wrong = unbacked(message, { to: effect.to, disk, lengthMs });
+      if (wrong !== null) throw broken(host, `${message.kind} ${wrong}`);
     },
   };
 }

@@ -10,6 +10,12 @@ export interface KeeperWatch {
   update(): void;
   /** Whether the server's keeper runs, and has run for long enough to fence or open the server. */
   isGuarded(server: ModelServer): boolean;
+}
+
+/** Knows which masters nobody could stop. */
+export interface Excuses {
+  /** Must be called at every moment. */
+  update(): void;
   /**
    * Whether nobody could fence the server, because its keeper was dead or paused, and the others could not prevent that
    * either. Their excuses: the host was removed; or it was cut off from the majority before they noticed the dead
@@ -39,11 +45,7 @@ const RETURN_PART = 0.8;
 
 /** Watches the keepers of all servers. */
 export function createKeeperWatch(site: Site): KeeperWatch {
-  const guardedAtMs = new Map<number, number>();
   const unawareAtMs = new Map<number, number>();
-  const seenAtMs = new Map<number, number>();
-  const unseenAtMs = new Map<number, number>();
-  const returnMs = Math.max(RETURN_MS, RETURN_PART * downAfterMsOf(site));
   const guards = new Map([...site.servers.values()].map((server) => [server, guardOf(site, server)] as const));
   const isGuarded = (server: ModelServer): boolean => {
     const guard = guards.get(server);
@@ -60,13 +62,30 @@ export function createKeeperWatch(site: Site): KeeperWatch {
         if (server.role !== 'master') continue;
         const keeper = guards.get(server)?.keeper ?? null;
         if (keeper !== null && isUnaware(keeper)) unawareAtMs.set(server.n, site.agenda.now);
-        if (isGuarded(server)) guardedAtMs.set(server.n, site.agenda.now);
+      }
+    },
+  };
+}
+
+/** Watches when each master was last guarded, and when a majority last reached it. */
+export function createExcuses(site: Site): Excuses {
+  const keepers = createKeeperWatch(site);
+  const guardedAtMs = new Map<number, number>();
+  const seenAtMs = new Map<number, number>();
+  const unseenAtMs = new Map<number, number>();
+  const returnMs = Math.max(RETURN_MS, RETURN_PART * downAfterMsOf(site));
+  return {
+    update: () => {
+      keepers.update();
+      for (const server of site.servers.values()) {
+        if (server.role !== 'master') continue;
+        if (keepers.isGuarded(server)) guardedAtMs.set(server.n, site.agenda.now);
         const isSeen = isSeenByMajority(site, server) && !server.isHung;
         (isSeen ? seenAtMs : unseenAtMs).set(server.n, site.agenda.now);
       }
     },
     isExcused: (server) => {
-      if (isGuarded(server)) return false;
+      if (keepers.isGuarded(server)) return false;
       // The members do not care for a removed server. Its own monitor fences it, if that monitor runs.
       if (newestTable(site)?.order.includes(server.id) === false) return true;
       const unguardedSinceMs = guardedAtMs.get(server.n) ?? 0;

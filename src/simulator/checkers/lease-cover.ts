@@ -3,7 +3,7 @@ import type { Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
-import { electoratesOf, isMajorityOf, keeperOf, leaseMsOf } from '../model/voters.js';
+import { electoratesOf, holdsForMajority, keeperOf, leaseMsOf } from '../model/voters.js';
 import { createKeeperWatch, isUnaware } from './keeper-watch.js';
 
 /**
@@ -111,20 +111,22 @@ function noteElectorates(all: Map<MonitorId, Electorates>, { monitor }: Host, no
 /** A voter that restarted is bound by its possible earlier promises. A voter that does not run cannot vote. */
 function checkCover(site: Site, { keeper, server, bound, electorates, longest }: Cover): void {
   const { now } = site.agenda;
-  const held = new Set<MonitorId>();
-  for (const host of site.hosts.values()) {
-    if (host.foreign !== null) continue;
+  const isHeld = (voter: MonitorId): boolean => {
+    const host = site.hosts.get(voter);
+    if (host === undefined || host.foreign !== null) return false;
+    if (host === keeper) return true;
     const bond = bound.get(host.monitor);
-    const isBound = bond?.keeper === keeper.monitor && (now <= bond.untilMs || host.state === null);
+    if (bond?.keeper === keeper.monitor && (now <= bond.untilMs || host.state === null)) return true;
     const isFree = bond !== undefined && bond.keeper !== keeper.monitor;
     const owedMs = Math.max(longest.get(host.monitor) ?? 0, host.disk?.longestLeaseMs ?? 0) / host.clock.rate;
-    const isWaiting = !isFree && (host.state === null || now <= host.startedAtMs + owedMs);
-    if (host === keeper || isBound || isWaiting) held.add(host.monitor);
-  }
+    return !isFree && (host.state === null || now <= host.startedAtMs + owedMs);
+  };
+  const isCovered = (voters: readonly MonitorId[]): boolean => holdsForMajority(voters, isHeld);
   const known = electorates.get(keeper.monitor) ?? { now: electoratesOf(site, keeper.disk), before: [] };
+  if (known.now.some(isCovered) || known.before.some(isCovered)) return;
   // A keeper with a slow or full disk uses the latest table that it has heard of.
-  const latest = electoratesOf(site, keeper.state?.record ?? keeper.disk);
-  if ([...latest, ...known.now, ...known.before].some((voters) => isMajorityOf(voters, held))) return;
-  const text = `${server.id} takes writes, and only ${held.size} of ${site.hosts.size} voters are bound to its keeper`;
+  if (electoratesOf(site, keeper.state?.record ?? keeper.disk).some(isCovered)) return;
+  const held = [...site.hosts.keys()].filter(isHeld);
+  const text = `${server.id} takes writes, and only ${held.length} of ${site.hosts.size} voters are bound to its keeper`;
   throw new Violation('writes-under-lease', text);
 }

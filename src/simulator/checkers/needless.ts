@@ -42,7 +42,7 @@ export function watchNeedless(site: Site): Observer {
     plans.add(table.epoch);
     const master = site.servers.get(table.master);
     if (master === undefined || !isWell(master) || isWanted(host)) return;
-    const sinceMs = wellSinceMs.get(`${master.instance} ${master.id}`) ?? now;
+    const sinceMs = wellSinceMs.get(master.instance) ?? now;
     const lastedMs = now - sinceMs;
     if (lastedMs < patienceMs) return;
     throw new Violation('needless-failover', `${host.monitor} replaces ${master.id}, well for ${lastedMs} ms`);
@@ -56,7 +56,7 @@ export function watchNeedless(site: Site): Observer {
       if (now < nextMs) return;
       nextMs = now + SAMPLE_MS;
       for (const server of site.servers.values()) {
-        const key = `${server.instance} ${server.id}`;
+        const key = server.instance;
         if (!isWell(server)) wellSinceMs.delete(key);
         else if (!wellSinceMs.has(key)) wellSinceMs.set(key, now);
       }

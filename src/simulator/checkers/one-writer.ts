@@ -3,7 +3,7 @@ import { isAwake } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
-import { createKeeperWatch } from './keeper-watch.js';
+import { createExcuses } from './keeper-watch.js';
 
 /**
  * Checks that at most one server takes writes at any time. There is one exception ("The limit of this argument" in
@@ -12,7 +12,7 @@ import { createKeeperWatch } from './keeper-watch.js';
  * exception.
  */
 export function watchWriters(site: Site): Observer {
-  const keepers = createKeeperWatch(site);
+  const excuses = createExcuses(site);
   const open = new Set<ServerId>();
   const openedBeside = new Set<ServerId>();
   return {
@@ -22,15 +22,15 @@ export function watchWriters(site: Site): Observer {
       if ([...site.servers.values()].some((other) => other !== server && other.isWritable)) openedBeside.add(server.id);
     },
     onMoment: () => {
-      keepers.update();
+      excuses.update();
+      let writers = 0;
       for (const server of site.servers.values()) {
         if (server.role === 'master' && !server.isFenced) open.add(server.id);
         else if (open.delete(server.id)) openedBeside.delete(server.id);
+        if (server.isWritable) writers += 1;
       }
-      let writers = 0;
-      for (const server of site.servers.values()) if (server.isWritable) writers += 1;
-      if (writers <= 1) openedBeside.clear();
-      else judge(site, (server) => !openedBeside.has(server.id) && keepers.isExcused(server));
+      if (writers > 1) judge(site, (server) => !openedBeside.has(server.id) && excuses.isExcused(server));
+      else if (openedBeside.size > 0) openedBeside.clear();
     },
   };
 }

@@ -22,7 +22,7 @@ export class Agenda {
 
   /** Runs the next entry that is due by `untilMs`. If there is none, sets the clock to `untilMs` and returns false. */
   runNext(untilMs: number): boolean {
-    const [next] = this.#heap;
+    const next = this.#heap[0];
     if (next === undefined || next.atMs > untilMs) {
       this.now = untilMs;
       return false;

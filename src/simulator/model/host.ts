@@ -71,9 +71,12 @@ export interface ForeignVoter {
 }
 
 /** A monitor that has never run. */
-export function newHost(given: Pick<Host, 'monitor' | 'n' | 'clock' | 'foreign'>): Host {
+export function newHost({ monitor, n, clock, foreign }: Pick<Host, 'monitor' | 'n' | 'clock' | 'foreign'>): Host {
   return {
-    ...given,
+    monitor,
+    n,
+    clock,
+    foreign,
     state: null,
     disk: null,
     backup: null,

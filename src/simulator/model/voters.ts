@@ -13,7 +13,7 @@ export function electoratesOf(
   record: Pick<DurableRecord, 'table'> | null,
 ): readonly (readonly MonitorId[])[] {
   const table = record?.table ?? null;
-  const [host] = site.hosts.keys();
+  const host = site.hosts.keys().next().value;
   if (host === undefined || site.configOf(host).discovers) return [[...site.hosts.keys()]];
   if (table === null) return [site.configOf(host).voters];
   return table.next === null ? [table.voters] : [table.voters, table.next.voters];
@@ -40,7 +40,17 @@ export function isNewer(a: Table, b: Table): boolean {
 
 /** Whether more than half of the voters are among these monitors. */
 export function isMajorityOf(voters: readonly MonitorId[], among: ReadonlySet<MonitorId>): boolean {
-  return voters.filter((voter) => among.has(voter)).length >= majority(voters.length);
+  return holdsForMajority(voters, (voter) => among.has(voter));
+}
+
+/** Whether something is true of more than half of the voters. */
+export function holdsForMajority(voters: readonly MonitorId[], holds: (voter: MonitorId) => boolean): boolean {
+  let missing = Math.floor(voters.length / 2) + 1;
+  for (const voter of voters) {
+    if (holds(voter)) missing -= 1;
+    if (missing === 0) return true;
+  }
+  return false;
 }
 
 /** The monitor on the server's host; null when there is none, or when it speaks only the Sentinel protocol. */
@@ -51,15 +61,12 @@ export function keeperOf(site: Site, server: ModelServer): Host | null {
 
 /** Whether a majority of the voters runs and can reach the server. The keeper of the server knows who votes. */
 export function isSeenByMajority(site: Site, server: ModelServer): boolean {
-  const seeing = new Set<MonitorId>();
-  for (const host of site.hosts.values())
-    if (isAwake(host) && site.network.reaches(host.n, server.n)) seeing.add(host.monitor);
+  const sees = (voter: MonitorId): boolean => {
+    const host = site.hosts.get(voter);
+    return host !== undefined && isAwake(host) && site.network.reaches(host.n, server.n);
+  };
   const disk = keeperOf(site, server)?.disk ?? null;
-  return electoratesOf(site, disk).every((voters) => isMajorityOf(voters, seeing));
-}
-
-function majority(count: number): number {
-  return Math.floor(count / 2) + 1;
+  return electoratesOf(site, disk).every((voters) => holdsForMajority(voters, sees));
 }
 
 /** The longest lease in the configurations of this world; 0 without leases. */
