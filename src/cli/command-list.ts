@@ -247,6 +247,7 @@ export const COMMANDS = [
       'jobs',
       'monitors',
       'servers',
+      'mixed',
       'arbiters',
       'foreign',
       'members',

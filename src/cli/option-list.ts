@@ -25,6 +25,7 @@ export const OPTIONS = {
   jobs: { flags: '--jobs <count>', summary: 'how many worlds at the same time; default: one a core' },
   monitors: { flags: '--monitors <count>', summary: 'how many monitors each world has, 2 to 7' },
   servers: { flags: '--servers <count>', summary: 'how many servers each world has' },
+  mixed: { flags: '--mixed', summary: 'all kinds of worlds in turn' },
   arbiters: { flags: '--arbiters', summary: 'some monitors have no server' },
   foreign: { flags: '--foreign', summary: 'some monitors speak only the Sentinel protocol' },
   members: { flags: '--members', summary: 'hosts are added and removed' },

@@ -46,6 +46,7 @@ export interface SimulateWords {
   readonly jobs?: string;
   readonly monitors?: string;
   readonly servers?: string;
+  readonly mixed?: boolean;
   readonly arbiters?: boolean;
   readonly foreign?: boolean;
   readonly members?: boolean;

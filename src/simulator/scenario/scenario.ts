@@ -26,6 +26,8 @@ export interface ScenarioOptions {
   readonly isActedOnAtHome?: boolean;
   /** Clock rates may differ by more than the margin covers. */
   readonly hasWildClocks: boolean;
+  /** The seed chooses among the kinds of worlds: arbiters, foreign voters, changes of members, leases, who acts. */
+  readonly isMixed?: boolean;
 }
 
 /** A world and its faults. The seed decides everything in it. */
@@ -63,8 +65,23 @@ const SIZES = [2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 5, 5, 6, 7];
 /** Differences up to six times as large as the margin covers. */
 const WILD_SPREAD = 0.3;
 
+/** The kinds of worlds of a mixed run. Seeds in a row take them in turn. */
+const KINDS: readonly Partial<ScenarioOptions>[] = [
+  {},
+  { hasMemberChanges: true },
+  { hasLeases: false },
+  {},
+  { isActedOnAtHome: true },
+  { hasMemberChanges: true },
+  {},
+  { hasArbiters: true },
+  { hasForeign: true },
+  {},
+];
+
 /** Chooses a scenario by its seed. */
-export function drawScenario(seed: number, options: ScenarioOptions): Scenario {
+export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
+  const options = given.isMixed === true ? { ...given, ...KINDS[seed % KINDS.length] } : given;
   const world = drawWorld(seed, options);
   // Foreign voters and new voters do not remember what an old state file lacks.
   const isKnown = !options.hasForeign && options.hasMemberChanges !== true;

@@ -21,6 +21,9 @@ export interface SimulateSettings {
 
 const MOST = Number.MAX_SAFE_INTEGER;
 
+/** The options that `--mixed` leaves to the seed. */
+const CHOSEN_BY_SEED = ['monitors', 'servers', 'arbiters', 'foreign', 'members', 'leases', 'acts'] as const;
+
 /** Reads the words of the command line. Throws AppError E_USAGE. */
 export function readSimulateOptions(words: SimulateWords): SimulateSettings {
   const only = words.seed === undefined ? null : readWhole('--seed', words.seed, { least: 0, most: MOST });
@@ -39,6 +42,10 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
   if (words.acts === 'own-host' && words.foreign === true) {
     throw wrong('--acts own-host and --foreign cannot be used together', 'Foreign voters act for no leader.');
   }
+  const chosen = CHOSEN_BY_SEED.find((name) => words[name] !== undefined);
+  if (words.mixed === true && chosen !== undefined) {
+    throw wrong(`--mixed and --${chosen} cannot be used together`, 'With --mixed the seed chooses the kind of world.');
+  }
   return {
     from: only ?? readOptional('--from', words.from, { least: 0, most: MOST }) ?? 1,
     seeds: only === null ? (readOptional('--seeds', words.seeds, { least: 1, most: 10_000_000 }) ?? 100) : 1,
@@ -46,6 +53,7 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
     scenario: {
       monitors,
       servers,
+      isMixed: words.mixed === true,
       hasArbiters,
       hasForeign: words.foreign === true,
       hasMemberChanges: words.members === true,
