@@ -105,8 +105,8 @@ function promise(
   const isRenewal = before?.keeper === keeper && before.table === table;
   const left = before === null || before.table === table ? lease.earlier : [...lease.earlier, before];
   lease.earlier = left.filter(({ untilMs }) => now < untilMs);
-  // A keeper that asks for a shorter lease than before still relies on the earlier promise.
-  const untilMs = Math.max(now + lengthMs, isRenewal ? before.untilMs : now);
+  // A keeper that asks for a shorter lease than before still relies on the earlier promise, also under a new table.
+  const untilMs = Math.max(now + lengthMs, before?.keeper === keeper ? before.untilMs : now);
   lease.given = { keeper, sinceMs: isRenewal ? before.sinceMs : now, untilMs, table };
 }
 

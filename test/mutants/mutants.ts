@@ -99,7 +99,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a shorter promise does not end the longer one before it',
     'lease/lease.ts',
-    'Math.max(now + lengthMs, isRenewal ? before.untilMs : now)',
+    'Math.max(now + lengthMs, before?.keeper === keeper ? before.untilMs : now)',
     'now + lengthMs',
   ),
   mutant('a lease takes a majority', 'lease/lease.ts', 'sorted[neededOf(state, voters) - 1]', 'sorted[0]'),

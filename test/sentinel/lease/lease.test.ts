@@ -87,6 +87,17 @@ describe('a voter and the lease', () => {
     expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
   });
 
+  it('keeps a longer promise also when the table has changed since, and the master has not', () => {
+    const lab = voter();
+    for (let times = 0; times < 2; times++) lab.hear(5, asks({ lease: { lengthMs: 1500 } }));
+    const untilMs = lab.now + 1500;
+    const table = tableOf({ version: 2 });
+    lab.pass(10).hear(5, { kind: 'table', table });
+    lab.hear(5, asks({ version: table, lease: { lengthMs: 500 } }));
+    expect(lab.sent('leased')).to.have.length(2);
+    expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
+  });
+
   it('promises a lease even if its disk fails, because it then cannot vote for another monitor', () => {
     const lab = voter().feed({ kind: 'persistFailed', reason: 'ENOSPC' }).hear(5, asks());
     expect(lab.sent('leased')).to.have.length(1);
