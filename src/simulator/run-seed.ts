@@ -12,6 +12,8 @@ import { watchMembers } from './checkers/members.js';
 import { watchHolders } from './checkers/one-holder.js';
 import { watchNeedless } from './checkers/needless.js';
 import { watchWriters } from './checkers/one-writer.js';
+import { watchPromises } from './checkers/promises/kept-promises.js';
+import { watchStaleEpochs } from './checkers/promises/stale-epochs.js';
 import { watchPromotions } from './checkers/promotions.js';
 import { watchSuccessors } from './checkers/successor.js';
 import { startClients } from './world/clients.js';
@@ -102,10 +104,11 @@ function newRun(scenario: Scenario, options: SeedOptions): Run {
     ledger = keepLedger(site);
     return ledger.observer;
   };
-  const guards = scenario.settings.lease === null ? [] : [watchWriters, watchLeases, watchHistories];
+  const guards = scenario.settings.lease === null ? [] : [watchWriters, watchLeases, watchPromises, watchHistories];
   const judges = [
     watchHolders,
     watchBallots,
+    watchStaleEpochs,
     watchClaims,
     watchPromotions,
     watchSuccessors,

@@ -19,7 +19,8 @@ export interface Excuses {
   /**
    * Whether nobody could fence the server, because its keeper was dead or paused, and the others could not prevent that
    * either. Their excuses: the host was removed; or it was cut off from the majority before they noticed the dead
-   * keeper; or it came back, or woke up, while it was already being replaced.
+   * keeper; or it came back, or woke up, while it was already being replaced; or it kept so many replicas without the
+   * majority that its own limit could not stop it.
    */
   isExcused(server: ModelServer): boolean;
 }
@@ -72,7 +73,9 @@ export function createExcuses(site: Site): Excuses {
   const keepers = createKeeperWatch(site);
   const guardedAtMs = new Map<number, number>();
   const seenAtMs = new Map<number, number>();
-  const unseenAtMs = new Map<number, number>();
+  const returnedAtMs = new Map<number, number>();
+  /** The masters that no majority reaches, and whether each has had enough replicas meanwhile. */
+  const unseen = new Map<number, boolean>();
   const returnMs = Math.max(RETURN_MS, RETURN_PART * downAfterMsOf(site));
   return {
     update: () => {
@@ -80,8 +83,10 @@ export function createExcuses(site: Site): Excuses {
       for (const server of site.servers.values()) {
         if (server.role !== 'master') continue;
         if (keepers.isGuarded(server)) guardedAtMs.set(server.n, site.agenda.now);
-        const isSeen = isSeenByMajority(site, server) && !server.isHung;
-        (isSeen ? seenAtMs : unseenAtMs).set(server.n, site.agenda.now);
+        if (isSeenByMajority(site, server) && !server.isHung) {
+          seenAtMs.set(server.n, site.agenda.now);
+          if (unseen.delete(server.n)) returnedAtMs.set(server.n, site.agenda.now);
+        } else unseen.set(server.n, unseen.get(server.n) === true || hasEnoughReplicas(site, server));
       }
     },
     isExcused: (server) => {
@@ -90,10 +95,17 @@ export function createExcuses(site: Site): Excuses {
       if (newestTable(site)?.order.includes(server.id) === false) return true;
       const unguardedSinceMs = guardedAtMs.get(server.n) ?? 0;
       const isCutInTime = (seenAtMs.get(server.n) ?? 0) <= unguardedSinceMs + leaseMsOf(site) + NOTICE_MS;
-      const isJustBack = site.agenda.now - (unseenAtMs.get(server.n) ?? -returnMs) < returnMs;
-      return isCutInTime || isJustBack;
+      const isJustBack = site.agenda.now - (returnedAtMs.get(server.n) ?? -returnMs) < returnMs;
+      return isCutInTime || isJustBack || unseen.get(server.n) === true;
     },
   };
+}
+
+function hasEnoughReplicas(site: Site, { id, replicaRule }: ModelServer): boolean {
+  let linked = 0;
+  for (const each of site.servers.values())
+    if (each.master === id && each.isUp && !each.isHung && each.isLinked) linked += 1;
+  return linked >= (replicaRule?.least ?? 0);
 }
 
 /**

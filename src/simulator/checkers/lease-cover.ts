@@ -1,6 +1,6 @@
 import type { Effect, MonitorId, ServerId } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
-import type { ModelServer } from '../model/model-server.js';
+import { worldTime } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 import { electoratesOf, holdsForMajority, keeperOf, leaseMsOf } from '../model/voters.js';
@@ -38,6 +38,8 @@ export function watchLeases(site: Site): Observer {
       } else if (message.kind === 'release' && bound.get(to.monitor)?.keeper === from) bound.delete(to.monitor);
     },
     onEffect: (host, effect) => {
+      if (effect.kind === 'claimVirtualAddress')
+        checkCover(site, { keeper: host, atMs: fencedAtMs(site, host, effect.untilMs), bound, electorates, longest });
       if (effect.kind !== 'send') return;
       const votedFor = voteIn(host, effect);
       if (votedFor !== null && bound.get(host.monitor)?.keeper !== votedFor)
@@ -57,10 +59,18 @@ export function watchLeases(site: Site): Observer {
         if (site.agenda.now - (openedMs.get(server.id) ?? Number.NEGATIVE_INFINITY) < leaseMs + SURPRISE_MS) continue;
         const keeper = keeperOf(site, server);
         if (keeper === null || isUnaware(keeper)) continue;
-        checkCover(site, { keeper, server, bound, electorates, longest });
+        checkCover(site, { keeper, atMs: site.agenda.now, bound, electorates, longest });
       }
     },
   };
+}
+
+/**
+ * A keeper claims the virtual addresses until it will begin to fence, unless its lease is renewed. A fence may take a
+ * fifth of the lease. The promises must last until then, because the keeper can be cut off at any moment.
+ */
+function fencedAtMs(site: Site, keeper: Host, claimedUntilMs: number): number {
+  return worldTime(keeper, claimedUntilMs + (site.configOf(keeper.monitor).lease?.lengthMs ?? 0) / 5);
 }
 
 /** The longest lease that any monitor has promised. */
@@ -86,7 +96,8 @@ interface Bond {
 
 interface Cover {
   readonly keeper: Host;
-  readonly server: ModelServer;
+  /** Until when its server takes writes: now, or the time until which the keeper plans to leave it open. */
+  readonly atMs: number;
   readonly bound: ReadonlyMap<MonitorId, Bond>;
   readonly electorates: ReadonlyMap<MonitorId, Electorates>;
   /** The longest lease that each monitor without memory may have promised. */
@@ -109,17 +120,16 @@ function noteElectorates(all: Map<MonitorId, Electorates>, { monitor }: Host, no
 }
 
 /** A voter that restarted is bound by its possible earlier promises. A voter that does not run cannot vote. */
-function checkCover(site: Site, { keeper, server, bound, electorates, longest }: Cover): void {
-  const { now } = site.agenda;
+function checkCover(site: Site, { keeper, atMs, bound, electorates, longest }: Cover): void {
   const isHeld = (voter: MonitorId): boolean => {
     const host = site.hosts.get(voter);
     if (host === undefined || host.foreign !== null) return false;
     if (host === keeper) return true;
     const bond = bound.get(host.monitor);
-    if (bond?.keeper === keeper.monitor && (now <= bond.untilMs || host.state === null)) return true;
+    if (bond?.keeper === keeper.monitor && (atMs <= bond.untilMs || host.state === null)) return true;
     const isFree = bond !== undefined && bond.keeper !== keeper.monitor;
     const owedMs = Math.max(longest.get(host.monitor) ?? 0, host.disk?.longestLeaseMs ?? 0) / host.clock.rate;
-    return !isFree && (host.state === null || now <= host.startedAtMs + owedMs);
+    return !isFree && (host.state === null || atMs <= host.startedAtMs + owedMs);
   };
   const isCovered = (voters: readonly MonitorId[]): boolean => holdsForMajority(voters, isHeld);
   const known = electorates.get(keeper.monitor) ?? { now: electoratesOf(site, keeper.disk), before: [] };
@@ -127,6 +137,6 @@ function checkCover(site: Site, { keeper, server, bound, electorates, longest }:
   // A keeper with a slow or full disk uses the latest table that it has heard of.
   if (electoratesOf(site, keeper.state?.record ?? keeper.disk).some(isCovered)) return;
   const held = [...site.hosts.keys()].filter(isHeld);
-  const text = `${server.id} takes writes, and only ${held.length} of ${site.hosts.size} voters are bound to its keeper`;
+  const text = `the server of ${keeper.monitor} takes writes at ${Math.round(atMs)} ms, and only ${held.length} of ${site.hosts.size} voters are bound to its keeper`;
   throw new Violation('writes-under-lease', text);
 }

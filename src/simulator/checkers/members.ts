@@ -1,10 +1,10 @@
-import type { MonitorId, Table } from '../../../sentinel/index.js';
+import type { Table } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { TableHolders } from '../model/table-holders.js';
 import { Violation } from '../model/violation.js';
 import { watchDecisions } from './decisions.js';
-import { isMajorityOf } from '../model/voters.js';
+import { isMajorityOf, isSameVoters } from '../model/voters.js';
 
 /**
  * Checks that voters change one at a time. A leader replaces the old voters only when a majority of the old and one of
@@ -32,12 +32,12 @@ interface Step {
 
 /** Whether the table is the next version after `before`, with other voters. */
 function isStepOf(before: Table, { epoch, version, voters }: Table): boolean {
-  return before.epoch === epoch && before.version + 1 === version && !isSame(before.voters, voters);
+  return before.epoch === epoch && before.version + 1 === version && !isSameVoters(before.voters, voters);
 }
 
 function checkStep({ monitor }: Host, { before, table, holders }: Step): void {
   const { next } = before;
-  if (next === null || !isSame(next.voters, table.voters)) {
+  if (next === null || !isSameVoters(next.voters, table.voters)) {
     throw new Violation('members', `${monitor} writes other voters than were agreed: ${table.voters.join(', ')}`);
   }
   const disks = holders.of(before);
@@ -46,8 +46,4 @@ function checkStep({ monitor }: Host, { before, table, holders }: Step): void {
     const text = `${monitor} changes the voters, and ${disks.size} disks have the plan, no majority of ${voters.join(', ')}`;
     throw new Violation('members', text);
   }
-}
-
-function isSame(a: readonly MonitorId[], b: readonly MonitorId[]): boolean {
-  return a.length === b.length && a.every((voter) => b.includes(voter));
 }

@@ -38,6 +38,11 @@ export function isNewer(a: Table, b: Table): boolean {
   return a.epoch > b.epoch || (a.epoch === b.epoch && a.version > b.version);
 }
 
+/** Whether both are the same voters, in any order. */
+export function isSameVoters(a: readonly MonitorId[], b: readonly MonitorId[]): boolean {
+  return a.length === b.length && a.every((voter) => b.includes(voter));
+}
+
 /** Whether more than half of the voters are among these monitors. */
 export function isMajorityOf(voters: readonly MonitorId[], among: ReadonlySet<MonitorId>): boolean {
   return holdsForMajority(voters, (voter) => among.has(voter));

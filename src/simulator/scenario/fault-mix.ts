@@ -36,7 +36,7 @@ function anyHost(random: SeededRandom, { monitors }: GroupSize): number {
 }
 
 /** Chooses a server. The first one is the master most often, so it is chosen more often. */
-function anyServer(random: SeededRandom, { servers }: GroupSize): number {
+export function anyServer(random: SeededRandom, { servers }: GroupSize): number {
   return random.chance(350) ? 5 : 5 + random.roll(servers);
 }
 
@@ -173,41 +173,6 @@ function moveWhileBlind(random: SeededRandom, size: GroupSize): readonly Planned
   ];
 }
 
-/**
- * Two monitors cannot reach each other, but reach all others. One of them leads, the other is the keeper of the master,
- * and the leader must move the master. No single fault causes that.
- */
-export function moveWhileUnheard(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
-  const [n = 5, m = 5, ...rest] = random.shuffle(serversOf(size));
-  return [
-    ...calm(size, random.between(1000, 3000)),
-    { fault: { kind: 'order', n, order: [n, m, ...rest] }, thenMs: 1000 },
-    { fault: { kind: 'order', n, order: [m, n, ...rest] }, thenMs: 1000 },
-    { fault: { kind: 'cutLink', n, m }, thenMs: random.roll(2 * size.lengthMs) },
-    { fault: { kind: 'failover', n }, thenMs: random.roll(2000) },
-  ];
-}
-
-/** A monitor loses its state file and restarts while its host is cut off, or while only its links are. */
-export function forgetWhileCut(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
-  const n = anyServer(random, size);
-  const { downAfterMs, lengthMs } = size;
-  return [
-    ...calm(size, downAfterMs + lengthMs + 1000),
-    { fault: { kind: random.chance(700) ? 'cut' : 'closeMonitorPort', n }, thenMs: random.roll(lengthMs / 2) },
-    { fault: { kind: 'loseDisk', n }, thenMs: random.roll(100) },
-    { fault: { kind: 'startMonitor', n }, thenMs: 2 * (downAfterMs + lengthMs) },
-  ];
-}
-
-/** The master's host is cut off, and all other monitors forget at once that they promised it a lease. */
-export function forsakeMaster(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
-  return [
-    ...calm(size, random.between(1000, 3000)),
-    { fault: { kind: 'forsakeMaster' }, thenMs: 2 * (size.downAfterMs + size.lengthMs) },
-  ];
-}
-
 /** An operator asks for another master while one of the two servers is slow. */
 function moveWhileSlow(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyServer(random, size);
@@ -288,6 +253,7 @@ function hostsOf({ monitors }: GroupSize): readonly number[] {
   return Array.from({ length: monitors }, (_, place) => 5 + place);
 }
 
-function serversOf({ servers }: GroupSize): readonly number[] {
+/** The hosts that have a server. */
+export function serversOf({ servers }: GroupSize): readonly number[] {
   return Array.from({ length: servers }, (_, place) => 5 + place);
 }

@@ -64,6 +64,12 @@ export type HostFault = (typeof HOST_FAULTS)[number];
 /** How long an unstable link is down, in virtual ms. */
 const FLAP_MS = 50;
 
+/**
+ * Each impossible epoch is far above the one before. A group of two may have taken that one over: there, the claim of
+ * one voter is all that a monitor can ever hear.
+ */
+const EPOCH_STEP = 2_000_000_000;
+
 /** Makes the fault happen. `place` makes the names of requests unique. */
 export function happen(world: World, fault: Fault, place: number): void {
   world.note(null, () => describe(fault));
@@ -106,7 +112,7 @@ export function happen(world: World, fault: Fault, place: number): void {
     case 'lag':
       return eachServer(world, fault.n, (server) => Object.assign(server, { lagBytes: fault.bytes }));
     case 'impossibleEpoch':
-      return sendImpossibleEpoch(world, fault);
+      return sendImpossibleEpoch(world, { ...fault, epoch: fault.epoch + place * EPOCH_STEP });
     case 'network':
       return void Object.assign(world.network, qualityOf(fault));
     case 'killMaster':

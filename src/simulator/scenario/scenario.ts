@@ -1,10 +1,11 @@
 import type { CoreConfig } from '../../../sentinel/index.js';
 import { createSeededRandom } from '../model/seeded-random.js';
 import type { SeededRandom } from '../model/seeded-random.js';
-import { drawFaults, forgetWhileCut, forsakeMaster, moveWhileUnheard } from './fault-mix.js';
-import type { GroupSize, PlannedFault } from './fault-mix.js';
+import { drawFaults } from './fault-mix.js';
+import type { PlannedFault } from './fault-mix.js';
 import type { Clock } from '../model/host.js';
 import { actedOnAtHome } from './acted-on-at-home.js';
+import { drawLastFaults } from './last-faults.js';
 import { memberChanges } from './member-changes.js';
 import { withOldState } from './old-state.js';
 import type { ReplicaRule } from '../model/replica-rule.js';
@@ -165,17 +166,6 @@ function drawTimes(random: SeededRandom, seed: number): Times {
 
 /** Gives the times random numbers of their own. */
 const TIMES_DICE = 32_452_843;
-
-/** These faults have random numbers of their own, so that everything else of a seed stays the same. */
-function drawLastFaults(seed: number, size: GroupSize): readonly PlannedFault[] {
-  const random = createSeededRandom(seed + LAST_SEED);
-  if (size.servers > 1 && random.chance(100)) return moveWhileUnheard(random, size);
-  if (random.chance(100)) return forgetWhileCut(random, size);
-  return random.chance(300) ? forsakeMaster(random, size) : [];
-}
-
-/** Gives these decisions random numbers of their own. */
-const LAST_SEED = 104_729;
 
 /** The configurations of the hosts often differ a little, as they do while somebody edits them one by one. */
 function drawOwnSettings(

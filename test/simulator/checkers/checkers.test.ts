@@ -179,6 +179,22 @@ describe('the checkers of writers', () => {
     expect(world.server(5).isWritable && world.server(6).isWritable).to.equal(true);
   });
 
+  it('see a second one if the others knew of the dead keeper before its host was cut off', () => {
+    const world = wellWorld([watchWriters]);
+    world.server(5).replicaRule = { least: 1, withinMs: 1000 };
+    world.kill(5);
+    world.run(4000);
+    world.network.cut(5);
+    Object.assign(world.server(6), { role: 'master', master: null, isFenced: false });
+    expect(() => world.run(1)).to.throw('take writes at the same time');
+  });
+
+  it('see a keeper that plans to leave its server open for longer than the promises last', () => {
+    const world = wellWorld([watchLeases]);
+    const claim = { kind: 'claimVirtualAddress', untilMs: world.now + lease.lengthMs, limitMs: 300 } as const;
+    expect(() => world.observers.onEffect(world.host(5), claim)).to.throw('only 1 of 3 voters are bound');
+  });
+
   it('count the promises of the present voters, even if the disk of the keeper still has former ones', () => {
     let watch: Observer = {};
     const world = wellWorld([(site) => (watch = watchLeases(site))]);

@@ -1,0 +1,70 @@
+import type { Heartbeat, MonitorId, Table } from '../../../../sentinel/index.js';
+import type { Host } from '../../model/host.js';
+import type { Observer, Site } from '../../model/site.js';
+import { Violation } from '../../model/violation.js';
+import { electoratesOf, isSameVoters } from '../../model/voters.js';
+
+/** A lease that a voter has promised. */
+interface Promised {
+  readonly keeper: MonitorId;
+  readonly untilMs: number;
+  /** The process of the voter that has promised. */
+  readonly life: number;
+  /** The voters of the table at that time. */
+  readonly electorates: readonly (readonly MonitorId[])[];
+}
+
+/** Heartbeats have whole milliseconds. */
+const ROUNDING_MS = 1;
+
+/**
+ * Checks that a voter keeps each promise of a lease to its end, unless the keeper releases it. The voter never tells an
+ * earlier end, and agrees to no second change of the voters meanwhile.
+ */
+export function watchPromises(site: Site): Observer {
+  const promises = new Map<MonitorId, readonly Promised[]>();
+  const askedMs = new Map<MonitorId, number>();
+  /** The tables that reached a voter while no promise forbade them. */
+  const allowed = new Set<string>();
+  const running = (voter: MonitorId): readonly Promised[] =>
+    (promises.get(voter) ?? []).filter(({ untilMs }) => site.agenda.now + ROUNDING_MS < untilMs);
+  const note = ({ monitor, clock, life, state }: Host, keeper: MonitorId): void => {
+    const untilMs = site.agenda.now + (askedMs.get(monitor) ?? 0) / clock.rate;
+    const electorates = electoratesOf(site, state?.record ?? null);
+    // A keeper drops the promises that it has got when another server becomes master.
+    const earlier = running(monitor).filter((each) => each.keeper === keeper);
+    promises.set(monitor, [...earlier, { keeper, untilMs, life, electorates }]);
+  };
+  return {
+    onForgotten: ({ monitor }) => void promises.delete(monitor),
+    onDelivered: ({ monitor }, from, message) => {
+      if (message.kind === 'heartbeat' && message.lease !== null) askedMs.set(monitor, message.lease.lengthMs);
+      if (message.kind === 'release' && promises.get(monitor)?.[0]?.keeper === from) promises.delete(monitor);
+      if (message.kind === 'write' && running(monitor).every((each) => allows(each, message.table)))
+        allowed.add(`${monitor} ${message.epoch}/${message.table.version}`);
+    },
+    onEffect: (host, effect) => {
+      if (effect.kind !== 'send') return;
+      const { message, to } = effect;
+      if (message.kind === 'leased') note(host, to);
+      if (message.kind === 'heartbeat' && message.lease !== null) promises.delete(host.monitor);
+      if (message.kind === 'heartbeat') checkToldEnd(site, host, message, promises.get(host.monitor) ?? []);
+      if (message.kind !== 'written' || !message.isStored) return;
+      if (allowed.has(`${host.monitor} ${message.epoch}/${message.version}`)) return;
+      throw new Violation('kept-promise', `${host.monitor} agrees to a second change of voters during one lease`);
+    },
+  };
+}
+
+function allows({ electorates }: Promised, { voters, next }: Table): boolean {
+  return next === null || electorates.some((each) => isSameVoters(each, voters));
+}
+
+/** A restarted voter does not know its promises. It waits instead, which `writes-under-lease` checks. */
+function checkToldEnd(site: Site, host: Host, { promise }: Heartbeat, promises: readonly Promised[]): void {
+  const toldMs = site.agenda.now + (promise?.leftMs ?? 0) / host.clock.rate;
+  const broken = promises.find(({ life, untilMs }) => life === host.life && toldMs + ROUNDING_MS < untilMs);
+  if (broken === undefined) return;
+  const text = `${host.monitor} ends its promise to ${broken.keeper} ${Math.round(broken.untilMs - toldMs)} ms early`;
+  throw new Violation('kept-promise', text);
+}

@@ -1,0 +1,43 @@
+import type { Message, MonitorId } from '../../../../sentinel/index.js';
+import type { Observer } from '../../model/site.js';
+import { Violation } from '../../model/violation.js';
+
+/**
+ * Checks that a voter helps nobody in an epoch below the one that it has promised: it gives no vote, confirms no table
+ * and promises no lease. An answer may wait for the disk, so the promise at the arrival of the request counts.
+ */
+export function watchStaleEpochs(): Observer {
+  const timely = new Set<string>();
+  /** The epoch of the latest request for a lease that each voter got. A voter answers it at once, or never. */
+  const leaseEpochs = new Map<MonitorId, number>();
+  return {
+    onDelivered: ({ monitor, disk }, _from, message) => {
+      if (message.kind === 'heartbeat') leaseEpochs.set(monitor, message.version?.epoch ?? 0);
+      const isRequest = message.kind === 'voteRequest' || message.kind === 'write';
+      if (isRequest && message.epoch >= (disk?.promised ?? 0)) timely.add(`${monitor} ${requestName(message)}`);
+    },
+    onEffect: ({ monitor, disk }, effect) => {
+      if (effect.kind !== 'send' || disk === null) return;
+      const { message, to } = effect;
+      const isStale =
+        message.kind === 'leased'
+          ? (leaseEpochs.get(monitor) ?? 0) < disk.promised
+          : isConsent(message) && !timely.has(`${monitor} ${requestName(message)}`);
+      if (!isStale) return;
+      const text = `${monitor} has promised epoch ${disk.promised}, and sends ${to} "${message.kind}" for an earlier one`;
+      throw new Violation('stale-epoch', text);
+    },
+  };
+}
+
+type Answer = Extract<Message, { kind: 'vote' | 'written' }>;
+
+function isConsent(message: Message): message is Answer {
+  return (message.kind === 'vote' && message.isGranted) || (message.kind === 'written' && message.isStored);
+}
+
+/** The same name for a request and for its answer. */
+function requestName(message: Answer | Extract<Message, { kind: 'voteRequest' | 'write' }>): string {
+  if (message.kind === 'write') return `table ${message.epoch}/${message.table.version}`;
+  return message.kind === 'written' ? `table ${message.epoch}/${message.version}` : `vote ${message.epoch}`;
+}
