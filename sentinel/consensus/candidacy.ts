@@ -6,7 +6,7 @@ import { isFencedHere } from '../fencing/guard.js';
 import { keptMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
 import { canLead, isEnough, isPresent, keeperOf, needed, usableVoters } from '../members/members.js';
 import { countAgreeing, isWellReached } from '../detection/verdict.js';
-import { candidateStepMs } from '../members/pace.js';
+import { candidateStepMs, electionMs } from '../members/pace.js';
 import { roll } from '../state/random.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -34,7 +34,20 @@ export function causeToLead(state: State): Cause | null {
   if (state.now < Math.max(state.standDownUntilMs, state.pace.restUntilMs)) return null;
   if (isVoting(state) || mayRivalWin(state)) return null;
   const cause = causeToStand(state);
-  return cause === null || !canLead(state) || leaseForbids(state, state.config.self) !== null ? null : cause;
+  if (cause === null || !canLead(state) || leaseForbids(state, state.config.self) !== null) return null;
+  return isEnough(state, (voter) => isPresent(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
+}
+
+/**
+ * Whether the voter would refuse its vote, because it still renews its promise to a keeper that this monitor does not
+ * hear. Other keepers may have released their voters since the last heartbeats.
+ */
+function isBoundElsewhere(state: State, voter: MonitorId): boolean {
+  const peer = state.peers.get(voter);
+  const promise = peer?.heartbeat?.promise ?? null;
+  if (promise === null || !isRuleOn(state.config, 'lease-promise')) return false;
+  if (isPresent(state, promise.keeper) || state.peers.get(promise.keeper)?.hasClosed === true) return false;
+  return (peer?.heardAtMs ?? 0) + promise.leftMs - state.now >= electionMs(state) / 2;
 }
 
 /** Whether this monitor is still writing its vote for another candidate to disk. */

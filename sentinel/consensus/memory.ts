@@ -38,7 +38,10 @@ export function maybeRemember(state: State): void {
   const isFree = promised === 0 || isOutside;
   state.lease.owedUntilMs = isFree ? state.now : Math.max(state.lease.owedUntilMs, state.startedAtMs + owedMs);
   const { record } = state;
-  save(state, { promised: promised as Epoch, votedFor: promised > record.promised ? null : record.votedFor });
+  const votedFor = promised > record.promised ? null : record.votedFor;
+  // After another restart the monitor must wait just as long.
+  const longestLeaseMs = Math.max(record.longestLeaseMs, state.config.lease?.lengthMs ?? 0, isFree ? 0 : owedMs);
+  save(state, { promised: promised as Epoch, votedFor, longestLeaseMs });
 }
 
 /** Whether the voter is present and has no later table than this monitor. A later table may name other voters. */

@@ -4,7 +4,7 @@ import type { Epoch, ServerId } from '../model/ids.js';
 import { serversOf, settledVoters } from '../members/members.js';
 import { afterChange, isSameElectorate } from '../members/membership.js';
 import type { MemberChange } from '../members/membership.js';
-import { furthest } from '../model/position.js';
+import { furthest, sharedHistory } from '../model/position.js';
 import { loneWitness } from '../detection/reach.js';
 import type { Change } from '../model/request.js';
 import { nextTable, startWrite } from '../consensus/table-write.js';
@@ -104,16 +104,34 @@ function adoptFloors(state: State, leadership: Campaigning): void {
 function unfinishedTask(state: State, table: Table | null): Task | null {
   if (table === null) return null;
   if (table.target === null) return unfinishedMembers(state, table);
+  const isUndone = table.phase === 'handover' && hasGoneBack(state, table.master, table.target);
   const isPromoted = healthOf(state, table.target).report?.role === 'master' && isReachable(state, table.target);
   const isServing = canServe(state, table.master) || !isFencedHere(state, table.master);
-  if (table.phase === 'handover' && !isPromoted && isServing) {
+  if (table.phase === 'handover' && (isUndone || !isPromoted) && isServing) {
     return { kind: 'return', master: table.master, setback: { kind: 'leaderLost' }, request: null };
   }
-  const canFinish = isPromoted || whyUnfit(state, table.target) === null;
+  const canFinish = !isUndone && (isPromoted || whyUnfit(state, table.target) === null);
   const target = canFinish ? table.target : chooseSuccessor(state, []);
   const former = target === null ? presentMaster(state) : null;
   if (former === null) return failoverTo(state, target, 'resumed');
   return { kind: 'return', master: former, setback: { kind: 'notPromoted', server: table.target }, request: null };
+}
+
+/**
+ * Whether the old master of a planned move takes writes, or has taken more of them than its successor. The last leader
+ * may have undone the move, and the successor may have obeyed its promotion only after that.
+ */
+function hasGoneBack(state: State, former: ServerId, target: ServerId): boolean {
+  const [old, next] = [former, target].map((server) => healthOf(state, server).report);
+  if (next?.role !== 'master') return false;
+  if (!isFencedHere(state, former)) return true;
+  if (presentMaster(state) !== null && old?.isFenced === false && next.isFenced === true) return true;
+  const reached = next.position;
+  return serversOf(state).some((server) => {
+    const position = healthOf(state, server).report?.position ?? null;
+    if (position === null || reached === null || position.history === reached.history) return false;
+    return position.offset > reached.offset && sharedHistory(reached, position) !== null;
+  });
 }
 
 /** A lost master is replaced first; the members' change waits for the next leader. */

@@ -2,7 +2,16 @@ import type { ServerHealth } from '../state/detector.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Given } from '../state/lease-book.js';
 import { askedLengthMs, mostLengthMs, noteLength } from './lease-length.js';
-import { electorates, isMember, isPresent, keeperOf, livenessMs, neededOf, votersOf } from '../members/members.js';
+import {
+  electorates,
+  isEnough,
+  isMember,
+  isPresent,
+  keeperOf,
+  livenessMs,
+  neededOf,
+  votersOf,
+} from '../members/members.js';
 import type { Heartbeat, LeaseRequest, View } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { mostLateMs } from '../members/pace.js';
@@ -11,6 +20,7 @@ import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, send, sendAll } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { compareTables } from '../model/table.js';
+import type { Table } from '../model/table.js';
 
 /** The server on this host if the table names it as the master: this monitor may hold a lease for it. */
 export function keptMaster(state: State): ServerId | null {
@@ -47,6 +57,7 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
   const length = state.config.lease;
   if (master === null || table === null || length === null) return null;
   if (!canPromise(state) || isBlind(viewOf(state, healthOf(state, master)))) return null;
+  if (healthOf(state, master).isDown && !mayGetLease(state, table)) return null;
   const lengthMs = askedLengthMs(state, length);
   const { lease } = state;
   noteLength(state, lengthMs);
@@ -55,6 +66,16 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
   promise(state, { keeper: state.config.self, lengthMs, table });
   countLease(state);
   return { lengthMs };
+}
+
+/**
+ * Whether enough voters could promise. If not, requests only bind the few that do, and the majority may need their votes
+ * to replace the fenced master.
+ */
+function mayGetLease(state: State, { epoch }: Table): boolean {
+  const promisedBy = (voter: MonitorId): number =>
+    voter === state.config.self ? state.record.promised : (state.peers.get(voter)?.heartbeat?.promised ?? 0);
+  return isEnough(state, (voter) => isPresent(state, voter) && promisedBy(voter) <= epoch);
 }
 
 /** How many requests may wait for an answer at the same time. */
@@ -259,10 +280,15 @@ function countLease(state: State): void {
   if (Number.isFinite(untilMs)) state.lease.heldUntilMs = Math.max(state.lease.heldUntilMs, untilMs);
 }
 
-/** Until when enough of these voters keep their promise; this monitor keeps its own without being asked. */
+/**
+ * Until when enough of these voters keep their promise. This monitor keeps its own without being asked. Like every voter
+ * it gives none after a vote in a later epoch: that vote may have elected another leader.
+ */
 function neededUntilMs(state: State, voters: readonly MonitorId[]): number {
-  const { lease, config, now } = state;
-  const ownMs = now + (config.lease?.lengthMs ?? 0) - marginMs(state, config.lease?.lengthMs ?? 0);
+  const { lease, config, now, record } = state;
+  const lengthMs = config.lease?.lengthMs ?? 0;
+  const hasVoted = record.promised > (record.table?.epoch ?? 0);
+  const ownMs = hasVoted ? Number.NEGATIVE_INFINITY : now + lengthMs - marginMs(state, lengthMs);
   const untilMs = (voter: MonitorId): number =>
     voter === config.self ? ownMs : (lease.promisedUntilMs.get(voter) ?? Number.NEGATIVE_INFINITY);
   const sorted = voters.map(untilMs).toSorted((a, b) => b - a);

@@ -184,12 +184,13 @@ export function announce(state: State, happening: Happening, given: Version | nu
 /**
  * Changes the durable record. A promise that is sent afterwards waits until the record is on disk. While the disk
  * fails, the change is known only here and promised to nobody; the next attempt writes it. The first record already has
- * the length of the leases that will be promised, so that no promise has to wait for that.
+ * the length of the leases that will be promised, so that no promise has to wait for that. A monitor without memory
+ * writes nothing: after a restart it would take that record for all that it ever promised.
  */
 export function save(state: State, change: Partial<DurableRecord>): void {
   const longestLeaseMs = Math.max(state.record.longestLeaseMs, state.config.lease?.lengthMs ?? 0);
   state.record = { ...state.record, longestLeaseMs, ...change };
-  if (state.muted !== null) return;
+  if (state.muted !== null || state.isBlank) return;
   writeDown(state);
 }
 

@@ -102,6 +102,8 @@ export const MUTANTS: readonly Mutant[] = [
     'Math.max(now + lengthMs, before?.keeper === keeper ? before.untilMs : now)',
     'now + lengthMs',
   ),
+  mutant('a keeper does not count itself after a vote', 'lease/lease.ts', 'ownMs = hasVoted ?', 'ownMs = false ?'),
+  mutant('a monitor without memory writes no record', 'state/state.ts', ' || state.isBlank) return;', ') return;'),
   mutant('a lease takes a majority', 'lease/lease.ts', 'sorted[neededOf(state, voters) - 1]', 'sorted[0]'),
   mutant(
     'the fence begins before the lease ends',

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { isGivenUp, loneWitness } from '../../../sentinel/detection/reach.js';
-import { Lab, M, S, viewOf } from '../../kit/worlds/lab.js';
+import { Lab, M, S, beatOf, viewOf } from '../../kit/worlds/lab.js';
 
 const OUT_OF_REACH = { isDown: true, evidence: 'silent' } as const;
 const master = viewOf(S(5), { role: 'master', follows: null, ...OUT_OF_REACH });
@@ -15,6 +15,15 @@ describe('a master that a majority cannot reach', () => {
   it('is given up, and its keeper is the only one that still finds it well', () => {
     const { state } = lonely();
     expect([isGivenUp(state, S(5)), loneWitness(state, S(5))]).to.deep.equal([true, M(5)]);
+  });
+
+  it('gets no promise of a lease any more, although its keeper asks for one', () => {
+    const lab = Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 } } }).passWell(1100);
+    const request = beatOf({ lease: { lengthMs: 1000 } });
+    lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).seeReplicas().hear(5, request);
+    expect(lab.sent('leased')).to.have.length(1);
+    lab.hear(7, beatOf({ views: [master, viewOf(S(6)), viewOf(S(7))] })).hear(5, request);
+    expect(lab.sent('leased')).to.have.length(1);
   });
 
   it('stays where each monitor reaches only the server of its own host: another master would be no better', () => {

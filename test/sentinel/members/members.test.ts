@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import {
   canLead,
   hasQuorum,
+  isEnough,
   keeperOf,
   leastReplicas,
   mutedReason,
@@ -17,6 +18,13 @@ describe('members', () => {
     const lab = new Lab();
     expect(keeperOf(lab.state, S(5))).to.equal(M(5));
     expect(keeperOf(lab.state, S(8))).to.equal(null);
+  });
+
+  it('while the voters change, a majority of the new ones is not enough without one of the old ones', () => {
+    const next = { voters: [5, 6, 7].map(M), order: [5, 6, 7].map(S), former: [] };
+    const { state } = new Lab({ record: recordOf({ table: tableOf({ voters: [5, 6, 7, 8].map(M), next }) }) });
+    const areEnough = (...hosts: number[]): boolean => isEnough(state, (voter) => hosts.map(M).includes(voter));
+    expect([areEnough(5, 6), areEnough(5, 6, 8)]).to.deep.equal([false, true]);
   });
 
   it('the master must have half of the servers as healthy replicas, unless it is configured', () => {

@@ -1,0 +1,122 @@
+import { expect } from 'chai';
+import { watchLeases } from '../../../src/simulator/checkers/lease-cover.js';
+import { watchWriters } from '../../../src/simulator/checkers/one-writer.js';
+import { isWell, writableServers } from '../../../src/simulator/model/group-health.js';
+import { World } from '../../../src/simulator/world/world.js';
+import { M, S } from '../../kit/worlds/lab.js';
+import { WATCH } from '../../kit/worlds/random-faults.js';
+
+describe('a keeper that has voted for another monitor', () => {
+  it('gets no lease from a voter that missed the election, when its server is back', () => {
+    const world = afterVoteOfKeeper();
+    world.network.cut(5, [6]);
+    world.server(5).restart();
+    world.start(7);
+    world.run(400);
+    expect(writableServers(world)).to.deep.equal([]);
+    world.runUntil('a master', () => writableServers(world).length === 1);
+  });
+
+  it('does not keep the others from electing a master when its own disk is full', () => {
+    const world = afterVoteOfKeeper();
+    world.kill(6);
+    const { disk } = world.host(5);
+    Object.assign(world.host(6), { diskMs: 1, disk });
+    world.host(5).isDiskFull = true;
+    world.feed(5, { kind: 'persistFailed', reason: 'ENOSPC' });
+    world.server(5).restart();
+    for (const n of [6, 7]) world.start(n);
+    world.runUntil('a master', () => writableServers(world).length === 1);
+  });
+
+  /** Monitor 7 is away. Monitor 6 has the vote of 5, and is still writing its own. */
+  function afterVoteOfKeeper(): World {
+    const world = wellWorld();
+    world.kill(7);
+    world.run(100);
+    world.host(6).diskMs = 600;
+    world.killServer(5);
+    world.runUntil('the vote', () => world.host(5).disk?.votedFor === M(6));
+    world.run(10);
+    return world;
+  }
+});
+
+describe('a keeper that reaches one voter, and no majority', () => {
+  it('lets that voter go, so that the majority can replace the master', () => {
+    const world = wellWorld(4);
+    for (const n of [7, 8]) world.network.breakLink(5, n);
+    world.runUntil('another master', () => world.server(6).isWritable, 30_000);
+  });
+
+  it('makes the others spend no epoch while that voter is bound', () => {
+    const world = wellWorld(4);
+    world.network.cut(5, [7, 8]);
+    world.runUntil('another master', () => world.server(6).isWritable, 30_000);
+    expect(world.state(6).record.promised).to.equal(2);
+  });
+});
+
+describe('a monitor that has lost its disk', () => {
+  it('still has no memory after a restart, if it has heard only the keeper of a former master', () => {
+    const world = wellWorld();
+    world.network.cut(5);
+    world.runUntil('another master', () => world.server(6).isWritable);
+    world.run(1000);
+    world.processes.loseDisk(world.host(7));
+    world.network.heal();
+    world.network.cut(6);
+    world.start(7);
+    world.run(200);
+    world.kill(7);
+    world.start(7);
+    world.run(9000);
+    expect(writableServers(world)).to.deep.equal([]);
+    world.heal();
+    world.runUntil('rest', () => isWell(world));
+  });
+});
+
+describe('a planned move whose leader ends while it undoes the move, and whose successor is promoted late', () => {
+  it('is not finished when the old master has taken writes again', () => {
+    const world = afterUndoneMove();
+    world.server(5).slowMs = 300;
+    world.run(9000);
+    expect(writableServers(world)).to.deep.equal([S(5)]);
+  });
+
+  it('ends with the replica that has those writes, if the old master is lost then', () => {
+    const world = afterUndoneMove();
+    world.killServer(5);
+    world.run(9000);
+    expect(writableServers(world)).to.deep.equal([S(7)]);
+  });
+
+  function afterUndoneMove(): World {
+    const world = wellWorld();
+    world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
+    world.runUntil('the demotion', () => world.state(5).leadership.state === 'demoting');
+    world.server(6).slowMs = 700;
+    world.runUntil('the way back', () => world.state(5).leadership.state === 'returning');
+    world.server(6).slowMs = 0;
+    world.kill(5);
+    world.run(100);
+    world.start(5);
+    world.run(2000);
+    expect(writableServers(world)).to.deep.equal([S(5)]);
+    world.write(world.server(5), 50_000);
+    world.run(10);
+    return world;
+  }
+});
+
+/** Healthy hosts with the default times. The world throws as soon as a server takes writes without a lease. */
+function wellWorld(hosts = 3): World {
+  const settings = { quorum: null, downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 500, unguardedMs: 11_000 } };
+  const world = new World({ monitors: hosts, servers: hosts, settings, watch: [...WATCH, watchWriters, watchLeases] });
+  for (const server of world.servers.values()) server.startsFenced = true;
+  world.run(3000);
+  world.write(world.server(5), 100);
+  world.run(9000);
+  return world;
+}
