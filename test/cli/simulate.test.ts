@@ -55,6 +55,7 @@ describe('ts simulate', () => {
     [['--acts', 'own-host', '--foreign'], '--acts own-host and --foreign cannot be used together'],
     [['--members', '--leases', 'no'], '--members needs leases'],
     [['--without', 'gravity'], 'there is no rule "gravity"'],
+    [['--mixed', '--members'], '--mixed and --members cannot be used together'],
     [['--arbiters', '--monitors', '3', '--servers', '3'], '--arbiters needs more monitors than servers'],
   ] as const) {
     it(`refuses ${words.join(' ')}`, async () => {

@@ -12,7 +12,27 @@ export function drawLastFaults(seed: number, size: GroupSize): readonly PlannedF
   if (size.servers > 1 && random.chance(100)) return moveWhileUnheard(random, size);
   if (random.chance(100)) return forgetWhileCut(random, size);
   if (random.chance(300)) return forsakeMaster(random, size);
-  return random.chance(200) ? random.pick([cutUnguarded, reorderAfterSlowLinks])(random, size) : [];
+  return random.chance(500) ? strikeKnownRoles(random, size) : [];
+}
+
+/** The hosts with a server, by their role. Two hosts have no third one: it is the successor then. */
+interface Roles {
+  readonly master: number;
+  readonly successor: number;
+  readonly third: number;
+  readonly replicas: readonly number[];
+}
+
+/** An operator first sets the order of the servers, so that each fault hits the role for which it is meant. */
+function strikeKnownRoles(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
+  const order = random.shuffle(serversOf(size));
+  const [master = 5, successor = master, third = successor] = order;
+  const chains = [cutUnguarded, reorderAfterSlowLinks, delayLeader, forgetFailover, returnAfterVote, closeSlowMaster];
+  return [
+    ...calm(size, random.between(1000, 3000)),
+    { fault: { kind: 'order', n: master, order }, thenMs: 1000 },
+    ...random.pick(chains)(random, size, { master, successor, third, replicas: order.slice(1) }),
+  ];
 }
 
 /**
@@ -51,27 +71,65 @@ function forsakeMaster(random: SeededRandom, size: GroupSize): readonly PlannedF
 }
 
 /** The keeper of the master ends. When the others know that, its host is cut off. */
-function cutUnguarded(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
-  const order = random.shuffle(serversOf(size));
-  const [n = 5] = order;
+function cutUnguarded(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
   return [
-    ...calm(size, random.between(1000, 3000)),
-    { fault: { kind: 'order', n, order }, thenMs: 1000 },
-    { fault: { kind: 'killMonitor', n }, thenMs: size.lengthMs + 2000 },
+    { fault: { kind: 'killMonitor', n }, thenMs: size.lengthMs + random.between(1500, 2500) },
     { fault: { kind: 'cut', n }, thenMs: size.downAfterMs + 1000 },
   ];
 }
 
 /** Slow links make the lease long. While it becomes short again, the table changes and the master stays. */
-function reorderAfterSlowLinks(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
-  const [n = 5, ...replicas] = random.shuffle(serversOf(size));
+function reorderAfterSlowLinks(random: SeededRandom, size: GroupSize, roles: Roles): readonly PlannedFault[] {
+  const { master: n, replicas } = roles;
   const slow = { delayMs: random.pick([100, 200]), jitterMs: 0, lossPerMille: 0, doublePerMille: 0 };
   return [
-    ...calm(size, random.between(1000, 3000)),
-    { fault: { kind: 'order', n, order: [n, ...replicas] }, thenMs: 500 },
     { fault: { kind: 'network', ...slow }, thenMs: 3000 },
     { fault: { kind: 'heal' }, thenMs: random.roll(size.lengthMs) },
     { fault: { kind: 'order', n, order: [n, ...replicas.toReversed()] }, thenMs: random.roll(size.lengthMs / 2) },
     { fault: { kind: 'cut', n }, thenMs: 2 * size.lengthMs },
+  ];
+}
+
+/** In the middle of a failover the messages of the leader become slow. They arrive when another monitor leads. */
+function delayLeader(random: SeededRandom, size: GroupSize, { master, successor }: Roles): readonly PlannedFault[] {
+  const ms = random.between(500, 2000);
+  return [
+    { fault: { kind: 'killServer', n: master }, thenMs: random.roll(12) },
+    ...serversOf(size).map((m): PlannedFault => ({ fault: { kind: 'slowLine', n: successor, m, ms }, thenMs: 0 })),
+    { fault: { kind: 'write', bytes: 1 }, thenMs: ms + 500 },
+  ];
+}
+
+/** A voter loses its disk after a failover. Then it hears only the keeper of the old master, and may restart again. */
+function forgetFailover(random: SeededRandom, size: GroupSize, { master, third }: Roles): readonly PlannedFault[] {
+  return [
+    { fault: { kind: 'cut', n: master }, thenMs: Math.max(size.downAfterMs, size.lengthMs) * 1.3 + 500 },
+    { fault: { kind: 'loseDisk', n: third }, thenMs: 0 },
+    { fault: { kind: 'heal' }, thenMs: 0 },
+    { fault: { kind: 'part', side: [master, third] }, thenMs: 0 },
+    { fault: { kind: 'startMonitor', n: third }, thenMs: random.roll(600) },
+    { fault: { kind: 'killMonitor', n: third }, thenMs: 1 },
+    { fault: { kind: 'startMonitor', n: third }, thenMs: size.lengthMs },
+  ];
+}
+
+/** The keeper votes to replace its master. Then the master returns, and so does a voter that missed the election. */
+function returnAfterVote(random: SeededRandom, size: GroupSize, roles: Roles): readonly PlannedFault[] {
+  const { master, successor, third } = roles;
+  return [
+    { fault: { kind: 'killMonitor', n: third }, thenMs: 100 },
+    { fault: { kind: 'slowDisk', n: successor, ms: random.between(200, 600) }, thenMs: 0 },
+    { fault: { kind: 'killServer', n: master }, thenMs: random.between(10, 100) },
+    { fault: { kind: 'cutPair', n: master, m: successor }, thenMs: 0 },
+    { fault: { kind: 'restartServer', n: master }, thenMs: 0 },
+    { fault: { kind: 'startMonitor', n: third }, thenMs: size.lengthMs + 1000 },
+  ];
+}
+
+/** Only its keeper reaches the master, and the master obeys the fence late. */
+function closeSlowMaster(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
+  return [
+    { fault: { kind: 'slowServer', n, ms: random.roll(size.lengthMs / 5) }, thenMs: 0 },
+    { fault: { kind: 'closePort', n }, thenMs: 2 * size.downAfterMs },
   ];
 }
