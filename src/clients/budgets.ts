@@ -30,8 +30,9 @@ export function createBudgets({ most, perMs, nowMs }: BudgetsOptions): Budgets {
       const next = { amount: usedNow(sender) + amount, atMs: nowMs() };
       used.delete(sender);
       used.set(sender, next);
+      if (used.size <= MAX_SENDERS) return;
       const [quietest] = used.keys();
-      if (used.size > MAX_SENDERS && quietest !== undefined) used.delete(quietest);
+      if (quietest !== undefined) used.delete(quietest);
     },
   };
 }

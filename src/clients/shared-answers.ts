@@ -13,8 +13,10 @@ const LIFE_FACTOR = 10;
 export function createSharedAnswers<T>(options: {
   make: (key: string) => Promise<T>;
   nowMs: () => number;
+  /** For answers that may be a little old: they are valid at least this long. */
+  leastLifeMs?: number;
 }): SharedAnswers<T> {
-  const { make, nowMs } = options;
+  const { make, nowMs, leastLifeMs = 0 } = options;
   const kept = new Map<string, { readonly answer: Promise<T>; untilMs: number }>();
 
   const begin = (key: string): Promise<T> => {
@@ -23,7 +25,7 @@ export function createSharedAnswers<T>(options: {
     kept.set(key, entry);
     entry.answer.then(
       () => {
-        entry.untilMs = nowMs() + LIFE_FACTOR * (nowMs() - beganAtMs);
+        entry.untilMs = nowMs() + Math.max(leastLifeMs, LIFE_FACTOR * (nowMs() - beganAtMs));
       },
       () => {
         entry.untilMs = nowMs();

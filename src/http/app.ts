@@ -86,7 +86,6 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
   const lost = createLostHandlers({ supervisor, nowMs });
   const diagnosis = createDiagnosisHandlers(options);
   const page = createPageHandlers(options);
-  const scrapes = createSharedAnswers({ make: () => metrics.text(), nowMs });
   const access = createAccess(options);
   const { begin, admit } = createChangeAudit({ audit, operatorOf: access.operatorOf, nowMs });
   const verify = (request: IncomingMessage, response: unknown, body: Buffer): void => {
@@ -122,7 +121,7 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
     '/api/v1/diagnosis': [access.require, admit, diagnosis.show],
     '/api/v1/nonce': [access.giveNonce],
     '/healthz': [answerHealth(supervisor)],
-    '/metrics': [answerMetrics(() => scrapes.get(''), metrics.contentType)],
+    '/metrics': [answerMetrics(metrics, nowMs)],
   };
   for (const { method, path } of ROUTES) {
     const route = app.route(path);
@@ -144,10 +143,15 @@ function answerHealth(supervisor: Supervisor): RequestHandler {
   };
 }
 
-function answerMetrics(scrape: () => Promise<string>, contentType: string): RequestHandler {
+/** Scrapes within this time get the same text. */
+const SCRAPE_LIFE_MS = 500;
+
+function answerMetrics(metrics: MetricsSource, nowMs: () => number): RequestHandler {
+  const make = async (): Promise<Buffer> => Buffer.from(await metrics.text());
+  const scrapes = createSharedAnswers({ make, nowMs, leastLifeMs: SCRAPE_LIFE_MS });
   return async (_request, response) => {
-    const text = await scrape();
-    response.set('Content-Type', contentType).send(text);
+    const bytes = await scrapes.get('');
+    response.set('Content-Type', metrics.contentType).send(bytes);
   };
 }
 

@@ -3,7 +3,7 @@ import { joinAddress } from '../endpoint/host-port.js';
 import type { Audit } from '../clients/audit.js';
 import type { ErrorDocument } from '../api/documents/error.js';
 import type { Operator } from './access.js';
-import { Gate } from './gate.js';
+import { Gate } from './gate/gate.js';
 
 /** Logs each request for a change when it has ended, even if the client has gone. */
 export interface ChangeAudit {

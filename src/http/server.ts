@@ -10,7 +10,8 @@ import type { ServedTls } from '../tls/served-tls.js';
 import { errorAnswer } from '../api/documents/error.js';
 import { createApp } from './app.js';
 import type { AppOptions } from './app.js';
-import { Gate } from './gate.js';
+import { Gate } from './gate/gate.js';
+import { createRepeatedAnswers } from './gate/repeated-answers.js';
 
 export interface HttpServerOptions extends Omit<AppOptions, 'nowUnixMs'> {
   readonly host: string;
@@ -36,14 +37,14 @@ export interface HttpServer {
 export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options }: HttpServerOptions): HttpServer {
   const server = createServer(LIMITS, createApp({ ...options, nowUnixMs }));
   server.maxHeadersCount = 64;
-  letInBehindGates(server, options);
+  const gates = letInBehindGates(server, options);
   server.on('clientError', (cause, socket) => answerGarbage(cause, socket, options.limits));
   server.on('error', (err) => {
     if (server.listening) options.log.error({ err }, 'http server failed');
   });
   return {
     listen: () => listen(server, host, port),
-    close: () => close(server),
+    close: () => close(server, gates),
     get port() {
       const address = server.address();
       return typeof address === 'object' && address !== null ? address.port : port;
@@ -62,18 +63,25 @@ const PLACES = { most: 512, mostOfOneSender: 64, mostHeldBytes: 16 * 1_048_576 }
 
 type Reception = Pick<HttpServerOptions, 'turns' | 'limits' | 'timers' | 'tls'>;
 
-/** Puts a gate and a limit of connections before Node's own listener. */
-function letInBehindGates(server: Server, { turns, limits, timers, tls }: Reception): void {
+/** Puts a gate and a limit of connections before Node's own listener. Returns the gates that are open. */
+function letInBehindGates(server: Server, { turns, limits, timers, tls }: Reception): ReadonlySet<Gate> {
   const places = createPlaces({ ...PLACES, onFull: (limit, sender) => limits.reach(limit, sender) });
   const serve = server.listeners('connection');
   server.removeAllListeners('connection');
+  const gates = new Set<Gate>();
+  const answers = createRepeatedAnswers(() => timers.nowMs());
+  const handOver = (gate: Gate): void => serve.forEach((listener) => void listener.call(server, gate));
   const admit = (socket: Socket): void => {
-    const gate = new Gate({ socket, turns, places, limits, timers });
+    const gate = new Gate({ socket, turns, places, limits, timers, answers, handOver });
     if (!places.enter(gate)) return void gate.destroy();
-    gate.once('close', () => places.leave(gate));
-    for (const listener of serve) listener.call(server, gate);
+    gates.add(gate);
+    gate.on('close', () => {
+      gates.delete(gate);
+      places.leave(gate);
+    });
   };
   server.on('connection', (socket: Socket) => (tls === undefined ? admit(socket) : tls.accept(socket, admit)));
+  return gates;
 }
 
 function listen(server: Server, host: string, port: number): Promise<void> {
@@ -101,10 +109,10 @@ function listenError(cause: Error, host: string, port: number): AppError {
   });
 }
 
-function close(server: Server): Promise<void> {
+function close(server: Server, gates: ReadonlySet<Gate>): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
-    server.closeAllConnections();
+    for (const gate of gates) gate.destroy();
   });
 }
 

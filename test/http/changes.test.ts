@@ -87,7 +87,7 @@ describe('changes over HTTP', () => {
       });
     }
 
-    for (const loss of [-1, 0.5, '1', 1e300]) {
+    for (const loss of [-1, 0.5, '1', 1e300, null]) {
       it(`refuse ${JSON.stringify(loss)} as the accepted loss in bytes`, async () => {
         const { status } = await ask(bed, FAILOVER, { method: 'POST', body: { accept_loss_bytes: loss } });
         expect([status, bed.supervisor.requests]).to.deep.equal([400, []]);

@@ -1,10 +1,11 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
-import type { ClientLimits } from '../clients/limits.js';
-import type { Guest, Places } from '../clients/places.js';
-import { senderOf } from '../clients/sender.js';
-import type { Turns } from '../clients/turns.js';
-import type { Cancel, Timers } from '../platform/timers.js';
+import type { ClientLimits } from '../../clients/limits.js';
+import type { Guest, Places } from '../../clients/places.js';
+import { senderOf } from '../../clients/sender.js';
+import type { Turns } from '../../clients/turns.js';
+import type { Cancel, Timers } from '../../platform/timers.js';
+import type { RepeatedAnswers } from './repeated-answers.js';
 
 export interface GateOptions {
   readonly socket: Socket;
@@ -12,6 +13,9 @@ export interface GateOptions {
   readonly places: Places;
   readonly limits: Pick<ClientLimits, 'reach'>;
   readonly timers: Timers;
+  readonly answers: RepeatedAnswers;
+  /** Gives the gate to the HTTP server. Not called if the client only gets a repeated answer. */
+  readonly handOver: (gate: Gate) => void;
 }
 
 /**
@@ -23,8 +27,8 @@ export class Gate extends Duplex implements Guest {
   readonly sender: string;
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
-  readonly localAddress: string | undefined;
-  readonly localPort: number | undefined;
+  localAddress: string | undefined;
+  localPort: number | undefined;
   /** The client has shown that it may make changes. */
   isTrusted = false;
   readonly #socket: Socket;
@@ -32,24 +36,32 @@ export class Gate extends Duplex implements Guest {
   readonly #places: Places;
   readonly #limits: Pick<ClientLimits, 'reach'>;
   readonly #timers: Timers;
+  readonly #answers: RepeatedAnswers;
+  /** Null when the HTTP server has the gate, or is not needed. */
+  #handOver: GateOptions['handOver'] | null;
+  /** The first piece that the server got; null when more has followed. */
+  #onlyPiece: Buffer | null = null;
+  /** The answer that may be repeated, as far as it is written. */
+  #recording: { readonly chunks: Buffer[]; readonly isStillTrue: () => boolean } | null = null;
   #held: Buffer = EMPTY;
   #hasEnded = false;
-  #isWanted = false;
+  #isWanted = true;
   #isInLine = false;
   #activeAtMs: number;
-  #cancelWatch: Cancel = () => undefined;
+  #cancelWatch: Cancel;
 
-  constructor({ socket, turns, places, limits, timers }: GateOptions) {
+  constructor({ socket, turns, places, limits, timers, answers, handOver }: GateOptions) {
     super();
     this.#socket = socket;
     this.#turns = turns;
     this.#places = places;
     this.#limits = limits;
     this.#timers = timers;
+    this.#answers = answers;
+    this.#handOver = handOver;
     this.#activeAtMs = timers.nowMs();
     this.sender = senderOf(socket);
     ({ remoteAddress: this.remoteAddress, remotePort: this.remotePort } = socket);
-    ({ localAddress: this.localAddress, localPort: this.localPort } = socket);
     socket
       .on('data', (chunk: Buffer) => this.#hold(chunk))
       .on('end', () => {
@@ -60,9 +72,17 @@ export class Gate extends Duplex implements Guest {
         this.#count();
         this.#standInLine();
       })
-      .on('error', (cause) => this.destroy(cause))
+      .on('error', () => this.destroy())
       .on('close', () => this.destroy());
-    this.#watch();
+    this.#cancelWatch = timers.after(FIRST_BYTES_MS, () => {
+      this.#openServer();
+      this.#watch();
+    });
+  }
+
+  /** The next answer is the last one on this connection. The same request may get it again, as long as it is true. */
+  repeatAnswer(isStillTrue: () => boolean): void {
+    this.#recording = { chunks: [], isStillTrue };
   }
 
   usefulAtMs(): number | null {
@@ -87,6 +107,7 @@ export class Gate extends Duplex implements Guest {
 
   override _write(chunk: Buffer, _encoding: string, done: (error?: Error | null) => void): void {
     this.#activeAtMs = this.#timers.nowMs();
+    this.#recording?.chunks.push(chunk);
     this.#socket.write(chunk, done);
     this.#count();
   }
@@ -97,6 +118,10 @@ export class Gate extends Duplex implements Guest {
   }
 
   override _final(done: () => void): void {
+    if (this.#recording !== null && this.#onlyPiece !== null) {
+      const { chunks, isStillTrue } = this.#recording;
+      this.#answers.keep(this.#onlyPiece, { bytes: Buffer.concat(chunks), isStillTrue });
+    }
     this.#socket.end(done);
   }
 
@@ -130,18 +155,41 @@ export class Gate extends Duplex implements Guest {
     this.#isInLine = true;
     this.#turns.take(this.sender, () => {
       this.#isInLine = false;
-      this.#passOn();
+      if (!this.destroyed && !this.#repeat()) this.#passOn();
       return false;
     });
   }
 
+  /** Answers the first request without the HTTP server; false if its answer is not known. */
+  #repeat(): boolean {
+    const answer = this.#handOver === null ? null : this.#answers.find(this.#held);
+    if (answer === null) return false;
+    this.#handOver = null;
+    this.#isWanted = false;
+    // A socket that is destroyed within the callback of a write makes an error with a stack trace, which is costly.
+    this.#socket.write(answer, () => queueMicrotask(() => this.destroy()));
+    return true;
+  }
+
+  #openServer(): void {
+    if (this.#handOver === null) return;
+    ({ localAddress: this.localAddress, localPort: this.localPort } = this.#socket);
+    this.#handOver(this);
+    this.#handOver = null;
+  }
+
   #passOn(): void {
+    const isFirst = this.#handOver !== null;
+    this.#openServer();
     if (this.#held.length > 0) {
       const end = endOfHead(this.#held);
       const part = this.#held.subarray(0, end);
       this.#held = this.#held.subarray(end);
       this.#isWanted = false;
+      this.#onlyPiece = isFirst ? part : null;
       this.push(part);
+      // A new stream would deliver the request only after this turn, and its time would not be counted.
+      if (isFirst) this.read();
     } else if (this.#hasEnded) {
       this.#isWanted = false;
       this.push(null);
@@ -159,6 +207,8 @@ export class Gate extends Duplex implements Guest {
 }
 
 const EMPTY = Buffer.alloc(0);
+/** A connection that is still silent then goes to the HTTP server, which limits the time for a request. */
+const FIRST_BYTES_MS = 100;
 /** A trusted client has more time, because nothing is sent while a change is carried out. */
 const IDLE_LIMITS_MS = { stranger: 10_000, trusted: 90_000 };
 const [CR, LF] = [13, 10];

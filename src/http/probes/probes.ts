@@ -1,4 +1,5 @@
 import type { Request, RequestHandler, Response } from 'express';
+import type { GroupPicture } from '../../../sentinel/index.js';
 import { probeDocument } from '../../api/documents/probes/probe.js';
 import { findPicture } from '../../api/find-picture.js';
 import {
@@ -10,6 +11,7 @@ import {
 } from '../../api/documents/probes/own-server.js';
 import type { OwnServer } from '../../api/documents/probes/own-server.js';
 import type { Supervisor } from '../../api/supervisor.js';
+import { Gate } from '../gate/gate.js';
 import { queryOf } from '../requests/query.js';
 import { readProbeQuery } from './probe-query.js';
 
@@ -31,12 +33,14 @@ type ProbePath = (typeof PROBE_PATHS)[number];
 
 /** One handler for each probe. The role probes are those of Patroni, the ping paths those of NetSpyGlass. */
 export function createProbes(supervisor: Supervisor): Readonly<Record<ProbePath, RequestHandler>> {
+  const answer = createAnswering(supervisor);
   const probe = (test: (own: OwnServer | null, mostLagBytes: number | null) => boolean): RequestHandler => {
     return (request, response) => {
       const { group, mostLagBytes } = readProbeQuery(queryOf(request));
-      const picture = findPicture(supervisor, group ?? supervisor.groupNames()[0] ?? '');
-      const own = findOwnServer(picture);
-      answer(request, response.status(test(own, mostLagBytes) ? 200 : 503), probeDocument(picture, own));
+      answer(request, response, group ?? supervisor.groupNames()[0] ?? '', (picture) => {
+        const own = findOwnServer(picture);
+        return { status: test(own, mostLagBytes) ? 200 : 503, body: probeDocument(picture, own) };
+      });
     };
   };
   const probeServer = (test: (own: OwnServer, mostLagBytes: number | null) => boolean): RequestHandler =>
@@ -44,9 +48,10 @@ export function createProbes(supervisor: Supervisor): Readonly<Record<ProbePath,
   const ping = (standbyStatus: 200 | 503): RequestHandler => {
     return (request, response) => {
       const group = groupAt(supervisor, String(request.params['netid']));
-      const word = pingWord(findOwnServer(findPicture(supervisor, group)));
-      const status = { ok: 200, standby: standbyStatus, down: 503 }[word];
-      answer(request, response.status(status).type('text/plain'), word);
+      answer(request, response, group, (picture) => {
+        const word = pingWord(findOwnServer(picture));
+        return { status: { ok: 200, standby: standbyStatus, down: 503 }[word], body: word };
+      });
     };
   };
   return {
@@ -75,8 +80,23 @@ function pingWord(own: OwnServer | null): 'ok' | 'standby' | 'down' {
   return takesWrites(own) ? 'ok' : 'standby';
 }
 
-/** For HEAD, Node leaves the body out by itself. */
-function answer(request: Request, response: Response, body: object | string): void {
-  if (request.method === 'OPTIONS') response.end();
-  else response.send(body);
+type Judge = (picture: GroupPicture) => { readonly status: number; readonly body: object | string };
+
+/** Each request is judged by the present picture, also one that gets a repeated answer. */
+function createAnswering(supervisor: Supervisor) {
+  return (request: Request, response: Response, group: string, judge: Judge): void => {
+    const { status, body } = judge(findPicture(supervisor, group));
+    if (request.socket instanceof Gate && !response.shouldKeepAlive) {
+      const told = JSON.stringify({ status, body });
+      request.socket.repeatAnswer(() => {
+        const picture = supervisor.picture(group);
+        return picture !== undefined && JSON.stringify(judge(picture)) === told;
+      });
+    }
+    response.status(status);
+    if (typeof body === 'string') response.type('text/plain');
+    // For HEAD, Node leaves the body out by itself.
+    if (request.method === 'OPTIONS') response.end();
+    else response.send(body);
+  };
 }

@@ -25,7 +25,8 @@ export function readServer(body: unknown): string {
 
 /** Reads `{"accept_loss_bytes": 0}`; the field may be left out. Throws AppError E_USAGE. */
 export function readAcceptLossBytes(body: unknown): number {
-  const bytes = readField(body, 'accept_loss_bytes', '{"accept_loss_bytes": 0}') ?? 0;
+  const bytes = readField(body, 'accept_loss_bytes', '{"accept_loss_bytes": 0}');
+  if (bytes === undefined) return 0;
   if (typeof bytes === 'number' && Number.isSafeInteger(bytes) && bytes >= 0) return bytes;
   throw new AppError('E_USAGE', '"accept_loss_bytes" must be a whole number, 0 or more', {
     hint: 'It is how many bytes of acknowledged writes may be lost; leave it out to lose none.',
