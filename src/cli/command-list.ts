@@ -193,6 +193,13 @@ export const COMMANDS = [
     options: ['group', 'json'],
   },
   {
+    name: 'check access',
+    argument: '<address>',
+    summary: 'does this address lead clients to the master?',
+    example: 'ts check access 10.0.0.20:5000',
+    options: ['group', 'json'],
+  },
+  {
     name: 'report',
     argument: null,
     summary: 'pack all that helps to find a cause into one file',

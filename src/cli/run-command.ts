@@ -81,6 +81,8 @@ const RUNS: Readonly<Record<CommandName, (invocation: Invocation) => Promise<num
     (await import('./commands/host/check-config.js')).checkConfig(io, words[0] ?? '', options),
   'check cluster': async ({ io, options }) =>
     (await import('./commands/cluster/check-cluster.js')).checkCluster(io, options),
+  'check access': async ({ io, words, options }) =>
+    (await import('./commands/cluster/check-access.js')).checkAccess(io, words[0] ?? '', options),
   report: async ({ io, options }) => (await import('./commands/cluster/report.js')).report(io, options),
   'reset-cluster': async ({ io, options }) =>
     (await import('./commands/cluster/reset-cluster.js')).resetCluster(io, options),

@@ -77,6 +77,20 @@ describe('HAProxy with the file that ts prints', () => {
     expect(new Set(await serversAt(PORTS.replicas))).to.have.property('size', 1);
   });
 
+  it('passes ts check access, which warns of the port for readers and of the address of one server', async () => {
+    for (const [address, code, text] of [
+      [`${BALANCER}:${PORTS.master}`, 0, `leads to the master ${site.address(1)}:6379`],
+      [`${BALANCER}:${PORTS.replicas}`, 1, 'leads to the replica'],
+      [site.address(1), 1, 'does not follow a failover'],
+      [`${BALANCER}:5002`, 2, 'refuses the connection'],
+      [`${BALANCER}:0`, 64, 'is not an address'],
+    ] as const) {
+      const checked = await site.ts(1, 'check', 'access', address, '--json', '--config', site.writeConfig(1));
+      expect(checked.stdout + checked.stderr).to.include(text);
+      expect(checked.code, address).to.equal(code);
+    }
+  });
+
   it('keeps the connections to the master while its monitor restarts', async () => {
     const id = await client.client('ID');
     await site.monitor(1).stop(3000);

@@ -69,6 +69,15 @@ describe('servers that accept only TLS', () => {
     }
   });
 
+  it('fail ts check access at an address that their certificate does not name', async () => {
+    const { ca, cert, key } = certificates.files;
+    const config = site.writeConfig(1, { group: { tls: { ca_file: ca, cert_file: cert, key_file: key } } });
+    await site.server(1).cli('CONFIG', 'SET', 'bind', `${site.address(1)} 127.0.65.9`);
+    const { code, stdout } = await site.ts(1, 'check', 'access', '127.0.65.9', '--json', '--config', config);
+    expect(stdout).to.include('the TLS certificate is not valid for this address');
+    expect(code).to.equal(2);
+  });
+
   it('are shown with the missing client certificate by a monitor that has none', async () => {
     await site.startMonitor(2, { group: { tls: { ca_file: certificates.files.ca } } });
     await site.waitFor('the lack of a certificate', 2, ({ servers }) => {

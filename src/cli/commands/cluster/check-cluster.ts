@@ -1,14 +1,13 @@
-import { EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
 import { askCheck } from '../../client/diagnosis-questions.js';
 import { askEveryMonitor } from '../../client/every-monitor.js';
 import type { ShowOptions } from '../../client/options.js';
-import { renderTextTable } from '../../tables/text-table.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
 import type { Style } from '../../terminal/style.js';
 import type { CheckAnswers } from './answered-check.js';
+import { exitCodeOf, renderResults } from './check-result.js';
 import type { CheckResult } from './check-result.js';
 import { judgeCluster } from './judge-cluster.js';
 import { renderReachTable } from './reach-table.js';
@@ -28,20 +27,8 @@ export async function checkCluster(io: Io, options: ShowOptions): Promise<number
   return exitCodeOf(results);
 }
 
-const WORDS = {
-  pass: { text: 'PASS', color: 'green' },
-  warn: { text: 'WARN', color: 'yellow' },
-  fail: { text: 'FAIL', color: 'red' },
-  unverified: { text: 'COULD NOT VERIFY', color: 'yellow' },
-} as const;
-
 function asText(answers: CheckAnswers, results: readonly CheckResult[], style: Style): string {
-  const rows = results.map(({ result, hosts, text, hint }) => [
-    WORDS[result],
-    hosts.join(', '),
-    hint === '' ? text : `${text}; ${hint}`,
-  ]);
-  return `${renderReachTable(answers, style)}\n${renderTextTable(['Result', 'Host', 'What'], rows, style)}`;
+  return `${renderReachTable(answers, style)}\n${renderResults(results, style)}`;
 }
 
 function asDocument(answers: CheckAnswers, results: readonly CheckResult[]): object {
@@ -51,12 +38,4 @@ function asDocument(answers: CheckAnswers, results: readonly CheckResult[]): obj
       : { host: monitor, check: null, error: answer.message },
   );
   return { results, monitors };
-}
-
-/** A failure comes before an unverified check, and that before a warning. */
-function exitCodeOf(results: readonly CheckResult[]): number {
-  const has = (wanted: CheckResult['result']): boolean => results.some(({ result }) => result === wanted);
-  if (has('fail')) return EXIT.noQuorum;
-  if (has('unverified')) return EXIT.unreachable;
-  return has('warn') ? EXIT.degraded : EXIT.ok;
 }

@@ -1,4 +1,8 @@
-/** One line of `ts check cluster`. */
+import { EXIT } from '../../../platform/errors.js';
+import { renderTextTable } from '../../tables/text-table.js';
+import type { Style } from '../../terminal/style.js';
+
+/** One line of `ts check cluster` or `ts check access`. */
 export interface CheckResult {
   /** `unverified`: nobody could answer. */
   readonly result: 'pass' | 'warn' | 'fail' | 'unverified';
@@ -20,3 +24,28 @@ export function inOrder(results: readonly CheckResult[]): readonly CheckResult[]
 }
 
 const ORDER: readonly CheckResult['result'][] = ['fail', 'unverified', 'warn', 'pass'];
+
+const WORDS = {
+  pass: { text: 'PASS', color: 'green' },
+  warn: { text: 'WARN', color: 'yellow' },
+  fail: { text: 'FAIL', color: 'red' },
+  unverified: { text: 'COULD NOT VERIFY', color: 'yellow' },
+} as const;
+
+/** The results as a table. */
+export function renderResults(results: readonly CheckResult[], style: Style): string {
+  const rows = results.map(({ result, hosts, text, hint }) => [
+    WORDS[result],
+    hosts.join(', '),
+    hint === '' ? text : `${text}; ${hint}`,
+  ]);
+  return renderTextTable(['Result', 'Host', 'What'], rows, style);
+}
+
+/** A failure comes before an unverified check, and that before a warning. */
+export function exitCodeOf(results: readonly CheckResult[]): number {
+  const has = (wanted: CheckResult['result']): boolean => results.some(({ result }) => result === wanted);
+  if (has('fail')) return EXIT.noQuorum;
+  if (has('unverified')) return EXIT.unreachable;
+  return has('warn') ? EXIT.degraded : EXIT.ok;
+}

@@ -8,8 +8,8 @@ import { engineOf } from '../../../engines/registry.js';
 export interface HaproxySource {
   /** All groups of the configuration: the port of a group follows from its place. */
   readonly groups: readonly GroupConfig[];
-  /** The only group in the file; undefined: all. */
-  readonly only: string | undefined;
+  /** The groups in the file. */
+  readonly wanted: readonly GroupConfig[];
   /** The HTTP port of every monitor. */
   readonly httpPort: number;
   /** The authority that signs the monitors' certificates, as a file; null where the monitors speak no TLS. */
@@ -22,7 +22,7 @@ const FIRST_PORT = 5000;
 /** The complete haproxy.cfg, for HAProxy 2.2 and later; pure. */
 export function haproxyFile(source: HaproxySource): string {
   const sections = source.groups.flatMap((group, place) => {
-    if (source.only !== undefined && group.name !== source.only) return [];
+    if (!source.wanted.includes(group)) return [];
     const port = FIRST_PORT + 2 * place;
     return [
       masterListener(group, port, source),

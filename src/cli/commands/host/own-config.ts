@@ -1,7 +1,8 @@
 import { hostname } from 'node:os';
-import type { MonitorConfig } from '../../../config/config.js';
+import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
 import { readDrift } from '../../../config/read-drift.js';
 import { readConfig } from '../../../config/read.js';
+import { AppError } from '../../../platform/errors.js';
 import { DEFAULT_CONFIG_FILE } from '../../client/host-config.js';
 import type { CommonOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
@@ -16,6 +17,15 @@ export function readOwnConfig(io: Io, options: CommonOptions): MonitorConfig {
   const config = readConfig(file, { hostName: hostname() });
   for (const line of readDrift(config, file)) io.stderr.write(`warning: ${printable(line)}\n`);
   return config;
+}
+
+/** The group that `--group` names; all groups without that option. Throws AppError E_UNKNOWN_GROUP. */
+export function groupsNamed(groups: readonly GroupConfig[], wanted: string | undefined): readonly GroupConfig[] {
+  const named = groups.filter(({ name }) => wanted === undefined || name === wanted);
+  if (named.length > 0) return named;
+  throw new AppError('E_UNKNOWN_GROUP', `there is no group "${wanted}"`, {
+    hint: `The groups are ${groups.map(({ name }) => name).join(', ')}.`,
+  });
 }
 
 /** Where the configuration of this host is. */

@@ -1,22 +1,17 @@
-import { AppError, EXIT } from '../../../platform/errors.js';
+import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
 import { HTTP_PORT } from '../../../endpoint/default-ports.js';
 import type { GroupOptions } from '../../client/options.js';
 import type { Io } from '../../terminal/io.js';
-import { ownConfigFile, readOwnConfig } from './own-config.js';
+import { groupsNamed, ownConfigFile, readOwnConfig } from './own-config.js';
 
 /** `ts print haproxy`: prints a haproxy.cfg that sends clients to the master, and readers to the replicas. */
 export async function printHaproxy(io: Io, options: GroupOptions): Promise<number> {
   const { groups, httpPort } = readOwnConfig(io, options);
-  const names = groups.map(({ name }) => name);
-  if (options.group !== undefined && !names.includes(options.group)) {
-    throw new AppError('E_UNKNOWN_GROUP', `there is no group "${options.group}"`, {
-      hint: `The groups are ${names.join(', ')}.`,
-    });
-  }
+  const wanted = groupsNamed(groups, options.group);
   const { haproxyFile } = await import('./haproxy-file.js');
   const tls = (await readHostConfig(ownConfigFile(io, options)))?.tls ?? null;
   const caFile = tls === null ? null : (tls.caFile ?? '@system-ca');
-  io.stdout.write(haproxyFile({ groups, only: options.group, httpPort: httpPort ?? HTTP_PORT, caFile }));
+  io.stdout.write(haproxyFile({ groups, wanted, httpPort: httpPort ?? HTTP_PORT, caFile }));
   return EXIT.ok;
 }

@@ -39,6 +39,8 @@ export function failureOfConnect(error: Error): Failure {
   if (code.includes('ALERT_CERTIFICATE_REQUIRED')) {
     return faultyFailure('no-permission', 'asks for a client certificate');
   }
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return faultyFailure('other-engine', `the TLS certificate is not valid for this address: ${code}`);
   if (isTlsError(error)) return faultyFailure('other-engine', `TLS cannot be agreed on: ${code || error.message}`);
   return silence(`cannot be reached (${code || error.message})`);
 }

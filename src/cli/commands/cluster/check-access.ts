@@ -1,0 +1,62 @@
+import { lookup } from 'node:dns/promises';
+import { serverId } from '../../../../sentinel/index.js';
+import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
+import type { GroupConfig } from '../../../config/config.js';
+import { joinAddress, readAddress, splitAddress, splitGiven } from '../../../endpoint/host-port.js';
+import type { Address } from '../../../endpoint/host-port.js';
+import { engineOf } from '../../../engines/registry.js';
+import { AppError } from '../../../platform/errors.js';
+import { systemTimers } from '../../../platform/timers.js';
+import type { ShowOptions } from '../../client/options.js';
+import type { Io } from '../../terminal/io.js';
+import { renderJson } from '../../terminal/json-output.js';
+import { styleOf } from '../../terminal/style.js';
+import { groupsNamed, readOwnConfig } from '../host/own-config.js';
+import { exitCodeOf, renderResults } from './check-result.js';
+import { judgeAccess } from './judge-access.js';
+
+const ANSWER_LIMIT_MS = 3000;
+
+/** `ts check access ADDRESS`: connects as a client does, and says whether the address leads to the master. */
+export async function checkAccess(io: Io, text: string, options: ShowOptions): Promise<number> {
+  const group = onlyGroup(groupsNamed(readOwnConfig(io, options).groups, options.group));
+  const { host, port } = readGiven(text, group);
+  const address = serverId(joinAddress(host, port));
+  const [found, answer, answers] = await Promise.all([
+    lookup(host, { all: true }).catch(() => []),
+    probe(group, address),
+    Promise.all(group.servers.map(async (server) => [server, await probe(group, server)] as const)),
+  ]);
+  const resolved = found.map((each) => joinAddress(each.address, port));
+  const results = judgeAccess({ address, resolved, answer, servers: new Map(answers) });
+  io.stdout.write(options.json === true ? renderJson({ results }) : renderResults(results, styleOf(io, options)));
+  return exitCodeOf(results);
+}
+
+function onlyGroup(groups: readonly GroupConfig[]): GroupConfig {
+  const [group, ...others] = groups;
+  if (group !== undefined && others.length === 0) return group;
+  const names = groups.map(({ name }) => name).join(', ');
+  throw new AppError('E_USAGE', 'there are several groups', { hint: `Name one with --group: ${names}.` });
+}
+
+/** Without a port, the port of the servers is meant. */
+function readGiven(text: string, { servers }: GroupConfig): Address {
+  const { host, port } = splitGiven(text);
+  const address = readAddress(joinAddress(host, port ?? splitAddress(servers[0] ?? '').port));
+  if (address !== null) return address;
+  throw new AppError('E_USAGE', `"${text}" is not an address`, {
+    hint: 'Write the host and the port that your clients use, as in: ts check access 10.0.0.20:5000',
+  });
+}
+
+/** Uses the password and the certificates of the group. */
+async function probe(group: GroupConfig, address: ServerId): Promise<ProbeResult> {
+  const engine = engineOf(group.engine).open(group, { clientName: 'quorate-check', timers: systemTimers });
+  const server = engine.attach(address);
+  try {
+    return await server.probe(ANSWER_LIMIT_MS);
+  } finally {
+    await server.close();
+  }
+}
