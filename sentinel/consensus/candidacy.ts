@@ -14,6 +14,7 @@ import { announce } from '../state/state.js';
 import type { State } from '../state/state.js';
 import {
   isReachable,
+  isSeenPromoted,
   isSeenSince,
   likelySuccessors,
   presentMaster,
@@ -136,7 +137,7 @@ function canHelp(state: State, cause: Cause): boolean {
   if (successors(state).length > 0) return true;
   if (cause === 'failover' || table === null) return false;
   if (table.target === null) return table.next !== null;
-  const isPromoted = isReachable(state, table.target) && healthOf(state, table.target).report?.role === 'master';
+  const isPromoted = isSeenPromoted(state, table.target);
   return (
     isPromoted || presentMaster(state) !== null || (table.phase === 'handover' && isReachable(state, table.master))
   );

@@ -1,7 +1,7 @@
 import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
 import { isImpossible, tellImpossible } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
-import { heldMs, onLeaseRequest, promiseLeft, requestLease } from '../lease/lease.js';
+import { heldMs, onLeaseRequest, onSameTable, promiseLeft, requestLease } from '../lease/lease.js';
 import { isLive, keeperOf, promiseLack, serversOf } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
 import { checkMemory } from './memory.js';
@@ -76,6 +76,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   if (!wasLive) announce(state, { kind: 'monitorHeard', monitor: from });
   tellNewerTable(state, from, peer);
   const { table } = state.record;
+  if (compareTables(table, beat.version) === 0) onSameTable(state, from);
   if (table !== null && !isGivenUp(state, table.master)) onLeaseRequest(state, from, beat);
 }
 

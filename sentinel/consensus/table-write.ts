@@ -2,13 +2,15 @@ import { isImpossible } from './epoch-check.js';
 import type { Write } from '../state/leadership.js';
 import { leadsEpoch } from './heartbeat.js';
 import { isFounded } from '../fencing/guard.js';
-import { dropLease } from '../lease/lease.js';
+import { dropLease, onSameTable } from '../lease/lease.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isEnough, isMember, isPresent, promiseLack, serversOf, settledVoters } from '../members/members.js';
 import { announceMembers, isBoundByFormerVoters, isSameElectorate, maybeTellRemoval } from '../members/membership.js';
 import type { Written } from '../model/message.js';
 import { patienceMs } from '../members/pace.js';
 import type { DurableRecord } from '../model/record.js';
+import { lagBehind } from '../model/position.js';
+import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, save, send, sendAll } from '../state/state.js';
 import type { State } from '../state/state.js';
@@ -165,7 +167,7 @@ function isForeign(state: State, from: MonitorId, { voters, next, former }: Tabl
 function adopt(state: State, table: Table, from: MonitorId | null, extra: Partial<DurableRecord> = {}): void {
   const before = state.record.table;
   const isNewMaster = before !== null && before.master !== table.master;
-  const floor = isNewReign(before, table) ? null : state.record.floor;
+  const floor = isNewReign(before, table) ? firstFloor(state, table) : state.record.floor;
   // The table proves that a leader was elected in its epoch: this monitor has no vote left in that epoch or below.
   const isLater = table.epoch > state.record.promised;
   const { promised, votedFor } = isLater ? { promised: table.epoch, votedFor: null } : state.record;
@@ -181,12 +183,26 @@ function adopt(state: State, table: Table, from: MonitorId | null, extra: Partia
     state.isOdown = false;
     state.reignSinceMs = state.now;
     dropLease(state);
+    if (from !== null) onSameTable(state, from);
     probeSoon(state, table.master);
     if (from !== null) announce(state, { kind: 'tableReceived', monitor: from });
     state.untoldSwitch = { from: state.untoldSwitch?.from ?? before.master, sinceMs: state.now, version: table };
   } else if (before !== null && !isSameOrder(before.order, table.order)) {
     announce(state, { kind: 'orderChanged', order: table.order });
   }
+}
+
+/**
+ * The position that the new master had as the successor, a moment ago; null if that is not known. Without it, a master
+ * that comes back empty before its first report would count as complete.
+ */
+function firstFloor(state: State, { master, version }: Table): Position | null {
+  const { floor, table } = state.record;
+  if (floor === null || table?.version !== version - 1 || table.target !== master) return null;
+  const health = state.serverHealth.get(master);
+  const seen = health?.report?.position ?? null;
+  const isFresh = state.now - (health?.reportedAtMs ?? 0) <= 2 * state.periods.reportMs;
+  return seen !== null && isFresh && lagBehind(floor, seen) !== null ? seen : null;
 }
 
 /**

@@ -15,7 +15,7 @@ export interface Candidate {
   readonly isWellReached: boolean;
   /** Whether a monitor can promote it. With some engines only the monitor on the server's own host can. */
   readonly isActedOn: boolean;
-  /** Whether its keeper is present, to open it under a lease; always true without leases. */
+  /** Whether its keeper is present and can get a lease, to open it; always true without leases. */
   readonly isGuarded: boolean;
 }
 

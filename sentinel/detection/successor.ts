@@ -1,6 +1,8 @@
-import type { ServerId } from '../model/ids.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
 import type { JudgedReplica, Unfit } from '../model/outcome.js';
-import { canActOn, isPresent, keeperOf, serversOf } from '../members/members.js';
+import type { Position } from '../model/report.js';
+import { canActOn, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
+import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { isTooLate, positionWaitMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -100,6 +102,19 @@ export function chooseSuccessor(state: State, tried: readonly ServerId[], allowa
   return successors(state, allowance).find((server) => !tried.includes(server)) ?? null;
 }
 
+/** Whether the successor reports that it is a master, and not just because it was restarted without its data. */
+export function isSeenPromoted(state: State, server: ServerId): boolean {
+  const { report } = healthOf(state, server);
+  return report?.role === 'master' && isReachable(state, server) && !hasLostWrites(state, server, report.position);
+}
+
+/** Whether the server has lost data since it was chosen, and another one still has them. */
+export function hasLostWrites(state: State, server: ServerId, position: Position | null): boolean {
+  const { floor, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 });
+  if (floor === null || position === null) return false;
+  return floor.offset - position.offset > maxLagBytes && chooseSuccessor(state, [server]) !== null;
+}
+
 /** Why the server cannot take the master's place; null when it can. */
 export function whyUnfit(state: State, server: ServerId): Unfit | null {
   return whyExcluded(state, server)?.unfit ?? null;
@@ -120,9 +135,12 @@ export function judgedReplicas(state: State): readonly JudgedReplica[] {
 
 /** Whether the server answers at this moment, as far as this monitor can see. */
 export function isReachable(state: State, server: ServerId): boolean {
+  return !healthOf(state, server).isDown && isAnswering(state, server);
+}
+
+function isAnswering(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
-  if (health.isDown || health.unansweredSinceMs !== null || health.fault !== null || health.loadingSinceMs !== null)
-    return false;
+  if (health.unansweredSinceMs !== null || health.fault !== null || health.loadingSinceMs !== null) return false;
   if (health.report === null || health.answeredAtMs === null) return false;
   return state.now - health.answeredAtMs <= 5 * probePeriodMs(state, server) + 2 * usualMs(state, server);
 }
@@ -143,10 +161,13 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
   });
 }
 
-/** The master of the table if it can keep its role: it answers, is still a master and has its data. Else null. */
+/**
+ * The master of the table if it can keep its role: it answers, is still a master and has its data. Else null. It may count
+ * as down for lack of a lease.
+ */
 export function presentMaster(state: State): ServerId | null {
   const master = state.record.table?.master ?? null;
-  if (master === null || !isReachable(state, master)) return null;
+  if (master === null || isOutOfUse(healthOf(state, master)) || !isAnswering(state, master)) return null;
   const { report } = healthOf(state, master);
   return report?.role === 'master' && !lacksData(state, report) ? master : null;
 }
@@ -180,10 +201,18 @@ function candidatesOf(state: State): readonly Candidate[] {
       place,
       isWellReached: isReachable && mayBeWellReached(state, server),
       isActedOn: canActOn(state, server),
-      isGuarded: state.config.lease === null || (keeper !== null && isPresent(state, keeper)),
+      isGuarded: state.config.lease === null || (keeper !== null && hearsEnough(state, keeper)),
     });
   }
   return candidates;
+}
+
+/** Whether the keeper is present, and hears enough voters to get a lease. */
+function hearsEnough(state: State, keeper: MonitorId): boolean {
+  const peer = state.peers.get(keeper);
+  if (peer === undefined || !isPresent(state, keeper)) return keeper === state.config.self;
+  const heard = peer.heartbeat?.echoes.filter(({ heldMs }) => heldMs < livenessMs(state, peer)) ?? [];
+  return isEnough(state, (voter) => voter === keeper || heard.some(({ monitor }) => monitor === voter));
 }
 
 /** Whether the last report is fresh enough to judge by. After a probe without an answer it may be out of date. */

@@ -16,7 +16,7 @@ import type { State } from '../state/state.js';
 import {
   canServe,
   chooseSuccessor,
-  isReachable,
+  isSeenPromoted,
   judgedReplicas,
   presentMaster,
   relief,
@@ -105,7 +105,7 @@ function unfinishedTask(state: State, table: Table | null): Task | null {
   if (table === null) return null;
   if (table.target === null) return unfinishedMembers(state, table);
   const isUndone = table.phase === 'handover' && hasGoneBack(state, table.master, table.target);
-  const isPromoted = healthOf(state, table.target).report?.role === 'master' && isReachable(state, table.target);
+  const isPromoted = isSeenPromoted(state, table.target);
   const isServing = canServe(state, table.master) || !isFencedHere(state, table.master);
   if (table.phase === 'handover' && (isUndone || !isPromoted) && isServing) {
     return { kind: 'return', master: table.master, setback: { kind: 'leaderLost' }, request: null };
@@ -145,7 +145,8 @@ function intendedTask(state: State, leadership: Campaigning): Task | null {
   const requested = intent.kind === 'request' ? requestedTask(state, intent.id) : null;
   if (requested !== null) return requested;
   // The master may have been lost during the election, whatever the election was for.
-  if (canReplace(state) && currentPause(state) === null) {
+  const isConfirmed = intent.kind === 'confirm' && confirmedMaster(state) !== null;
+  if (!isConfirmed && canReplace(state) && currentPause(state) === null) {
     return failoverTo(state, chooseSuccessor(state, []), 'master-down');
   }
   const successor = intent.kind === 'relieve' ? relief(state) : null;

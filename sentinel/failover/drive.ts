@@ -6,7 +6,7 @@ import { fire } from './transitions.js';
 import type { LeadershipEvent } from './transitions.js';
 import { TELL_LIMIT_MS, isLeftFenced, isMasterOpen } from '../fencing/guard.js';
 import { catchUpByMs, isEqual, isNear, maybeMark } from './handover.js';
-import { isKeeperGone } from '../lease/lease.js';
+import { isKeeperGone } from '../lease/unguarded.js';
 import { isMember, isPresent, keeperOf, serversOf } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
 import { isBeingStored, isStoredByMajority } from '../consensus/table-write.js';

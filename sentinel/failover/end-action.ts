@@ -1,5 +1,6 @@
 import { awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address-hold.js';
 import { probeSoon } from '../detection/probe.js';
+import { hasLostWrites } from '../detection/successor.js';
 import type { Action } from '../model/action.js';
 import type { ServerId } from '../model/ids.js';
 import type { State } from '../state/state.js';
@@ -14,6 +15,10 @@ type End = Extract<LeadershipEvent, { readonly kind: 'done' | 'failed' }>;
 export function endAction(state: State, { action, server }: { action: Action; server: ServerId }, end: End): void {
   const awaited = awaitedAction(state.leadership);
   if (awaited?.action !== action || awaited.server !== server) return;
+  if (end.kind === 'done' && action === 'promote' && hasLostWrites(state, server, end.position)) {
+    fire(state, { kind: 'failed', setback: { kind: 'notPromoted', server } });
+    return probeSoon(state, server);
+  }
   if (end.kind === 'done' && waitsForVirtualAddress(state, action)) return awaitVirtualAddress(state, end.position);
   fire(state, end);
   probeSoon(state, server);

@@ -8,7 +8,7 @@ import type { Position } from '../model/report.js';
 import { endRequests, finishRequests } from './request-answers.js';
 import { announce, emit } from '../state/state.js';
 import type { State } from '../state/state.js';
-import { chooseSuccessor, isReachable, presentMaster } from '../detection/successor.js';
+import { chooseSuccessor, isSeenPromoted, presentMaster } from '../detection/successor.js';
 import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 import { probeNow } from '../detection/probe.js';
@@ -53,8 +53,8 @@ export function onPromoted(state: State, leadership: Underway, event: { position
  */
 export function onPromotionFailed(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
   const { task } = leadership;
-  const seen = isReachable(state, masterAfter(task)) ? healthOf(state, masterAfter(task)).report : null;
-  if (seen?.role === 'master') return onPromoted(state, leadership, seen);
+  const seen = healthOf(state, masterAfter(task)).report;
+  if (seen !== null && isSeenPromoted(state, masterAfter(task))) return onPromoted(state, leadership, seen);
   if (task.kind !== 'failover') return goBack(state, leadership, event);
   const tried = [...task.tried, task.target];
   const isWorthAnother = tried.filter((server) => server === task.target).length < TRIES;

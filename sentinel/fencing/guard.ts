@@ -1,5 +1,6 @@
 import { isVirtualAddressFree } from './virtual-address-free.js';
-import { holdsLease, isKeeperGone, isOutOfUse, isRegaining, keptMaster, releaseLease } from '../lease/lease.js';
+import { isKeeperGone } from '../lease/unguarded.js';
+import { holdsLease, isOutOfUse, isRegaining, keptMaster, releaseLease } from '../lease/lease.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import type { Guard, Obstacle } from '../state/guard-state.js';
@@ -172,8 +173,7 @@ function isLetGo(state: State, server: ServerId): boolean {
 
 function maybeOpen(state: State, server: ServerId): void {
   if (state.guard.state === 'open') return maybeAdjust(state, server);
-  if (state.guard.state === 'opening') return;
-  if (state.guard.state === 'fencing') return;
+  if (state.guard.state === 'opening' || state.guard.state === 'fencing') return;
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   become(state, 'opening');
   state.guard = { ...state.guard, leastReplicas: leastReplicas(state) };

@@ -2,17 +2,8 @@ import type { ServerHealth } from '../state/detector.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Given } from '../state/lease-book.js';
 import { askedLengthMs, mostLengthMs, noteLength } from './lease-length.js';
-import {
-  electorates,
-  isEnough,
-  isMember,
-  isPresent,
-  keeperOf,
-  livenessMs,
-  neededOf,
-  votersOf,
-} from '../members/members.js';
-import type { Heartbeat, LeaseRequest, View } from '../model/message.js';
+import { electorates, isEnough, isMember, isPresent, keeperOf, neededOf, votersOf } from '../members/members.js';
+import type { Heartbeat, LeaseRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { mostLateMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -21,6 +12,7 @@ import { announce, send, sendAll } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { compareTables } from '../model/table.js';
 import type { Table } from '../model/table.js';
+import { isBlind, unguardedUntilMs } from './unguarded.js';
 
 /** The server on this host if the table names it as the master: this monitor may hold a lease for it. */
 export function keptMaster(state: State): ServerId | null {
@@ -56,7 +48,7 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
   const { table } = state.record;
   const length = state.config.lease;
   if (master === null || table === null || length === null) return null;
-  if (!canPromise(state) || isBlind(viewOf(state, healthOf(state, master)))) return null;
+  if (!canPromise(state, state.config.self) || isBlind(viewOf(state, healthOf(state, master)))) return null;
   if (healthOf(state, master).isDown && !mayGetLease(state, table)) return null;
   const lengthMs = askedLengthMs(state, length);
   const { lease } = state;
@@ -94,7 +86,7 @@ export function isOutOfUse({ isDown, evidence }: ServerHealth): boolean {
 export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
   const { table, promised } = state.record;
   const request = beat.lease;
-  if (request === null || table === null || !canPromise(state)) return;
+  if (request === null || table === null || !canPromise(state, from)) return;
   if (table.phase === 'promoting' || keeperOf(state, table.master) !== from) return;
   if (compareTables(table, beat.version) !== 0 || promised > table.epoch) return;
   const mostMs = mostLengthMs(state.config);
@@ -107,14 +99,15 @@ export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): 
   send(state, from, { kind: 'leased', seq: beat.seq });
 }
 
-/** Whether the monitor could never log in to its server or read it. It cannot fence the server, so it is no keeper. */
-function isBlind({ fault, role }: View): boolean {
-  return fault !== null && role === null;
-}
-
-/** Whether this voter knows its earlier promises. It needs no disk here: a voter that cannot write votes for nobody. */
-function canPromise(state: State): boolean {
-  return !state.isBlank && isMember(state, state.config.self);
+/**
+ * Whether this voter knows its earlier promises, and no other keeper may still rely on one. It needs no disk here: a
+ * voter that cannot write votes for nobody.
+ */
+function canPromise(state: State, keeper: MonitorId): boolean {
+  const { given } = state.lease;
+  const { self } = state.config;
+  const isFree = given === null || state.now >= given.untilMs || given.keeper === keeper || given.keeper === self;
+  return isFree && !state.isBlank && isMember(state, self);
 }
 
 function promise(
@@ -163,6 +156,14 @@ export function onRelease(state: State, from: MonitorId): void {
   if (state.lease.given?.keeper === from) state.lease.given = null;
 }
 
+/** The peer has the same table as this monitor. If its server is no longer the master there, it has dropped its lease. */
+export function onSameTable(state: State, peer: MonitorId): void {
+  const { table } = state.record;
+  if (table === null || state.lease.given?.keeper !== peer || keeperOf(state, table.master) === peer) return;
+  onRelease(state, peer);
+  state.isHeartbeatDue = true;
+}
+
 /** Forgets every promise that was made to this monitor; acknowledgements that come later do not count. */
 export function dropLease(state: State): void {
   const { lease } = state;
@@ -182,68 +183,6 @@ export function leaseForbids(state: State, candidate: MonitorId): VoteRefusal | 
   if (waitMs > 0) return { kind: 'leaseForgotten', leftMs: Math.ceil(waitMs) };
   const unguardedMs = unguardedUntilMs(state) - state.now;
   return unguardedMs > 0 ? { kind: 'masterUnguarded', leftMs: Math.ceil(unguardedMs) } : null;
-}
-
-/** Notes since when no keeper could fence the master. Once the master is down, this does not change any more. */
-export function judgeKeeper(state: State): void {
-  const { table } = state.record;
-  if (state.config.lease === null || table === null || healthOf(state, table.master).isDown) return;
-  const keeper = keeperOf(state, table.master);
-  const answeredAtMs = healthOf(state, table.master).answeredAtMs ?? 0;
-  // The keeper's last heartbeat counts, even if its host has been silent since.
-  const said = keeper === null ? undefined : state.peers.get(keeper)?.heartbeat?.views;
-  const isSeeing = said?.some((view) => view.server === table.master && isBlind(view)) !== true;
-  const isKept =
-    keeper !== null && isSeeing && (isPresent(state, keeper) || isPerhapsKept(state, keeper, answeredAtMs));
-  state.unguardedSinceMs = isKept ? null : (state.unguardedSinceMs ?? state.now);
-}
-
-/** If a whole host is silent, its keeper may still run and fence. If only the monitor has ended, there is no keeper. */
-function isPerhapsKept(state: State, keeper: MonitorId, answeredAtMs: number): boolean {
-  return state.peers.get(keeper)?.hasClosed !== true && answeredAtMs <= keptUntilMs(state, keeper);
-}
-
-/** A keeper that was silent for this many lease lengths counts as gone. */
-const GONE_LEASES = 2;
-
-/**
- * Whether the server has no keeper that could open it under a lease: the keeper has ended, or was silent for long. A
- * keeper that is slow or briefly out of reach still counts: it would fence a server that others open.
- */
-export function isKeeperGone(state: State, server: ServerId): boolean {
-  const keeper = keeperOf(state, server);
-  if (keeper === null || isPresent(state, keeper)) return keeper === null;
-  const peer = state.peers.get(keeper);
-  const lastMs = Math.max(state.startedAtMs, peer?.heardAtMs ?? 0, peer?.linkTurnedAtMs ?? 0);
-  return peer?.hasClosed === true || state.now - lastMs >= GONE_LEASES * (state.config.lease?.lengthMs ?? 0);
-}
-
-/**
- * Until when a keeper that is silent now may still have guarded its server; -Infinity if it was not heard in this run.
- */
-function keptUntilMs(state: State, keeper: MonitorId): number {
-  const { given } = state.lease;
-  const promisedMs = given?.keeper === keeper ? given.untilMs : Number.NEGATIVE_INFINITY;
-  const peer = state.peers.get(keeper);
-  const heardUntilMs =
-    (peer?.heardAtMs ?? Number.NEGATIVE_INFINITY) + (peer === undefined ? 0 : livenessMs(state, peer));
-  return Math.max(promisedMs, heardUntilMs);
-}
-
-/**
- * Until when a master without a keeper may take writes. It stops by itself only after its replicas stop answering, if
- * its engine can do that. A fenced master may still be opened by a command that its leader has already sent.
- */
-function unguardedUntilMs(state: State): number {
-  const { table } = state.record;
-  const length = state.config.lease;
-  if (state.unguardedSinceMs === null || table === null || table.phase !== 'stable' || length === null) return 0;
-  const health = healthOf(state, table.master);
-  if (health.evidence === 'fenced') return (health.fencedSinceMs ?? state.now) + length.unguardedMs;
-  const silentSinceMs = health.unansweredSinceMs ?? health.askedAtMs;
-  if (health.evidence !== 'silent' || silentSinceMs === null) return 0;
-  // If this monitor could not see the promotion of the master, the master may have lost its replicas only then.
-  return Math.max(silentSinceMs, state.reignSinceMs) + length.unguardedMs;
 }
 
 /** For how much longer this voter keeps its promise, and to whom; null when it keeps none. */

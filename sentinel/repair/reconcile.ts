@@ -7,6 +7,7 @@ import { announce, emit } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { compareTables } from '../model/table.js';
 import type { Table } from '../model/table.js';
+import { lacksData } from '../detection/probe.js';
 import { isReachable } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -17,6 +18,9 @@ const ORDER_MS = 5000;
 export function correctServers(state: State): void {
   const { table } = state.record;
   if (table?.phase !== 'stable' || !isAtRest(state) || !isAnythingOdd(state, table)) return;
+  const { report } = healthOf(state, table.master);
+  // A server that follows a master without the data would delete its own.
+  if (report?.role === 'master' && lacksData(state, report)) return;
   if (!canLead(state) || !isConfirmed(state, table)) return;
   for (const server of serversOf(state)) {
     if (server === table.master) forgetHistory(state, server);

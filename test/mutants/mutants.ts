@@ -62,7 +62,7 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'votes wait until an unguarded master has stopped by itself',
-    'lease/lease.ts',
+    'lease/unguarded.ts',
     'return Math.max(silentSinceMs, state.reignSinceMs) + length.unguardedMs;',
     'return 0;',
   ),

@@ -7,7 +7,7 @@ import type { Site } from '../model/site.js';
 export type Ending =
   /** One master takes writes, all monitors show the same table, and there is no problem. */
   | { readonly kind: 'well'; readonly master: ModelServer }
-  /** No server may become master, and every monitor says why. */
+  /** The monitors cannot decide without a foreign voter, which they never hear, and every monitor says so. */
   | { readonly kind: 'explained' }
   | { readonly kind: 'open' };
 
@@ -18,7 +18,7 @@ export function endingOf(site: Site): Ending {
   const isRecovered = hasForeign(site) ? hasNoChangeUnderway(site, pictures) : isWell(site, pictures);
   if (master !== undefined && isRecovered) return { kind: 'well', master };
   const isTold = pictures.length > 0 && pictures.every(({ notes }) => notes.length > 0);
-  return isTold && master === undefined ? { kind: 'explained' } : { kind: 'open' };
+  return isTold && master === undefined && hasForeign(site) ? { kind: 'explained' } : { kind: 'open' };
 }
 
 /**

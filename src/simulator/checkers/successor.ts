@@ -147,12 +147,15 @@ function isWellKnown(
   );
 }
 
-/** Whether the leader hears the keeper of the server. A server without a keeper can be passed over. */
+/** Whether the leader hears the keeper of the server, and that keeper a majority. Other servers can be passed over. */
 function isGuarded(site: Site, leader: Host, server: ModelServer): boolean {
   const { lease, actsFrom } = site.configOf(leader.monitor);
   if (lease === null && actsFrom !== 'own-host') return true;
   const keeper = keeperOf(site, server);
-  return keeper !== null && isAwake(keeper) && site.network.carries(keeper.n, leader.n);
+  if (keeper === null || !isAwake(keeper) || !site.network.carries(keeper.n, leader.n)) return false;
+  const heard = [...site.hosts.values()].filter((each) => isAwake(each) && site.network.carries(each.n, keeper.n));
+  const monitors = new Set(heard.map(({ monitor }) => monitor));
+  return electoratesOf(site, leader.disk).every((voters) => isMajorityOf(voters, monitors));
 }
 
 /** Whether any server still has the floor. The leader cannot wait for data that all servers have lost. */
@@ -163,6 +166,9 @@ function isHeldSomewhere(site: Site, floor: Position, allowed: number): boolean 
 }
 
 function isEligible(server: ModelServer, master: ServerId): boolean {
+  // A replica that is getting a complete copy is about to delete what it has.
+  const report = server.report([]);
+  if (report.kind === 'answered' && report.upstream?.isSyncing === true) return false;
   const isAnswering = server.isUp && !server.isHung && server.role === 'replica' && server.refusal === null;
   return isAnswering && server.id !== master && server.master === master && server.priority > 0 && server.hasSynced;
 }

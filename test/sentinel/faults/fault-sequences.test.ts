@@ -110,6 +110,67 @@ describe('a planned move whose leader ends while it undoes the move, and whose s
   }
 });
 
+describe('a successor that comes back empty', () => {
+  for (const step of ['recording', 'promoting', 'settling']) {
+    for (const isLeaderLost of [false, true]) {
+      it(`while the leader is ${step}${isLeaderLost ? ', and ends,' : ''} gives way to the replica with the data`, () => {
+        const world = wellWorld();
+        world.write(world.server(5), 50_000);
+        world.run(5000);
+        world.killServer(5);
+        world.runUntil(step, () => world.state(6).leadership.state === step);
+        if (isLeaderLost) world.kill(6);
+        world.killServer(6);
+        world.server(6).restart('empty');
+        world.run(300);
+        world.start(6);
+        world.runUntil('a master', () => writableServers(world).length === 1);
+        expect(writableServers(world)).to.deep.equal([S(7)]);
+        expect(world.server(7).position.offset).to.equal(50_100);
+      });
+    }
+  }
+});
+
+describe('broken links between monitors', () => {
+  it('do not let a new keeper take over the promises to an old one that has not heard of the move', () => {
+    const world = wellWorld();
+    world.request(5, 'first', { kind: 'order', order: [6, 5, 7].map(S) });
+    world.run(8000);
+    world.network.breakLink(5, 6);
+    world.run(4000);
+    world.request(5, 'second', { kind: 'order', order: [7, 5, 6].map(S) });
+    world.runUntil('the demotion', () => world.server(6).role === 'replica');
+    world.network.breakLink(6, 7);
+    world.run(200);
+    world.server(6).restart('master');
+    world.run(10_000);
+    expect(writableServers(world)).to.deep.equal([S(7)]);
+  });
+
+  it('lead to a master whose keeper reaches a majority', () => {
+    const world = wellWorld(4);
+    for (const n of [6, 8]) world.network.breakLink(5, n);
+    world.network.breakLink(6, 7);
+    world.run(30_000);
+    expect(writableServers(world)).to.deep.equal([S(7)]);
+  });
+});
+
+describe('a master that was fenced for long, and has no successor', () => {
+  it('is confirmed and opened again, although the voters have promised a later epoch', () => {
+    const world = wellWorld();
+    for (const n of [6, 7]) {
+      world.server(n).priority = 0;
+      world.kill(n);
+      Object.assign(world.host(n), { disk: { ...world.host(n).disk, promised: 2, votedFor: M(n) } });
+    }
+    world.run(15_000);
+    for (const n of [6, 7]) world.start(n);
+    world.runUntil('the master', () => world.server(5).isWritable);
+  });
+});
+
 /** Healthy hosts with the default times. The world throws as soon as a server takes writes without a lease. */
 function wellWorld(hosts = 3): World {
   const settings = { quorum: null, downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 500, unguardedMs: 11_000 } };

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isKeeperGone } from '../../../sentinel/lease/lease.js';
+import { isKeeperGone } from '../../../sentinel/lease/unguarded.js';
 import { E, Lab, M, NO_LEASE, S, beatOf, recordOf, reportOf, tableOf } from '../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };

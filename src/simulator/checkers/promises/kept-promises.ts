@@ -1,3 +1,4 @@
+import { hostOf } from '../../../../sentinel/index.js';
 import type { Heartbeat, MonitorId, Table } from '../../../../sentinel/index.js';
 import type { Host } from '../../model/host.js';
 import type { Observer, Site } from '../../model/site.js';
@@ -47,13 +48,20 @@ export function watchPromises(site: Site): Observer {
       if (effect.kind !== 'send') return;
       const { message, to } = effect;
       if (message.kind === 'leased') note(host, to);
-      if (message.kind === 'heartbeat' && message.lease !== null) promises.delete(host.monitor);
+      const keeper = promises.get(host.monitor)?.[0]?.keeper;
+      if (keeper !== undefined && hasMoved(host, keeper)) promises.delete(host.monitor);
       if (message.kind === 'heartbeat') checkToldEnd(site, host, message, promises.get(host.monitor) ?? []);
       if (message.kind !== 'written' || !message.isStored) return;
       if (allowed.has(`${host.monitor} ${message.epoch}/${message.version}`)) return;
       throw new Violation('kept-promise', `${host.monitor} agrees to a second change of voters during one lease`);
     },
   };
+}
+
+/** Whether the voter knows of another master. `one-writer` checks that the old keeper does not rely on it any more. */
+function hasMoved({ state }: Host, keeper: MonitorId): boolean {
+  const master = state?.record.table?.master;
+  return master !== undefined && hostOf(master) !== hostOf(keeper);
 }
 
 function allows({ electorates }: Promised, { voters, next }: Table): boolean {
