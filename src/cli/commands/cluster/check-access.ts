@@ -22,13 +22,13 @@ export async function checkAccess(io: Io, text: string, options: ShowOptions): P
   const group = onlyGroup(groupsNamed(readOwnConfig(io, options).groups, options.group));
   const { host, port } = readGiven(text, group);
   const address = serverId(joinAddress(host, port));
-  const [found, answer, answers] = await Promise.all([
+  const [found, answers, direct] = await Promise.all([
     lookup(host, { all: true }).catch(() => []),
-    probe(group, address),
+    Promise.all(group.servers.map(() => probe(group, address))),
     Promise.all(group.servers.map(async (server) => [server, await probe(group, server)] as const)),
   ]);
   const resolved = found.map((each) => joinAddress(each.address, port));
-  const results = judgeAccess({ address, resolved, answer, servers: new Map(answers) });
+  const results = judgeAccess({ address, resolved, answers, servers: new Map(direct) });
   io.stdout.write(options.json === true ? renderJson({ results }) : renderResults(results, styleOf(io, options)));
   return exitCodeOf(results);
 }

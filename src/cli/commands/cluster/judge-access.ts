@@ -1,4 +1,5 @@
 import type { ProbeResult, ServerReport } from '../../../../sentinel/index.js';
+import { isLoopback, splitAddress } from '../../../endpoint/host-port.js';
 import { inOrder } from './check-result.js';
 import type { CheckResult } from './check-result.js';
 
@@ -7,7 +8,8 @@ export interface Access {
   readonly address: string;
   /** The numeric forms of the address; empty if its name is not known. */
   readonly resolved: readonly string[];
-  readonly answer: ProbeResult;
+  /** The answers on several connections, because a load balancer may lead each to another server. */
+  readonly answers: readonly ProbeResult[];
   /** What each server of the group answers at its own address. */
   readonly servers: ReadonlyMap<string, ProbeResult>;
 }
@@ -19,16 +21,21 @@ const CHECK_WAY = 'check the firewall and the load balancer; for a virtual addre
 
 /** Whether clients reach the master at the address, now and after a failover; pure. */
 export function judgeAccess(access: Access): readonly CheckResult[] {
-  const { address, resolved, servers } = access;
-  const verdicts = [judgeAnswer(access)];
-  if ([address, ...resolved].some((each) => servers.has(each))) {
+  const { address, resolved, answers, servers } = access;
+  const verdicts = answers.map((answer) => judgeAnswer(answer, access));
+  if ([address, ...resolved].some((each) => isOneServer(each, [...servers.keys()]))) {
     const text = 'is the address of one server, so it does not follow a failover';
     verdicts.push({ result: 'warn', text, hint: 'give clients a virtual address or a load balancer' });
   }
-  return inOrder(verdicts.map((verdict) => ({ ...verdict, hosts: [address] })));
+  return inOrder(verdicts.map((verdict) => ({ ...verdict, hosts: [] }))).map((each) => ({ ...each, hosts: [address] }));
 }
 
-function judgeAnswer({ resolved, answer, servers }: Access): Verdict {
+function isOneServer(address: string, servers: readonly string[]): boolean {
+  const { host, port } = splitAddress(address);
+  return servers.some((server) => server === address || (isLoopback(host) && splitAddress(server).port === port));
+}
+
+function judgeAnswer(answer: ProbeResult, { resolved, servers }: Access): Verdict {
   if (resolved.length === 0) return fail('the name cannot be resolved', 'check its spelling, and DNS');
   if (answer.kind === 'answered') return judgeServer(answer, servers);
   if (answer.kind === 'loading') return fail('leads to a server that is loading its data', SEE_TABLE);
@@ -50,9 +57,14 @@ function judgeServer(report: ServerReport, servers: Access['servers']): Verdict 
   }
   if (report.role === 'replica')
     return { result: 'warn', text: `leads to the replica ${server}`, hint: 'use it only for reading' };
-  if (report.isFenced === true || report.refusal !== null)
-    return fail(`leads to ${server}, which refuses writes`, SEE_TABLE);
+  if (!takesWrites(report)) return fail(`leads to ${server}, which refuses writes`, SEE_TABLE);
+  const [rival] = [...servers].find(([other, own]) => other !== server && takesWrites(own)) ?? [];
+  if (rival !== undefined) return fail(`leads to ${server}, but ${rival} takes writes, too`, SEE_TABLE);
   return { result: 'pass', text: `leads to the master ${server}, which takes writes`, hint: '' };
+}
+
+function takesWrites(answer: ProbeResult): boolean {
+  return answer.kind === 'answered' && answer.role === 'master' && answer.isFenced !== true && answer.refusal === null;
 }
 
 function fail(text: string, hint: string): Verdict {
