@@ -2,7 +2,8 @@ import { catchUpByMs } from './failover/handover.js';
 import { suspicionMs } from './state/detector.js';
 import { agreementMs } from './members/pace.js';
 import type { ServerHealth } from './state/detector.js';
-import { GUARD_RETRY_MS, TELL_LIMIT_MS } from './fencing/guard.js';
+import { GUARD_RETRY_MS } from './fencing/guard.js';
+import { TELL_LIMIT_MS } from './fencing/master-open.js';
 import { freeAtMs, leaseEndMs } from './lease/lease.js';
 import type { State } from './state/state.js';
 

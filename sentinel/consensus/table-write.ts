@@ -206,11 +206,12 @@ function firstFloor(state: State, { master, version }: Table): Position | null {
 }
 
 /**
- * Whether the saved position of the master (the floor) is out of date: the master has changed, or may have changed in a
- * version that was missed, or a change has just ended.
+ * Whether the saved position of the master (the floor) is out of date: the master has changed, or may have changed under
+ * a leader that was missed, or a change has just ended.
  */
 function isNewReign(before: Table | null, table: Table): boolean {
   if (before === null) return false;
   const isAgain = before.phase !== 'stable' && table.phase === 'stable';
-  return before.master !== table.master || isAgain || table.version > before.version + 1;
+  const hasMissedLeader = table.epoch > before.epoch && table.version > before.version + 1;
+  return before.master !== table.master || isAgain || hasMissedLeader;
 }

@@ -1,5 +1,6 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { JudgedReplica, Unfit } from '../model/outcome.js';
+import { sharedHistory } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { canActOn, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
 import { isOutOfUse } from '../lease/lease.js';
@@ -111,8 +112,21 @@ export function isSeenPromoted(state: State, server: ServerId): boolean {
 /** Whether the server has lost data since it was chosen, and another one still has them. */
 export function hasLostWrites(state: State, server: ServerId, position: Position | null): boolean {
   const { floor, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 });
-  if (floor === null || position === null) return false;
-  return floor.offset - position.offset > maxLagBytes && chooseSuccessor(state, [server]) !== null;
+  if (floor === null || position === null || position.offset >= floor.offset) return false;
+  const isEmptied = sharedHistory(floor, position) === null;
+  if (isEmptied && isWorthWaiting(state, floor, server)) return true;
+  return (isEmptied || floor.offset - position.offset > maxLagBytes) && chooseSuccessor(state, [server]) !== null;
+}
+
+/** Another server with the old data may not be fit at this moment. It gets `rebootAfterMs` from the loss of the master. */
+function isWorthWaiting(state: State, floor: Position, emptied: ServerId): boolean {
+  const lostAtMs = healthOf(state, state.record.table?.master ?? emptied).downSinceMs;
+  if (lostAtMs === null || state.now - lostAtMs > state.config.rebootAfterMs) return false;
+  return serversOf(state).some((server) => {
+    const { isDown, report } = healthOf(state, server);
+    const position = server === emptied || isDown ? null : (report?.position ?? null);
+    return position !== null && sharedHistory(floor, position) !== null;
+  });
 }
 
 /** Why the server cannot take the master's place; null when it can. */

@@ -4,7 +4,7 @@ import type { Campaigning, Leadership, Looking, Underway } from '../state/leader
 import { isBeingWon, isVoid, tally } from '../consensus/election.js';
 import { fire } from './transitions.js';
 import type { LeadershipEvent } from './transitions.js';
-import { TELL_LIMIT_MS, isLeftFenced, isMasterOpen } from '../fencing/guard.js';
+import { TELL_LIMIT_MS, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
 import { catchUpByMs, isEqual, isNear, maybeMark } from './handover.js';
 import { isKeeperGone } from '../lease/unguarded.js';
 import { isMember, isPresent, keeperOf, serversOf } from '../members/members.js';

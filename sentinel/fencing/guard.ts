@@ -1,18 +1,15 @@
 import { isVirtualAddressFree } from './virtual-address-free.js';
-import { isKeeperGone } from '../lease/unguarded.js';
+import { countLinked } from './master-open.js';
 import { holdsLease, isOutOfUse, isRegaining, keptMaster, releaseLease } from '../lease/lease.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
+import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import type { Guard, Obstacle } from '../state/guard-state.js';
-import { isPresent, keeperOf, leastReplicas, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
+import { leastReplicas, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
 import { mostLateMs } from '../members/pace.js';
 import { isUseless } from '../detection/reach.js';
-import { isLinkedTo } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, emit } from '../state/state.js';
 import type { State } from '../state/state.js';
-import { compareTables } from '../model/table.js';
-import type { Table } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
 
 /**
@@ -100,71 +97,21 @@ function obstacleIn(result: ActionResult): Obstacle | null {
   return result.isDone ? null : { reason: result.reason, isForbidden: result.isForbidden === true };
 }
 
-/** Whether clients can write to the master of the table, as far as this monitor knows. */
-export function isMasterOpen(state: State): boolean {
-  const { table } = state.record;
-  if (table === null || state.config.lease === null) return true;
-  const keeper = keeperOf(state, table.master);
-  if (keeper === null || !isPresent(state, keeper)) return saysMaster(state, table.master, { isFenced: false });
-  const isOpen = keeper === state.config.self ? state.guard.state === 'open' : isOpenBy(state, keeper, table);
-  return isOpen && hasReplicas(state, table);
-}
-
-/** Whether the master refuses writes and has no keeper that could open it under a lease. */
-export function isLeftFenced(state: State): boolean {
-  const { table } = state.record;
-  return table !== null && saysMaster(state, table.master, { isFenced: true }) && isKeeperGone(state, table.master);
-}
-
-function saysMaster(state: State, server: ServerId, { isFenced }: { isFenced: boolean }): boolean {
-  const { report } = healthOf(state, server);
-  return report?.role === 'master' && (report.isFenced === true) === isFenced;
-}
-
-/** How long clients are kept from a new master that takes no writes yet, in ms. */
-export const TELL_LIMIT_MS = 1000;
-
-/** Sends clients to the new master when it takes writes, or after `TELL_LIMIT_MS`. */
-export function maybeTellSwitch(state: State): void {
-  const { untoldSwitch } = state;
-  const master = state.record.table?.master;
-  if (untoldSwitch === null || master === undefined) return;
-  if (!isMasterOpen(state) && state.now - untoldSwitch.sinceMs < TELL_LIMIT_MS) return;
-  state.untoldSwitch = null;
-  if (untoldSwitch.from === master) return;
-  announce(state, { kind: 'masterChanged', former: untoldSwitch.from, master }, untoldSwitch.version);
-}
-
-function isOpenBy(state: State, keeper: MonitorId, table: Table): boolean {
-  const beat = state.peers.get(keeper)?.heartbeat;
-  return beat !== undefined && beat !== null && beat.heldMs !== null && compareTables(beat.version, table) === 0;
-}
-
-/**
- * Whether as many replicas are linked as the master needs, or all that answer. The promotion disconnects replicas that
- * followed the successor before it: only reports since then count.
- */
-function hasReplicas(state: State, table: Table): boolean {
-  const sinceMs = state.untoldSwitch?.sinceMs ?? Number.NEGATIVE_INFINITY;
-  const reachable = serversOf(state).filter((server) => server !== table.master && !healthOf(state, server).isDown);
-  return countLinked(state, table.master, sinceMs) >= Math.min(leastReplicas(state), reachable.length);
-}
-
-/** How many servers answer, and have reported since `sinceMs` that they are linked to the master. */
-function countLinked(state: State, master: ServerId, sinceMs: number): number {
-  return serversOf(state).filter((server) => {
-    const { isDown, report, reportedAtMs } = healthOf(state, server);
-    return !isDown && reportedAtMs !== null && reportedAtMs >= sinceMs && isLinkedTo(report, master);
-  }).length;
-}
-
 /**
  * Whether the server should be open. A lease is not enough: it must report to be the master and have the master's data.
  */
 function isWantedOpen(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   const isMine = keptMaster(state) === server && holdsLease(state);
-  return isMine && health.report?.role === 'master' && !isUseless(state, server);
+  return isMine && health.report?.role === 'master' && !isUseless(state, server) && !isSucceeded(state, server);
+}
+
+/** Whether the successor of a planned move has taken writes already. All monitors may have lost the table that says so. */
+function isSucceeded(state: State, server: ServerId): boolean {
+  const target = state.record.table?.target ?? null;
+  const next = target === null ? null : healthOf(state, target).report;
+  const ownOffset = healthOf(state, server).report?.position?.offset ?? 0;
+  return next?.role === 'master' && (next.position?.offset ?? 0) > ownOffset;
 }
 
 function isLetGo(state: State, server: ServerId): boolean {

@@ -1,5 +1,5 @@
 import { successors } from '../detection/successor.js';
-import { TELL_LIMIT_MS } from '../fencing/guard.js';
+import { TELL_LIMIT_MS } from '../fencing/master-open.js';
 import { askedLengthMs } from '../lease/lease-length.js';
 import { freeAtMs } from '../lease/lease.js';
 import { actionLimitMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../members/pace.js';

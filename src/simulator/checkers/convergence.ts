@@ -1,4 +1,5 @@
 import { HISTORY_RETRY_MS } from '../../../sentinel/index.js';
+import type { GroupPicture } from '../../../sentinel/index.js';
 import { hasNoChangeUnderway, hasOneMaster, isWell, picturesOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Site } from '../model/site.js';
@@ -30,9 +31,10 @@ export function boundMs(site: Site, hasLostData: boolean): number {
   const [host] = site.hosts.values();
   if (host === undefined) return 0;
   const { downAfterMs, rebootAfterMs, lease } = site.configOf(host.monitor);
+  const pictures = picturesOf(site);
   return (
-    (hasLostData ? rebootAfterMs : 0) +
-    (isHistoryOwed(site) ? HISTORY_RETRY_MS : 0) +
+    (hasLostData || looksEmptied(site, pictures) ? rebootAfterMs : 0) +
+    (isHistoryOwed(pictures) ? HISTORY_RETRY_MS : 0) +
     6000 +
     2 * downAfterMs +
     2 * (lease?.lengthMs ?? 0) +
@@ -40,8 +42,19 @@ export function boundMs(site: Site, hasLostData: boolean): number {
   );
 }
 
-function isHistoryOwed(site: Site): boolean {
-  const views = picturesOf(site).flatMap(({ servers }) => servers.flatMap((server) => server.views));
+/** Whether the master answers, but cannot prove after a restart that it has its data, and nobody can take its place. */
+function looksEmptied(site: Site, pictures: readonly GroupPicture[]): boolean {
+  return pictures.some(({ master, notes, servers }) => {
+    const server = master === null ? undefined : site.servers.get(master);
+    if (server === undefined || server.remembersOrigin || !notes.some(({ kind }) => kind === 'noSuccessor'))
+      return false;
+    const seen = servers.find(({ instance }) => instance === server.instance);
+    return seen?.views.some(({ view }) => view.evidence === 'refused') === true;
+  });
+}
+
+function isHistoryOwed(pictures: readonly GroupPicture[]): boolean {
+  const views = pictures.flatMap(({ servers }) => servers.flatMap((server) => server.views));
   return views.some(({ view }) => view.lostHistory?.kind === 'failed');
 }
 

@@ -180,6 +180,7 @@ describe('the highest known position of the master', () => {
       false,
     ],
     ['is forgotten when the monitor has missed a version', {}, { version: 3 }, false],
+    ['is kept when the monitor has missed only versions of the same leader', {}, { epoch: E(1), version: 3 }, true],
   ];
   for (const [what, before, after, isKept] of rows) {
     it(what, () => {

@@ -132,6 +132,37 @@ describe('a successor that comes back empty', () => {
   }
 });
 
+describe('an emptied successor beside a replica that cannot be promoted', () => {
+  it('leaves the data of that replica alone for reboot_after, and becomes the master then', () => {
+    const world = wellWorld();
+    world.server(7).priority = 0;
+    world.killServer(5);
+    world.runUntil('the plan', () => world.state(6).leadership.state === 'recording');
+    world.killServer(6);
+    world.server(6).restart('empty');
+    world.run(9000);
+    expect(world.server(7).position.offset).to.equal(100);
+    world.runUntil('a master', () => world.server(6).isWritable);
+  });
+});
+
+describe('a planned move whose final table reached no disk', () => {
+  it('is finished if the successor has taken writes, although the old master restarts as a master', () => {
+    const world = wellWorld();
+    world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
+    world.runUntil('the promotion', () => world.state(5).leadership.state === 'promoting');
+    for (const host of world.hosts.values()) host.diskMs = 400;
+    world.runUntil('the successor', () => world.server(6).isWritable);
+    world.killServer(5);
+    world.write(world.server(6), 7000);
+    for (const host of world.hosts.values()) world.processes.kill(Object.assign(host, { unsynced: [], diskMs: 1 }));
+    world.server(5).restart('master');
+    for (const n of [5, 6, 7]) world.start(n);
+    world.runUntil('rest', () => isWell(world));
+    expect(world.server(7).position.offset).to.equal(7100);
+  });
+});
+
 describe('broken links between monitors', () => {
   it('do not let a new keeper take over the promises to an old one that has not heard of the move', () => {
     const world = wellWorld();
@@ -173,7 +204,12 @@ describe('a master that was fenced for long, and has no successor', () => {
 
 /** Healthy hosts with the default times. The world throws as soon as a server takes writes without a lease. */
 function wellWorld(hosts = 3): World {
-  const settings = { quorum: null, downAfterMs: 5000, lease: { lengthMs: 5000, marginMs: 500, unguardedMs: 11_000 } };
+  const settings = {
+    quorum: null,
+    maxLagBytes: 1_048_576,
+    downAfterMs: 5000,
+    lease: { lengthMs: 5000, marginMs: 500, unguardedMs: 11_000 },
+  };
   const world = new World({ monitors: hosts, servers: hosts, settings, watch: [...WATCH, watchWriters, watchLeases] });
   for (const server of world.servers.values()) server.startsFenced = true;
   world.run(3000);

@@ -5,7 +5,7 @@ import type { Scenario, ScenarioOptions } from '../../../src/simulator/scenario/
 import { ANY_WORLD } from '../../kit/worlds/any-world.js';
 
 const OTHER_FAULTS =
-  'cutPair cutOneWay cutLink flap part crashAt backUpDisk restoreDisk slowDisk slowDisks busyMonitor slowServer order lag impossibleEpoch network forsakeMaster heal write'.split(
+  'cutPair cutOneWay cutLink flap part crashAt backUpDisk restoreDisk slowDisk slowDisks slowLine busyMonitor slowServer order lag impossibleEpoch network forsakeMaster heal write'.split(
     ' ',
   );
 
