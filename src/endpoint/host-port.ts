@@ -44,7 +44,8 @@ function isHost(host: string): boolean {
 export function splitGiven(text: string): { readonly host: string; readonly port: string | null } {
   const bracketed = /^\[([^\]]*:[^\]]*)\](?::(.*))?$/.exec(text);
   if (bracketed) return { host: bracketed[1] ?? '', port: bracketed[2] ?? null };
-  const colon = isIPv6(text) ? -1 : text.lastIndexOf(':');
+  // The first test for IPv6 takes several milliseconds, which every run of ts would pay.
+  const colon = text.split(':').length > 2 && isIPv6(text) ? -1 : text.lastIndexOf(':');
   return colon === -1 ? { host: text, port: null } : { host: text.slice(0, colon), port: text.slice(colon + 1) };
 }
 

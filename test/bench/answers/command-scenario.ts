@@ -18,8 +18,10 @@ export async function measureCommand({ cluster }: BenchStage): Promise<readonly 
 }
 
 function durationMs(program: string, args: readonly string[]): number {
+  // Node would spend 50 ms or more on certificates that a stock host does not name.
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
   const beganAtMs = performance.now();
-  const { status, stderr } = spawnSync(program, args, { encoding: 'utf8' });
+  const { status, stderr } = spawnSync(program, args, { encoding: 'utf8', env });
   if (status !== 0) throw new Error(`${args.join(' ')} ended with ${status}: ${stderr}`);
   return performance.now() - beganAtMs;
 }
