@@ -1,4 +1,3 @@
-import { isIPv6 } from 'node:net';
 import { isLoopback, joinAddress } from '../endpoint/host-port.js';
 
 /** The two ends of a connection, as a socket tells them. */
@@ -13,7 +12,7 @@ interface Ends {
  */
 export function senderOf({ remoteAddress }: Ends): string {
   const address = plainAddress(remoteAddress);
-  return isIPv6(address) ? `${networkOf(address)}::/64` : address;
+  return address.includes(':') ? `${networkOf(address)}::/64` : address;
 }
 
 /** Whether the other end is on this host. */

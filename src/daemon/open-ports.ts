@@ -9,6 +9,7 @@ import type { MonitorConfig } from '../config/config.js';
 import type { Credentials } from './credentials.js';
 import type { Daemon } from './daemon.js';
 import { logEvents } from './event-log.js';
+import { putFailoverFirst } from './failover-first.js';
 import type { HttpServer, HttpServerOptions } from '../http/server.js';
 import { keepPictures } from './kept-pictures.js';
 import type { Log } from '../platform/log.js';
@@ -119,11 +120,12 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   const diagnosis = await openDiagnosis(options, shared);
   const metrics = createMetrics(shared);
   const lag = recordLag(shared);
+  const turns = putFailoverFirst(shared);
   const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfThere(RESOLV_CONF))];
   const servers = hostsOf(config).map((host) =>
-    createHttpServer({ ...shared, diagnosis, host, port, ownNames, secrets: credentials.secrets, metrics, lag }),
+    createHttpServer({ ...shared, turns, diagnosis, host, port, ownNames, secrets: credentials.secrets, metrics, lag }),
   );
-  return { servers, sources: [metrics, lag] };
+  return { servers, sources: [metrics, lag, turns] };
 }
 
 /** The monitor looks at its host as `ts check config` does. */

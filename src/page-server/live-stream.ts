@@ -40,6 +40,8 @@ const ROUND_MS = 1000;
 const MOST_GROUPS = 200;
 /** After an event this is the time until viewers see it. Several events in this time cost no more than one. */
 const NEWS_MS = 50;
+/** The documents are made in a turn, too, so that a running failover comes first. */
+const ALL_VIEWERS = 'live pages';
 
 /** Does nothing while there are no viewers. */
 export function createLiveStream(options: LiveStreamOptions): LiveStream {
@@ -104,9 +106,12 @@ class SharedStream implements LiveStream {
   }
 
   #tellNews(): void {
-    this.#cancelNews = null;
-    this.#tell(this.#changed);
-    this.#changed.clear();
+    this.#options.turns.take(ALL_VIEWERS, () => {
+      this.#cancelNews = null;
+      this.#tell(this.#changed);
+      this.#changed.clear();
+      return false;
+    });
   }
 
   /** The groups of which somebody wants to see everything. */

@@ -208,7 +208,7 @@ export class Gate extends Duplex implements Guest {
 
 const EMPTY = Buffer.alloc(0);
 /** A connection that is still silent then goes to the HTTP server, which limits the time for a request. */
-const FIRST_BYTES_MS = 100;
+const FIRST_BYTES_MS = 250;
 /** A trusted client has more time, because nothing is sent while a change is carried out. */
 const IDLE_LIMITS_MS = { stranger: 10_000, trusted: 90_000 };
 const [CR, LF] = [13, 10];

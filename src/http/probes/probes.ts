@@ -85,12 +85,14 @@ type Judge = (picture: GroupPicture) => { readonly status: number; readonly body
 /** Each request is judged by the present picture, also one that gets a repeated answer. */
 function createAnswering(supervisor: Supervisor) {
   return (request: Request, response: Response, group: string, judge: Judge): void => {
-    const { status, body } = judge(findPicture(supervisor, group));
+    let judged = findPicture(supervisor, group);
+    const { status, body } = judge(judged);
     if (request.socket instanceof Gate && !response.shouldKeepAlive) {
       const told = JSON.stringify({ status, body });
       request.socket.repeatAnswer(() => {
         const picture = supervisor.picture(group);
-        return picture !== undefined && JSON.stringify(judge(picture)) === told;
+        if (picture !== undefined && picture !== judged && JSON.stringify(judge(picture)) === told) judged = picture;
+        return picture === judged;
       });
     }
     response.status(status);

@@ -3,12 +3,24 @@ import v8 from 'node:v8';
 
 const REQUEST = 'http.server.request.start';
 
+/** Sets up the JavaScript engine for a monitor: a small heap, and long times without work. */
+export function tuneV8() {
+  // By default V8 lets garbage pile up to three times the size of what is in use. After a flood of connections that would be
+  // most of the monitor's memory.
+  v8.setFlagsFromString('--heap-growing-percent=50');
+  // The young generation is so small that waking other threads costs more than collecting it.
+  v8.setFlagsFromString('--no-parallel-scavenge');
+  // The code of a failover runs seldom, and then there is no time to compile it again.
+  v8.setFlagsFromString('--no-flush-bytecode');
+  optimiseLate();
+}
+
 /**
  * An idle monitor runs little code, ten times a second. To optimise this code costs more time than it saves. But load
  * balancers and live pages ask often: what runs only for them is optimised as usual. Newer versions of V8 optimise later
  * by themselves, and do not have this option.
  */
-export function optimiseLate() {
+function optimiseLate() {
   if (Number.parseInt(process.versions.node, 10) >= 24) return;
   v8.setFlagsFromString('--interrupt-budget=3000000');
   subscribe(REQUEST, optimiseAsUsual);
