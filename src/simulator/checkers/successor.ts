@@ -30,7 +30,8 @@ export function watchSuccessors(site: Site): Observer {
     // chosen.
     if (table.phase !== 'promoting' || before?.phase === 'promoting' || before?.target === table.target) return;
     calm.update();
-    const own = { voter: host.monitor, floor: host.disk?.floor ?? null };
+    // A slow disk may still have the floor of a former master.
+    const own = { voter: host.monitor, floor: host.disk?.table?.master === table.master ? host.disk.floor : null };
     const heard = floors.get(`${table.epoch} ${host.monitor}`)?.floors ?? [];
     const known = [own, ...heard]
       .filter(({ voter }) => !isLoneWitness(site, voter, table.master))
