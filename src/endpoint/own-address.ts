@@ -23,5 +23,6 @@ export function isOwnAddress(host: string, interfaces: Interfaces | null): boole
   const wanted = canonicalHost(host);
   if (wanted === null) return false;
   if (isIPv4(wanted) && wanted.startsWith('127.')) return true;
-  return Object.values(interfaces ?? {}).some((each) => each?.some(({ address }) => canonicalHost(address) === wanted));
+  const isWanted = (address: string): boolean => (isIPv4(wanted) ? address : canonicalHost(address)) === wanted;
+  return Object.values(interfaces ?? {}).some((each) => each?.some(({ address }) => isWanted(address)));
 }
