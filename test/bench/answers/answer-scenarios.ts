@@ -1,5 +1,5 @@
 import type { Scenario } from '../scenario.js';
-import { measureAudience } from './audience-scenario.js';
+import { measureAudience, measureAudienceElsewhere } from './audience-scenario.js';
 import { measureCommand } from './command-scenario.js';
 import { measurePage } from './page-scenario.js';
 
@@ -12,5 +12,11 @@ export const ANSWER_SCENARIOS: readonly Scenario[] = [
     title: '100 pages, 100 scrapes/s, 500 probes/s, then kill -9 of the master',
     runsOf: (runs) => runs,
     measure: measureAudience,
+  },
+  {
+    name: 'elsewhere',
+    title: 'the same clients ask no monitor, then kill -9 of the master',
+    runsOf: (runs) => runs,
+    measure: measureAudienceElsewhere,
   },
 ];

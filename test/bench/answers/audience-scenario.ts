@@ -23,9 +23,7 @@ export async function measureAudience(stage: BenchStage): Promise<readonly Sampl
   const pid = asked.monitor.pid();
   await pause(stage.timers, WARM_UP_MS.alone);
   const alone = await processorShare(stage, pid);
-  const script = join(import.meta.dirname, '../audience.ts');
-  const args = ['--import', 'tsx', script, '--group', group, `${asked.address}:${PORTS.http}`];
-  const audience = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const audience = startAudience(group, asked.address);
   try {
     await pause(stage.timers, WARM_UP_MS.asked);
     const share = await processorShare(stage, pid);
@@ -39,6 +37,26 @@ export async function measureAudience(stage: BenchStage): Promise<readonly Sampl
   } finally {
     audience.kill('SIGKILL');
   }
+}
+
+/**
+ * The same clients ask an address without a monitor. They run on this machine, so they take processor time from a failover
+ * even then.
+ */
+export async function measureAudienceElsewhere(stage: BenchStage): Promise<readonly Sample[]> {
+  const audience = startAudience(stage.group, '127.71.0.1');
+  try {
+    await pause(stage.timers, SPAN_MS);
+    return await measureFault(stage, async (_stage, { redis }) => redis.kill('SIGKILL'));
+  } finally {
+    audience.kill('SIGKILL');
+  }
+}
+
+function startAudience(group: string, address: string): ChildProcess {
+  const script = join(import.meta.dirname, '../audience.ts');
+  const args = ['--import', 'tsx', script, '--group', group, `${address}:${PORTS.http}`];
+  return spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
 }
 
 async function processorShare({ timers }: BenchStage, pid: number): Promise<number> {
