@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http';
+import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import express from 'express';
 import type { Express, NextFunction, Request, RequestHandler, Response } from 'express';
 import { AppError } from '../platform/errors.js';
@@ -17,7 +17,7 @@ import { errorAnswer } from '../api/documents/error.js';
 import { healthDocument } from '../api/documents/health.js';
 import { createDiagnosisHandlers } from './diagnosis-handlers.js';
 import { createGroupHandlers } from './group-handlers.js';
-import { requireOwnName } from './host-names.js';
+import { hasOwnName, requireOwnName } from './host-names.js';
 import { createHistoryHandlers } from './history-handlers.js';
 import { createLostHandlers } from './lost-handlers.js';
 import { probeKeys } from './probes/probe-query.js';
@@ -50,21 +50,34 @@ export interface AppOptions {
   readonly nowUnixMs: () => number;
 }
 
-/** The express application of a monitor; it holds nothing open. */
-export function createApp(options: AppOptions): Express {
+const COMMON_HEADERS = { 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
+
+/** Answers the requests to a monitor; it holds nothing open. */
+export function createApp(options: AppOptions): RequestListener {
+  const scrape = answerMetrics(options);
+  const app = createRouter(options, scrape);
+  return (request, response) => {
+    // Routing costs about as much as the rest of a plain scrape. If it fails, the router tries again and tells the error.
+    const isScrape = request.method === 'GET' && request.url === '/metrics' && hasOwnName(request, options.ownNames);
+    if (isScrape) scrape(request, response).catch(() => void app(request, response));
+    else app(request, response);
+  };
+}
+
+function createRouter(options: AppOptions, scrape: RequestHandler): Express {
   const app = express();
   app.disable('x-powered-by');
   app.disable('etag');
   app.set('query parser', false);
   app.set('json spaces', 2);
   app.use((_request, response, next) => {
-    response.set({ 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' });
+    response.set(COMMON_HEADERS);
     next();
   });
   const requireName = requireOwnName(options.ownNames);
   // Load balancers forward any host name, and learn here only whether the monitor and its server are well.
   addProbes(app, options.supervisor);
-  addRoutes(app, options, requireName);
+  addRoutes(app, options, requireName, scrape);
   app.use(requireName, refuseUnknownPath);
   app.use(answerError(options.log));
   return app;
@@ -78,8 +91,8 @@ function addProbes(app: Express, supervisor: Supervisor): void {
   }
 }
 
-function addRoutes(app: Express, options: AppOptions, requireName: RequestHandler): void {
-  const { supervisor, metrics, audit, timers, nowUnixMs } = options;
+function addRoutes(app: Express, options: AppOptions, requireName: RequestHandler, scrape: RequestHandler): void {
+  const { supervisor, audit, timers, nowUnixMs } = options;
   const nowMs = (): number => timers.nowMs();
   const groups = createGroupHandlers({ supervisor, nowMs, nowUnixMs });
   const history = createHistoryHandlers({ supervisor, nowMs });
@@ -121,7 +134,7 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
     '/api/v1/diagnosis': [access.require, admit, diagnosis.show],
     '/api/v1/nonce': [access.giveNonce],
     '/healthz': [answerHealth(supervisor)],
-    '/metrics': [answerMetrics(metrics, nowMs)],
+    '/metrics': [scrape],
   };
   for (const { method, path } of ROUTES) {
     const route = app.route(path);
@@ -146,12 +159,13 @@ function answerHealth(supervisor: Supervisor): RequestHandler {
 /** Scrapes within this time get the same text. */
 const SCRAPE_LIFE_MS = 500;
 
-function answerMetrics(metrics: MetricsSource, nowMs: () => number): RequestHandler {
+function answerMetrics({ metrics, timers }: AppOptions) {
   const make = async (): Promise<Buffer> => Buffer.from(await metrics.text());
-  const scrapes = createSharedAnswers({ make, nowMs, leastLifeMs: SCRAPE_LIFE_MS });
-  return async (_request, response) => {
+  const scrapes = createSharedAnswers({ make, nowMs: () => timers.nowMs(), leastLifeMs: SCRAPE_LIFE_MS });
+  return async (_request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const bytes = await scrapes.get('');
-    response.set('Content-Type', metrics.contentType).send(bytes);
+    response.writeHead(200, { 'Content-Type': metrics.contentType, 'Content-Length': bytes.length, ...COMMON_HEADERS });
+    response.end(bytes);
   };
 }
 

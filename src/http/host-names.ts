@@ -1,3 +1,4 @@
+import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import type { RequestHandler } from 'express';
 import { AppError } from '../platform/errors.js';
@@ -10,11 +11,9 @@ const PRIVATE_ENDINGS = ['.localhost', '.local', '.internal', '.lan', '.home.arp
  * address, and read the answers through a browser inside the network (DNS rebinding). Throws AppError E_HOST_NAME.
  */
 export function requireOwnName(ownNames: readonly string[]): RequestHandler {
-  const known = new Set(ownNames.map((name) => name.toLowerCase()));
   return (request, _response, next) => {
+    if (hasOwnName(request, ownNames)) return next();
     const name = nameIn(request.headers.host ?? '');
-    const isSafe = isIP(name) !== 0 || !name.includes('.') || PRIVATE_ENDINGS.some((ending) => name.endsWith(ending));
-    if (isSafe || known.has(name)) return next();
     next(
       new AppError(
         'E_HOST_NAME',
@@ -25,6 +24,13 @@ export function requireOwnName(ownNames: readonly string[]): RequestHandler {
       ),
     );
   };
+}
+
+/** Whether the request names this monitor, or a name that no stranger can own. */
+export function hasOwnName({ headers }: IncomingMessage, ownNames: readonly string[]): boolean {
+  const name = nameIn(headers.host ?? '');
+  const isSafe = isIP(name) !== 0 || !name.includes('.') || PRIVATE_ENDINGS.some((ending) => name.endsWith(ending));
+  return isSafe || ownNames.some((own) => own.toLowerCase() === name);
 }
 
 /** The names of a host in its own network: with and without the search domains. */

@@ -1,6 +1,5 @@
 /** Every path that the HTTP interface answers, with its method; docs/reference/http.md explains each. */
 export const ROUTES = [
-  { method: 'GET', path: '/metrics' },
   { method: 'GET', path: '/' },
   { method: 'GET', path: '/page/:version/*name' },
   { method: 'GET', path: '/api/v1/live' },
@@ -27,6 +26,7 @@ export const ROUTES = [
   { method: 'GET', path: '/api/v1/diagnosis' },
   { method: 'GET', path: '/api/v1/nonce' },
   { method: 'GET', path: '/healthz' },
+  { method: 'GET', path: '/metrics' },
 ] as const;
 
 export type RoutePath = (typeof ROUTES)[number]['path'];

@@ -42,7 +42,10 @@ export async function startHttpBed(
     port: options.port ?? 0,
     secrets: () => [options.secret ?? []].flat(),
     timers: systemTimers,
-    metrics: { text: async () => options.metricsText?.() ?? 'up 1\n', contentType: 'text/plain; version=0.0.4' },
+    metrics: {
+      text: async () => options.metricsText?.() ?? 'up 1\n',
+      contentType: 'text/plain; version=0.0.4; charset=utf-8',
+    },
     log: { error: (fields) => logged.push(fields) },
     nowUnixMs: () => NOW_UNIX_MS,
   });

@@ -137,9 +137,9 @@ export class Gate extends Duplex implements Guest {
   #hold(chunk: Buffer): void {
     this.#held = this.#held.length === 0 ? chunk : Buffer.concat([this.#held, chunk]);
     this.#activeAtMs = this.#timers.nowMs();
-    this.#socket.pause();
     this.#count();
     this.#standInLine();
+    if (this.#held.length > 0) this.#socket.pause();
   }
 
   /** Counts the bytes that wait here, and closes the connection if they are too many. */
@@ -165,6 +165,7 @@ export class Gate extends Duplex implements Guest {
     const answer = this.#handOver === null ? null : this.#answers.find(this.#held);
     if (answer === null) return false;
     this.#handOver = null;
+    this.#held = EMPTY;
     this.#isWanted = false;
     // A socket that is destroyed within the callback of a write makes an error with a stack trace, which is costly.
     this.#socket.write(answer, () => queueMicrotask(() => this.destroy()));
