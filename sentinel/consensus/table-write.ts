@@ -179,12 +179,12 @@ function adopt(state: State, table: Table, from: MonitorId | null, extra: Partia
   announceMembers(state, before, table);
   maybeTellRemoval(state, before);
   wantReports(state);
+  if (isNewReign(before, table)) probeSoon(state, table.master);
   if (isNewMaster) {
     state.isOdown = false;
     state.reignSinceMs = state.now;
     dropLease(state);
     if (from !== null) onSameTable(state, from);
-    probeSoon(state, table.master);
     if (from !== null) announce(state, { kind: 'tableReceived', monitor: from });
     state.untoldSwitch = { from: state.untoldSwitch?.from ?? before.master, sinceMs: state.now, version: table };
   } else if (before !== null && !isSameOrder(before.order, table.order)) {

@@ -182,6 +182,12 @@ describe('the highest known position of the master', () => {
     ['is forgotten when the monitor has missed a version', {}, { version: 3 }, false],
     ['is kept when the monitor has missed only versions of the same leader', {}, { epoch: E(1), version: 3 }, true],
   ];
+  it('is read again at once when a planned move went back', () => {
+    const lab = Lab.well({ record: recordOf({ table: tableOf({ phase: 'handover', target: S(6) }), floor }) });
+    lab.hear(5, { kind: 'table', table: tableOf({ version: 2 }) });
+    expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(5));
+  });
+
   for (const [what, before, after, isKept] of rows) {
     it(what, () => {
       const lab = new Lab({ record: recordOf({ table: tableOf(before), floor }) });
