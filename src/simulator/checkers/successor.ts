@@ -113,6 +113,8 @@ function judge({ site, host, table, reign, floors, calmSinceMs }: Choice): void 
   }
   if (reign === undefined) return;
   const held = common(reign, { lineage: target.lineage, offset: target.position.offset });
+  // Without leases the target may have been a second master. Then either choice loses writes, and the larger part counts.
+  const worth = site.configOf(host.monitor).lease === null && held > 0 ? target.position.offset : held;
   for (const other of site.servers.values()) {
     const isPossible = other !== target && belongs(table, other.id) && isEligible(other, table.master);
     if (!isPossible || !site.network.reaches(host.n, other.n) || !isGuarded(site, host, other)) continue;
@@ -120,7 +122,7 @@ function judge({ site, host, table, reign, floors, calmSinceMs }: Choice): void 
     // If a master was restarted, its replicas cannot be compared with what was seen before.
     if (!isWellKnown({ site, host, calmSinceMs }, other) || !isRelated(other.position, host.disk?.floor ?? null))
       continue;
-    if (common(reign, { lineage: other.lineage, offset: other.position.offset }) <= held) continue;
+    if (common(reign, { lineage: other.lineage, offset: other.position.offset }) <= worth) continue;
     throw new Violation('best-successor', `${host.monitor} chose ${target.id}, and ${other.id} holds more`);
   }
 }
