@@ -4,17 +4,10 @@ import { build } from 'esbuild';
 import { replay, simulate } from '../../src/simulator/simulate.js';
 import type { ScenarioOptions } from '../../src/simulator/scenario/scenario.js';
 import { startRunner } from '../../src/simulator/workers.js';
+import { ANY_WORLD } from '../kit/worlds/any-world.js';
 
 /** The worlds of `ts simulate --mixed`. */
-const MIXED: ScenarioOptions = {
-  isMixed: true,
-  monitors: null,
-  servers: null,
-  hasArbiters: false,
-  hasForeign: false,
-  hasLeases: true,
-  hasWildClocks: false,
-};
+const MIXED: ScenarioOptions = { ...ANY_WORLD, isMixed: true };
 
 interface Seeds {
   /** A copy of the project, with the mutant in it. */
