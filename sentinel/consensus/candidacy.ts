@@ -22,6 +22,7 @@ import {
   soleMaster,
   successors,
 } from '../detection/successor.js';
+import { compareTables } from '../model/table.js';
 import type { Table } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -96,8 +97,14 @@ function isHalfChanged(state: State, { phase, next, master }: Table): boolean {
  */
 function isOvertaken(state: State, table: Table): boolean {
   if (table.phase !== 'stable' || keptMaster(state) === null || highestKnown(state) <= table.epoch) return false;
+  if (usableVoters(state).some((voter) => hasNewerTable(state, voter))) return false;
   const isFading = leaseEndMs(state) - state.now < FADING_PART * (state.config.lease?.lengthMs ?? 0);
   return isFading && presentMaster(state) !== null && !isUseless(state, table.master);
+}
+
+/** Such a voter is about to tell its table, which may name another master. */
+function hasNewerTable({ peers, record }: State, voter: MonitorId): boolean {
+  return compareTables(peers.get(voter)?.heartbeat?.version ?? null, record.table) > 0;
 }
 
 /** A lease that is renewed in time always has at least this part left. */

@@ -188,6 +188,17 @@ describe('broken links between monitors', () => {
   });
 });
 
+describe('the keeper of a master that was replaced while it was cut off', () => {
+  it('spends no epoch when it returns', () => {
+    const world = wellWorld();
+    world.network.cut(5);
+    world.run(15_000);
+    world.heal();
+    world.runUntil('rest', () => isWell(world));
+    expect(world.state(5).record.promised).to.equal(2);
+  });
+});
+
 describe('a master that was fenced for long, and has no successor', () => {
   it('is confirmed and opened again, although the voters have promised a later epoch', () => {
     const world = wellWorld();
