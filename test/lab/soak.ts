@@ -127,6 +127,7 @@ async function oneRound({ lab, random, beganMs }: Round): Promise<string | null>
   try {
     await lab.mend();
     await lab.settle(SETTLE_LIMIT_MS);
+    await waitForReplicas(lab);
   } catch (error) {
     return `after ${names.join(', then ')}: ${String(error)}`;
   }
@@ -134,6 +135,22 @@ async function oneRound({ lab, random, beganMs }: Round): Promise<string | null>
   say(`${atS.toFixed(1).padStart(7)} s  ${names.join(', then ')}; well after ${tookS.toFixed(1)} s`);
   await pause(timers, 300 + random.roll(700));
   return null;
+}
+
+/**
+ * After a cut TCP may wait for seconds before it sends again, and Redis calls the link up meanwhile. A second cut in this
+ * time would leave the master without any replica, and its writes would be lost although it has a majority.
+ */
+async function waitForReplicas(lab: Lab): Promise<void> {
+  const offsetOf = async (host: Lab['hosts'][number]): Promise<number> =>
+    Number(/master_repl_offset:(\d+)/.exec(String(await host.ask('redis', 'INFO', 'replication')))?.[1]);
+  let wanted: number | null = null;
+  const missing = async (): Promise<string | null> => {
+    wanted ??= await offsetOf(await lab.master());
+    const offsets = await Promise.all(lab.hosts.map(offsetOf));
+    return Math.min(...offsets) >= wanted ? null : `they are at ${offsets.join(', ')}`;
+  };
+  await lab.waitFor('the replicas to catch up', () => missing().catch(String), SETTLE_LIMIT_MS);
 }
 
 function say(text: string): void {
