@@ -4,7 +4,7 @@ import type { KnownMonitors } from '../daemon/known-monitors.js';
 import { joinAddress } from '../endpoint/host-port.js';
 import type { MonitorConfig } from '../config/config.js';
 import type { Daemon } from '../daemon/daemon.js';
-import { createHello } from './hello/hello.js';
+import { createHello, helloStateOf } from './hello/hello.js';
 import type { HelloExchange } from './hello/hello.js';
 import type { Hello } from './hello/payload.js';
 import { probeNative } from './hello/probe-native.js';
@@ -40,7 +40,10 @@ export function startDropIn({ knownMonitors, config, daemon, timers, log }: Drop
       ...config.groups.find((group) => group.name === name)?.auth,
       tls: null,
     }),
-    describe: (group) => describe(daemon, group),
+    describe: (group) => {
+      const picture = supervisor.picture(group);
+      return picture === undefined ? null : helloStateOf(picture);
+    },
     onHello: (group, heard) => {
       const monitor = monitorId(joinAddress(heard.ip, heard.port));
       knownMonitors.greet(monitor);
@@ -77,16 +80,6 @@ function keyOf(group: string, monitor: MonitorId | ''): string {
 
 function watchAll(hello: HelloExchange, { supervisor }: Daemon): void {
   for (const group of supervisor.groupNames()) hello.watch(group, supervisor.picture(group)?.order ?? []);
-}
-
-function describe({ supervisor }: Daemon, group: string) {
-  const picture = supervisor.picture(group);
-  if (picture === undefined) return null;
-  return {
-    currentEpoch: picture.epoch,
-    master: picture.master ?? picture.order[0] ?? null,
-    configEpoch: picture.version === 0 ? 0 : picture.epoch,
-  };
 }
 
 interface MonitorToAdd {

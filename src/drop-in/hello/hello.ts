@@ -1,4 +1,4 @@
-import type { ServerId } from '../../../sentinel/index.js';
+import type { GroupPicture, ServerId } from '../../../sentinel/index.js';
 import type { Log } from '../../platform/log.js';
 import { createQuietLog } from '../../platform/quiet-log.js';
 import type { Timers } from '../../platform/timers.js';
@@ -13,6 +13,14 @@ export interface HelloState {
   /** Null while there is none; nothing is published then. */
   readonly master: ServerId | null;
   readonly configEpoch: number;
+}
+
+/**
+ * A Sentinel takes the first master that it hears for an epoch, and ignores all later ones. During a change the table
+ * has the new epoch, but still the old master. So only a stable table claims its epoch.
+ */
+export function helloStateOf({ epoch, phase, master, order }: GroupPicture): HelloState {
+  return { currentEpoch: epoch, master: master ?? order[0] ?? null, configEpoch: phase === 'stable' ? epoch : 0 };
 }
 
 export interface HelloOptions {
