@@ -16,6 +16,12 @@ export interface FaultPlan {
 /** The checkers that watch each world in the tests of the core. */
 export const WATCH: NonNullable<WorldOptions['watch']> = [watchBallots, watchClaims, watchPromotions, watchMembers];
 
+/** Plays this part of 60 plans, the same ones each time. `CORE_RUNS=1000` searches in that many new ones. */
+export function runs(part: number): { readonly numRuns: number; readonly seed?: number } {
+  const asked = process.env['CORE_RUNS'];
+  return { numRuns: Math.ceil(part * Number(asked ?? 60)), ...(asked === undefined ? { seed: 1 } : {}) };
+}
+
 /** Random faults on this number of hosts, with random times between them. */
 export function plans(hosts: number, length: number): fc.Arbitrary<FaultPlan> {
   const n = fc.integer({ min: 5, max: 4 + hosts });

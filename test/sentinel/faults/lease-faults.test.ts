@@ -2,16 +2,13 @@ import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { watchLeases } from '../../../src/simulator/checkers/lease-cover.js';
 import { watchWriters } from '../../../src/simulator/checkers/one-writer.js';
-import { WATCH, plans, live } from '../../kit/worlds/random-faults.js';
+import { WATCH, plans, live, runs } from '../../kit/worlds/random-faults.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { keepBusy } from '../../../src/simulator/model/host.js';
 import { hasOneMaster, isWell, picturesOf, summaryOf } from '../../../src/simulator/model/group-health.js';
 
 /** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;
-
-/** How many random plans are played. `CORE_RUNS=1000` plays more. */
-const RUNS = Number(process.env['CORE_RUNS'] ?? 60);
 
 /** A master without replicas stops taking writes after this time. `unguardedMs` is a little longer. */
 const REPLICA_LIMIT_MS = 1000;
@@ -21,7 +18,7 @@ describe('under random faults, with leases', () => {
   it('three monitors never let two servers take writes, and end with one master', () => {
     fc.assert(
       fc.property(plans(3, 14), (leadership) => endsWell(live(leadership, options()))),
-      { numRuns: RUNS },
+      runs(1),
     );
   });
 
@@ -29,7 +26,7 @@ describe('under random faults, with leases', () => {
     const property = fc.property(plans(5, 14), (leadership) =>
       endsWell(live(leadership, { ...options(), monitors: 5, servers: 5 })),
     );
-    fc.assert(property, { numRuns: Math.ceil(RUNS / 3) });
+    fc.assert(property, runs(1 / 3));
   });
 });
 

@@ -11,14 +11,11 @@ import {
   summaryOf,
 } from '../../../src/simulator/model/group-health.js';
 import type { World } from '../../../src/simulator/world/world.js';
-import { WATCH, plans, live } from '../../kit/worlds/random-faults.js';
+import { WATCH, plans, live, runs } from '../../kit/worlds/random-faults.js';
 import type { FaultPlan } from '../../kit/worlds/random-faults.js';
 
 /** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;
-
-/** How many random plans are played. `CORE_RUNS=1000` plays more. */
-const RUNS = Number(process.env['CORE_RUNS'] ?? 60);
 
 const HOSTS = 5;
 const REPLICA_LIMIT_MS = 1000;
@@ -28,7 +25,7 @@ describe('under random faults, while the members change', () => {
   it('two servers never take writes at the same time, and the group ends with one master', () => {
     fc.assert(
       fc.property(changing(), (leadership) => endsWell(live(leadership, options()))),
-      { numRuns: RUNS },
+      runs(1),
     );
   });
 
@@ -36,7 +33,7 @@ describe('under random faults, while the members change', () => {
     const property = fc.property(changing(), (leadership) =>
       endsWell(live(leadership, { monitors: HOSTS, servers: HOSTS, members: 3, settings: { quorum: null } }), agrees),
     );
-    fc.assert(property, { numRuns: Math.ceil(RUNS / 2) });
+    fc.assert(property, runs(1 / 2));
   });
 });
 

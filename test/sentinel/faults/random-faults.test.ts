@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
-import { plans, live } from '../../kit/worlds/random-faults.js';
+import { plans, live, runs } from '../../kit/worlds/random-faults.js';
 import type { World } from '../../../src/simulator/world/world.js';
 import {
   hasNoChangeUnderway,
@@ -13,26 +13,23 @@ import {
 /** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 5000;
 
-/** How many random plans are played. `CORE_RUNS=1000` plays more. */
-const RUNS = Number(process.env['CORE_RUNS'] ?? 60);
-
 /** The checkers of the world and the invariants of the core throw as soon as a fault leads to a contradiction. */
 describe('under random faults', () => {
   it('three monitors never contradict each other and end with one master', () => {
     fc.assert(
       fc.property(plans(3, 16), (leadership) => endsWell(live(leadership, {}))),
-      { numRuns: RUNS },
+      runs(1),
     );
   });
 
   it('five monitors never contradict each other and end with one master', () => {
     const property = fc.property(plans(5, 16), (leadership) => endsWell(live(leadership, { monitors: 5, servers: 5 })));
-    fc.assert(property, { numRuns: Math.ceil(RUNS / 3) });
+    fc.assert(property, runs(1 / 3));
   });
 
   it('two servers and an arbiter never contradict each other and end with one master', () => {
     const property = fc.property(plans(2, 16), (leadership) => endsWell(live(leadership, { monitors: 3, servers: 2 })));
-    fc.assert(property, { numRuns: Math.ceil(RUNS / 3) });
+    fc.assert(property, runs(1 / 3));
   });
 
   it('the same seed gives the same effects, byte by byte', () => {
@@ -41,7 +38,7 @@ describe('under random faults', () => {
       expect(second.trace).to.deep.equal(first.trace);
       expect(first.trace?.length).to.be.greaterThan(10);
     });
-    fc.assert(property, { numRuns: 15 });
+    fc.assert(property, runs(1 / 4));
   });
 });
 
