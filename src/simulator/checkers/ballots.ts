@@ -18,7 +18,7 @@ export function watchBallots(site: Site): Observer {
     stood: new Set([0]),
   };
   return {
-    onForgotten: ({ monitor }) => forget(book, monitor),
+    onForgotten: ({ monitor }) => forget(book, monitor, site),
     onStored: (host, record) => {
       checkPromise(book, host, record);
       if (record.table !== null) checkText(book, record.table);
@@ -36,12 +36,17 @@ export function watchBallots(site: Site): Observer {
 }
 
 /**
- * The monitor must not vote for another candidate after its restart. Votes for itself are dropped: the process that
- * counted them is gone.
+ * The monitor must not vote for another candidate after its restart. A vote is dropped only if the process that counted
+ * it is gone: that of the monitor itself, or of a candidate that crashed before the epoch was on its disk.
  */
-function forget({ promised, votes }: Book, monitor: MonitorId): void {
+function forget({ promised, votes, stood }: Book, monitor: MonitorId, site: Site): void {
   promised.delete(monitor);
-  for (const [key, candidate] of votes) if (candidate === monitor && key.startsWith(`${monitor} `)) votes.delete(key);
+  for (const epoch of stood) {
+    const candidate = votes.get(`${monitor} ${epoch}`);
+    const host = candidate === undefined ? undefined : site.hosts.get(candidate);
+    const known = (host?.state?.record ?? host?.disk)?.promised ?? epoch;
+    if (candidate === monitor || known < epoch) votes.delete(`${monitor} ${epoch}`);
+  }
 }
 
 interface Book {
