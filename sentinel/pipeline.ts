@@ -37,7 +37,7 @@ export function pushEffects(pipeline: Pipeline, effects: readonly Effect[], perf
     if (effect.kind === 'persist') {
       pipeline.next = effect.record;
       beginWrite(pipeline, performer);
-    } else if (!isPromise(effect)) performer.perform(effect);
+    } else if (!isPromise(effect) && !isAdmission(effect)) performer.perform(effect);
     else if (pipeline.next !== null) pipeline.afterNext.push(effect);
     else if (pipeline.writing !== null) pipeline.afterWriting.push(effect);
     else performer.perform(effect);
@@ -58,12 +58,22 @@ export function endWrite(pipeline: Pipeline, isStored: boolean, performer: Perfo
 
 /**
  * Whether other monitors rely on the message even after a crash of this one: a granted vote, or the confirmation that a
- * table is stored. No other message has to wait for the disk.
+ * table is stored.
  */
 export function isPromise(effect: Effect): boolean {
   if (effect.kind !== 'send') return false;
   const { message } = effect;
   return (message.kind === 'vote' && message.isGranted) || (message.kind === 'written' && message.isStored);
+}
+
+/**
+ * Whether the message tells a change of voters to a monitor that has no vote yet. That is a promise, too: if the sender
+ * forgot the change in a crash, a new member might wait for voters that do not know it.
+ */
+function isAdmission(effect: Effect): boolean {
+  if (effect.kind !== 'send' || (effect.message.kind !== 'write' && effect.message.kind !== 'table')) return false;
+  const { voters, next } = effect.message.table;
+  return next !== null && !voters.includes(effect.to);
 }
 
 function beginWrite(pipeline: Pipeline, performer: Performer): void {

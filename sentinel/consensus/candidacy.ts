@@ -3,10 +3,10 @@ import { highestKnown } from './epoch-check.js';
 import type { Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isFencedHere } from '../fencing/guard.js';
-import { keptMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
+import { isOutOfUse, keptMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
 import { canLead, isEnough, isPresent, keeperOf, needed, usableVoters } from '../members/members.js';
 import { countAgreeing, isWellReached } from '../detection/verdict.js';
-import { candidateStepMs, electionMs } from '../members/pace.js';
+import { candidateStepMs, voteDelayMs } from '../members/pace.js';
 import { roll } from '../state/random.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -22,7 +22,7 @@ import {
   soleMaster,
   successors,
 } from '../detection/successor.js';
-import { compareTables } from '../model/table.js';
+import { compareTables, isAtRest } from '../model/table.js';
 import type { Table } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -33,11 +33,32 @@ const JITTER_MS = 40;
 
 /** Why this monitor should stand for election now; null when no election is needed, or it may not stand. */
 export function causeToLead(state: State): Cause | null {
-  if (state.now < Math.max(state.standDownUntilMs, state.pace.restUntilMs)) return null;
+  if (isStandingDown(state) || isResting(state)) return null;
   if (isVoting(state) || mayRivalWin(state)) return null;
   const cause = causeToStand(state);
   if (cause === null || !canLead(state) || leaseForbids(state, state.config.self) !== null) return null;
   return isEnough(state, (voter) => isPresent(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
+}
+
+/** Whether this monitor leaves the work to another one. A lost master does not wait for a leader that has finished. */
+function isStandingDown(state: State): boolean {
+  const { table, promised } = state.record;
+  if (state.now >= state.standDownUntilMs) return false;
+  return table === null || !isAtRest(table) || promised > table.epoch || masterLostAtMs(state) === null;
+}
+
+/** Whether this monitor still waits after a failed attempt. The loss of the master since then ends the wait. */
+function isResting(state: State): boolean {
+  const { restUntilMs, failedAtMs } = state.pace;
+  return state.now < restUntilMs && (masterLostAtMs(state) ?? failedAtMs) <= failedAtMs;
+}
+
+/** Since when the master is down; null unless the quorum agrees, and if it only lacks a lease. */
+function masterLostAtMs(state: State): number | null {
+  const { table } = state.record;
+  if (table === null || !state.isOdown) return null;
+  const health = healthOf(state, table.master);
+  return isOutOfUse(health) ? health.downSinceMs : null;
 }
 
 /**
@@ -49,7 +70,7 @@ function isBoundElsewhere(state: State, voter: MonitorId): boolean {
   const promise = peer?.heartbeat?.promise ?? null;
   if (promise === null || !isRuleOn(state.config, 'lease-promise')) return false;
   if (isPresent(state, promise.keeper) || state.peers.get(promise.keeper)?.hasClosed === true) return false;
-  return (peer?.heardAtMs ?? 0) + promise.leftMs - state.now >= electionMs(state) / 2;
+  return (peer?.heardAtMs ?? 0) + promise.leftMs - state.now >= voteDelayMs(state);
 }
 
 /** Whether this monitor is still writing its vote for another candidate to disk. */

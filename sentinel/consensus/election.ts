@@ -7,7 +7,7 @@ import { isSameElectorate } from '../members/membership.js';
 import type { Vote, VoteRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { isFencedHere } from '../fencing/guard.js';
-import { electionMs, patienceMs } from '../members/pace.js';
+import { patienceMs, voteDelayMs } from '../members/pace.js';
 import { onTable } from './table-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, save, send, sendAll } from '../state/state.js';
@@ -66,7 +66,7 @@ export function answerWaiting(state: State): void {
  * the answer, as it would on a slow network. A refusal would cost another election.
  */
 function isSoonFree(state: State, refusal: VoteRefusal | null): boolean {
-  return refusal !== null && 'leftMs' in refusal && refusal.leftMs < electionMs(state) / 2;
+  return refusal !== null && 'leftMs' in refusal && refusal.leftMs < voteDelayMs(state);
 }
 
 function decideVote(state: State, from: MonitorId, { epoch, refusal }: Pick<Vote, 'epoch' | 'refusal'>): void {

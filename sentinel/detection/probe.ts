@@ -208,7 +208,7 @@ function leaseOf(state: State, keeper: MonitorId | null): Standpoint['lease'] {
  * Whether the master has come back without its data. A replica that still has the data must then take its place, before
  * it copies the empty data set.
  */
-function hasLostData(state: State, health: ServerHealth): boolean {
+export function hasLostData(state: State, health: ServerHealth): boolean {
   const { table } = state.record;
   if (table?.master !== health.server || isAlone(state)) return false;
   return health.report?.role === 'master' && lacksData(state, health.report);

@@ -177,7 +177,9 @@ function patienceOf(state: State): { askMs: number; limitMs: number } {
 function isLeftAlone(state: State, server: ServerId): boolean {
   if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
   const health = healthOf(state, server);
-  if (health.report === null && !health.isDown) return true;
+  // A master that has hung since this monitor started may be open when it wakes up.
+  const isRisk = health.answeredAtMs === null && keptMaster(state) === server && !holdsLease(state);
+  if (health.report === null && !health.isDown && !isRisk) return true;
   if (isRegaining(state) && (keptMaster(state) === server || state.record.table === null)) return true;
   return state.record.table === null && !isFounded(state) && mayBeSoleMaster(state, server);
 }

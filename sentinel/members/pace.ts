@@ -146,6 +146,11 @@ export function electionMs(state: State): number {
   return (state.periods.electionMs + 3 * agreementMs(state)) * patienceFactor(state);
 }
 
+/** How long a voter may let a candidate wait for the end of a promise. */
+export function voteDelayMs(state: State): number {
+  return electionMs(state) / 2;
+}
+
 /** How long the other monitors wait for a silent candidate or leader before they stand themselves. */
 export function patienceMs(state: State): number {
   return state.periods.patienceMs + 3 * agreementMs(state);

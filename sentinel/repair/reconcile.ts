@@ -1,13 +1,13 @@
 import type { LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { canActOn, canLead, isEnough, isPresent, keeperOf, serversOf, usableVoters } from '../members/members.js';
+import { canActOn, isPresent, keeperOf, neededOf, serversOf, settledVoters, usableVoters } from '../members/members.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { forgetHistory, mayFollow, mayHoldMore } from './keep-history.js';
 import { announce, emit } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { compareTables } from '../model/table.js';
 import type { Table } from '../model/table.js';
-import { lacksData } from '../detection/probe.js';
+import { hasLostData } from '../detection/probe.js';
 import { isReachable } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -18,10 +18,8 @@ const ORDER_MS = 5000;
 export function correctServers(state: State): void {
   const { table } = state.record;
   if (table?.phase !== 'stable' || !isAtRest(state) || !isAnythingOdd(state, table)) return;
-  const { report } = healthOf(state, table.master);
   // A server that follows a master without the data would delete its own.
-  if (report?.role === 'master' && lacksData(state, report)) return;
-  if (!canLead(state) || !isConfirmed(state, table)) return;
+  if (hasLostData(state, healthOf(state, table.master)) || !isConfirmed(state, table)) return;
   for (const server of serversOf(state)) {
     if (server === table.master) forgetHistory(state, server);
     else if (isAsInTable(state, server, table)) noteAgreement(state, server);
@@ -38,8 +36,9 @@ const AT_REST: ReadonlySet<LeadershipState> = new Set<LeadershipState>([
   'unfencing',
 ]);
 
-function isAtRest({ leadership: { state } }: State): boolean {
-  return AT_REST.has(state);
+/** A change of members leaves the master as it is, and may take long. */
+function isAtRest({ leadership }: State): boolean {
+  return AT_REST.has(leadership.state) || ('task' in leadership && leadership.task.kind === 'members');
 }
 
 /** Whether any server differs from the table. Nearly always none does, and then the voters need not be counted. */
@@ -51,14 +50,16 @@ function isAnythingOdd(state: State, table: Table): boolean {
 
 /**
  * Whether a majority has this table, and no monitor that is present has a newer one. With an old table, a monitor that
- * was away would undo what the others did meanwhile.
+ * was away would undo what the others did meanwhile. While the voters change, a majority of the old ones is enough: it
+ * shares a voter with every majority of the new ones.
  */
 function isConfirmed(state: State, table: Table): boolean {
   const usable = usableVoters(state);
   const orderOf = (voter: MonitorId): number =>
     voter === state.config.self ? 0 : compareTables(table, state.peers.get(voter)?.heartbeat?.version ?? null);
-  const hasIt = (voter: MonitorId): boolean => usable.includes(voter) && orderOf(voter) === 0;
-  return usable.every((voter) => orderOf(voter) >= 0) && isEnough(state, hasIt);
+  if (!usable.includes(state.config.self) || usable.some((voter) => orderOf(voter) < 0)) return false;
+  const voters = settledVoters(state);
+  return voters.filter((voter) => usable.includes(voter) && orderOf(voter) === 0).length >= neededOf(state, voters);
 }
 
 function isAsInTable(state: State, server: ServerId, table: Table): boolean {

@@ -22,6 +22,15 @@ describe('a simulated world', () => {
     expectSound(202_001_079, { hasMemberChanges: true });
   });
 
+  for (const [seed, what] of [
+    [612_265_855, 'an old master without a keeper returns during a change of members'],
+    [612_267_545, 'a keeper starts beside a master that hangs'],
+    [612_254_301, 'the only voter crashes while it adds a second one'],
+    [612_268_916, 'the master dies soon after an election on slow disks'],
+  ] as const) {
+    it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
+  }
+
   it('is the same each time that its seed is played', () => {
     for (const seed of [3, 14]) {
       const [first, second] = [0, 1].map(() => runSeed(drawScenario(seed, ANY_WORLD), { isLogged: true }));
