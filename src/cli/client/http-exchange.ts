@@ -1,6 +1,5 @@
-import { request as startPlain } from 'node:http';
-import type { Agent, ClientRequest, IncomingMessage } from 'node:http';
-import { request as startSecure } from 'node:https';
+import { Agent, request as startRequest } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { joinAddress } from '../../endpoint/host-port.js';
 import type { Address } from '../../endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
@@ -34,6 +33,14 @@ export interface Answer {
 const ANSWER_LIMIT_MS = 2000;
 const BODY_LIMIT_BYTES = 16 * 1024 * 1024;
 
+/** One connection for many questions. TLS is loaded only if it is used, because that takes time at each start. */
+export async function createAgent(tls: Exchange['tls']): Promise<Agent> {
+  const options = { keepAlive: true, maxSockets: 1 };
+  if (tls === null) return new Agent(options);
+  const https = await import('node:https');
+  return new https.Agent({ ...options, ca: tls.ca ?? undefined });
+}
+
 /**
  * One request and its whole answer. Rejects with AppError E_UNREACHABLE when certainly nothing was changed, and with
  * E_TIMEOUT when a change was sent but its result is not known.
@@ -43,8 +50,8 @@ export function exchange(question: Exchange): Promise<Answer> {
   const isChange = payload !== null;
   let isSent = false;
   return new Promise<Answer>((resolve, reject) => {
-    const options = { ...monitor, agent, method, path, headers };
-    const request = tls === null ? startPlain(options) : startSecure({ ...options, ca: tls.ca ?? undefined });
+    const protocol = tls === null ? 'http:' : 'https:';
+    const request = startRequest({ ...monitor, protocol, agent, method, path, headers });
     const endAfter = (ms: number) =>
       timers.after(ms, () => request.destroy(new Error(`no answer within ${ms / 1000}s`)));
     let cancel = endAfter(ANSWER_LIMIT_MS);

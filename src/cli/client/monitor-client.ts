@@ -1,13 +1,11 @@
-import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
 import type { Address } from '../../endpoint/host-port.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 import { digestOf, signRequest } from '../../api/signature.js';
 import { USER_HEADER } from '../../api/signed-request.js';
 import { errorAnswer, nonceAnswer } from './answer-shapes.js';
-import { exchange } from './http-exchange.js';
-import type { Answer } from './http-exchange.js';
+import { createAgent, exchange } from './http-exchange.js';
+import type { Answer, Exchange } from './http-exchange.js';
 import type { Operator } from './operator.js';
 import type { Read } from './shape.js';
 
@@ -45,11 +43,11 @@ const CHANGE_LIMIT_MS = 60_000;
 
 /** Connects at the first question, not before. */
 export function createMonitorClient({ monitor, operator, timers }: MonitorClientOptions): MonitorClient {
-  const Agent = operator.tls === null ? HttpAgent : HttpsAgent;
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  const way = { monitor, tls: operator.tls, agent, timers };
+  const agent = createAgent(operator.tls);
+  const send = async (question: Omit<Exchange, 'monitor' | 'tls' | 'agent' | 'timers'>): Promise<Answer> =>
+    await exchange({ monitor, tls: operator.tls, agent: await agent, timers, ...question });
   const ask = (path: string, headers = {}, limitMs: number | null = null): Promise<Answer> =>
-    exchange({ ...way, method: 'GET', path, headers, payload: null, limitMs });
+    send({ method: 'GET', path, headers, payload: null, limitMs });
   /**
    * Signs one request with a nonce of the monitor. If another program answers there, it learns nothing that it could
    * use later.
@@ -72,9 +70,9 @@ export function createMonitorClient({ monitor, operator, timers }: MonitorClient
       const length = String(Buffer.byteLength(payload));
       const access = await authorize(method, path, payload);
       const headers = { ...access, 'Content-Type': 'application/json', 'Content-Length': length };
-      return understand(await exchange({ ...way, method, path, headers, payload, limitMs: CHANGE_LIMIT_MS }), read);
+      return understand(await send({ method, path, headers, payload, limitMs: CHANGE_LIMIT_MS }), read);
     },
-    close: () => agent.destroy(),
+    close: () => void agent.then((made) => made.destroy()),
   };
 }
 
