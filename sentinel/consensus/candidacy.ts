@@ -1,12 +1,12 @@
 import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
-import type { Cause, Looking } from '../state/leadership.js';
+import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { isOutOfUse, keptMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
 import { canLead, isEnough, isPresent, keeperOf, needed, usableVoters } from '../members/members.js';
 import { countAgreeing, isWellReached } from '../detection/verdict.js';
-import { candidateStepMs, voteDelayMs } from '../members/pace.js';
+import { candidateStepMs, patienceMs, voteDelayMs } from '../members/pace.js';
 import { roll } from '../state/random.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -176,6 +176,17 @@ function despair(state: State, leadership: Looking): void {
   if (leadership.hasDespaired) return;
   leadership.hasDespaired = true;
   announce(state, { kind: 'noSuccessor' });
+}
+
+/**
+ * How long a candidate waits after a lost election. Rivals that have split the votes stand again in the order of their
+ * addresses, so far apart that each hears the one before it.
+ */
+export function restAfterDefeatMs(state: State, { votes }: Campaigning): number {
+  const rivals = [...votes.values()].map(({ refusal }) => (refusal?.kind === 'epochPromised' ? refusal.to : null));
+  const ahead = new Set(rivals.filter((rival) => rival !== null && rival < state.config.self)).size;
+  const stepMs = candidateStepMs(state);
+  return patienceMs(state) + 2 * ahead * stepMs + roll(state.random, stepMs);
 }
 
 function waitMs(state: State, cause: Cause): number {

@@ -73,7 +73,11 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   checkMemory(state, from, beat);
   noteProof(state, from, peer);
   noteLeader(state, beat);
-  if (!wasLive) announce(state, { kind: 'monitorHeard', monitor: from });
+  if (!wasLive) {
+    announce(state, { kind: 'monitorHeard', monitor: from });
+    // Leaders pass over the server of a keeper that hears no majority.
+    state.isHeartbeatDue = true;
+  }
   tellNewerTable(state, from, peer);
   const { table } = state.record;
   if (compareTables(table, beat.version) === 0) onSameTable(state, from);

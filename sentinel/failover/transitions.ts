@@ -33,8 +33,8 @@ import {
   onPromotionFailed,
   openUnkept,
 } from './promotion.js';
-import { candidateStepMs, patienceMs, restAfterFailure } from '../members/pace.js';
-import { roll } from '../state/random.js';
+import { restAfterFailure } from '../members/pace.js';
+import { restAfterDefeatMs } from '../consensus/candidacy.js';
 import { resendWrite } from '../consensus/table-write.js';
 import type { RefusedVote, Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
@@ -237,7 +237,7 @@ function loseElection(state: State, leadership: Campaigning, event: On<'notElect
   if (waitMs > 0) postponeRequests(state, waitMs);
   else endRequests(state, { kind: 'notElected', refusals: event.refusals });
   if (waitMs > 0) state.standDownUntilMs = state.now + waitMs;
-  else restAfterFailure(state, patienceMs(state) + roll(state.random, candidateStepMs(state)));
+  else restAfterFailure(state, restAfterDefeatMs(state, leadership));
   return { state: 'idle' };
 }
 

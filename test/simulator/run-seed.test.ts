@@ -27,6 +27,8 @@ describe('a simulated world', () => {
     [612_267_545, 'a keeper starts beside a master that hangs'],
     [612_254_301, 'the only voter crashes while it adds a second one'],
     [612_268_916, 'the master dies soon after an election on slow disks'],
+    [813_001_706, 'the keeper of the best replica has only just started'],
+    [813_001_710, 'two candidates split the votes on slow links'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
   }
