@@ -28,8 +28,8 @@ export interface Supervisor {
   readonly startedUnixMs: number;
   /** Names of the groups in the order of the configuration. */
   groupNames(): readonly string[];
-  /** Undefined for an unknown group. */
-  picture(group: string): GroupPicture | undefined;
+  /** Undefined for an unknown group. The picture may be `mostAgeMs` old if the group has had no event since. */
+  picture(group: string, mostAgeMs?: number): GroupPicture | undefined;
   settings(group: string): GroupSettings | undefined;
   /** What would happen in the group now; null where the servers elect their master themselves. */
   forecast(group: string): Forecast | null;

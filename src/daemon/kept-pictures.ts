@@ -10,15 +10,15 @@ const LIFE = { least: 10, ofEachGroup: 1 };
  * it is read. `close` stops listening to changes.
  */
 export function keepPictures(supervisor: Supervisor, timers: Timers): { supervisor: Supervisor; close: () => void } {
-  const kept = new Map<string, { readonly picture: GroupPicture | undefined; readonly untilMs: number }>();
+  const kept = new Map<string, { readonly picture: GroupPicture | undefined; readonly atMs: number }>();
   const lifeMs = Math.max(LIFE.least, LIFE.ofEachGroup * supervisor.groupNames().length);
   const close = supervisor.listen((group) => kept.delete(group));
-  const picture = (group: string): GroupPicture | undefined => {
+  const picture = (group: string, mostAgeMs = 0): GroupPicture | undefined => {
     const nowMs = timers.nowMs();
     const last = kept.get(group);
-    if (last !== undefined && nowMs < last.untilMs) return last.picture;
+    if (last !== undefined && nowMs - last.atMs < Math.max(lifeMs, mostAgeMs)) return last.picture;
     const made = supervisor.picture(group);
-    if (made !== undefined) kept.set(group, { picture: made, untilMs: nowMs + lifeMs });
+    if (made !== undefined) kept.set(group, { picture: made, atMs: nowMs });
     return made;
   };
   return { supervisor: { ...supervisor, picture }, close };

@@ -61,8 +61,28 @@ export const systemTimers: Timers = {
   },
 };
 
+/** How long one reading of the processor time is used, in ms. */
+const READING_MS = 0.5;
+
+/**
+ * To read the processor time costs as much as a small request. So for a moment after each reading the process is assumed
+ * to run without a break. The result never goes back.
+ */
+export function createProcessorClock(readMs: () => number, monotonicMs: () => number): () => number {
+  let reading = { ms: 0, atMs: Number.NEGATIVE_INFINITY };
+  let toldMs = 0;
+  return () => {
+    const now = monotonicMs();
+    if (now - reading.atMs > READING_MS) reading = { ms: readMs(), atMs: now };
+    toldMs = Math.max(toldMs, reading.ms + now - reading.atMs);
+    return toldMs;
+  };
+}
+
 /** Processor time that this process has used, in ms. It stands still while other processes have the processor. */
-export function processorMs(): number {
+export const processorMs = createProcessorClock(readProcessorMs, () => performance.now());
+
+function readProcessorMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
 }

@@ -16,8 +16,8 @@ describe('the cached state of the groups for clients', () => {
       return fake.pictures.find((picture) => picture.group === group);
     };
     const { supervisor, close } = keepPictures(fake, timers);
-    const lookAgain = () => {
-      supervisor.picture('telemetry');
+    const lookAgain = (mostAgeMs = 0) => {
+      supervisor.picture('telemetry', mostAgeMs);
       return made;
     };
     return { timers, fake, close, lookAgain };
@@ -41,6 +41,16 @@ describe('the cached state of the groups for clients', () => {
     expect(lookAgain()).to.equal(2);
     close();
     expect(fake.listeners.size).to.equal(0);
+  });
+
+  it('may be older for a client that allows it, but never older than an event', () => {
+    const { timers, fake, lookAgain } = setUp();
+    lookAgain();
+    timers.advance(99);
+    expect(lookAgain(100)).to.equal(1);
+    expect(lookAgain()).to.equal(2);
+    fake.announce('telemetry', { kind: 'groupReset' });
+    expect(lookAgain(100)).to.equal(3);
   });
 
   it('is kept for longer when there are many groups', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createNow } from '../../src/platform/timers.js';
+import { createNow, createProcessorClock } from '../../src/platform/timers.js';
 
 describe('the clock', () => {
   const start = () => {
@@ -49,5 +49,20 @@ describe('the clock', () => {
     clocks.uptime -= 10;
     clocks.wall += 500;
     expect(nowMs()).to.be.at.least(before);
+  });
+});
+
+describe('the clock of processor time', () => {
+  it('estimates short times, reads long ones, and never goes back', () => {
+    let clocks = { usedMs: 0, nowMs: 0 };
+    const processorMs = createProcessorClock(
+      () => clocks.usedMs,
+      () => clocks.nowMs,
+    );
+    const at = (nowMs: number, usedMs: number): number => {
+      clocks = { usedMs, nowMs };
+      return processorMs();
+    };
+    expect([at(0, 10), at(0.25, 10), at(50, 10), at(100, 13)]).to.deep.equal([10, 10.25, 10.25, 13]);
   });
 });

@@ -82,7 +82,10 @@ function pingWord(own: OwnServer | null): 'ok' | 'standby' | 'down' {
 
 type Judge = (picture: GroupPicture) => { readonly status: number; readonly body: object | string };
 
-/** Each request is judged by the present picture, also one that gets a repeated answer. */
+/** Changes without an event, such as a growing lag, may reach a repeated answer this late. */
+const PICTURE_AGE_MS = 100;
+
+/** Each request is judged again, also one that gets a repeated answer. */
 function createAnswering(supervisor: Supervisor) {
   return (request: Request, response: Response, group: string, judge: Judge): void => {
     let judged = findPicture(supervisor, group);
@@ -90,7 +93,7 @@ function createAnswering(supervisor: Supervisor) {
     if (request.socket instanceof Gate && !response.shouldKeepAlive) {
       const told = JSON.stringify({ status, body });
       request.socket.repeatAnswer(() => {
-        const picture = supervisor.picture(group);
+        const picture = supervisor.picture(group, PICTURE_AGE_MS);
         if (picture !== undefined && picture !== judged && JSON.stringify(judge(picture)) === told) judged = picture;
         return picture === judged;
       });
