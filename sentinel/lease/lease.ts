@@ -54,7 +54,10 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
   const { lease } = state;
   noteLength(state, lengthMs);
   lease.asked.set(seq, { atMs: state.now, lengthMs });
-  lease.asked.delete(seq - MOST_ASKED);
+  for (const [older, asked] of lease.asked) {
+    if (state.now < asked.atMs + asked.lengthMs) break;
+    lease.asked.delete(older);
+  }
   promise(state, { keeper: state.config.self, lengthMs, table });
   countLease(state);
   return { lengthMs };
@@ -69,9 +72,6 @@ function mayGetLease(state: State, { epoch }: Table): boolean {
     voter === state.config.self ? state.record.promised : (state.peers.get(voter)?.heartbeat?.promised ?? 0);
   return isEnough(state, (voter) => isPresent(state, voter) && promisedBy(voter) <= epoch);
 }
-
-/** How many requests may wait for an answer at the same time. */
-const MOST_ASKED = 32;
 
 /** Whether the server is down for another reason than a fence. A fenced master is healthy: it only lacks a lease. */
 export function isOutOfUse({ isDown, evidence }: ServerHealth): boolean {

@@ -6,14 +6,17 @@ import type { DurableRecord } from '../model/record.js';
 import { healthOf } from '../state/server-health.js';
 import type { Peer, State } from '../state/state.js';
 
-/** How many sent heartbeats are remembered until their echo comes. */
-const MOST_SENT = 32;
+/** How long a sent heartbeat is remembered until its echo comes, in ms. */
+const ECHO_MS = 20_000;
 
 /** The number of a heartbeat that leaves now. */
 export function nextSeq({ pace, now }: State): number {
   pace.seq += 1;
   pace.sentAtMs.set(pace.seq, now);
-  pace.sentAtMs.delete(pace.seq - MOST_SENT);
+  for (const [seq, atMs] of pace.sentAtMs) {
+    if (now - atMs <= ECHO_MS) break;
+    pace.sentAtMs.delete(seq);
+  }
   return pace.seq;
 }
 

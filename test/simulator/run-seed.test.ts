@@ -29,6 +29,7 @@ describe('a simulated world', () => {
     [612_268_916, 'the master dies soon after an election on slow disks'],
     [813_001_706, 'the keeper of the best replica has only just started'],
     [813_001_710, 'two candidates split the votes on slow links'],
+    [813_007_952, 'many heartbeats are sent before the first echo comes'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
   }
