@@ -78,6 +78,7 @@ export function create(config: CoreConfig, start: Start): State {
     unguardedSinceMs: null,
     untoldSwitch: null,
     isOdown: false,
+    isToldOdown: false,
     nextHeartbeatAtMs: start.now,
     isHeartbeatDue: true,
     floorSavedAtMs: start.now,

@@ -182,6 +182,7 @@ function adopt(state: State, table: Table, from: MonitorId | null, extra: Partia
   if (isNewReign(before, table)) probeSoon(state, table.master);
   if (isNewMaster) {
     state.isOdown = false;
+    state.isToldOdown = false;
     state.reignSinceMs = state.now;
     dropLease(state);
     if (from !== null) onSameTable(state, from);

@@ -1,5 +1,4 @@
 import { withAncestors } from './ancestors.js';
-import type { Happening } from '../model/announcement.js';
 import { judge, missingMs, onProbed, suspicionMs } from '../state/detector.js';
 import type { ServerHealth, Standpoint } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
@@ -116,10 +115,9 @@ function isAtRest({ corrections, leadership, guard, isBlank, record, requests, u
 /** Judges anew whether each server is down, and announces what has changed. */
 export function judgeAll(state: State): void {
   for (const health of state.serverHealth.values()) {
-    const wasDown = health.isDown;
     maybeAcceptLoss(state, health);
     if (judge(health, standpoint(state, health), state)) state.isHeartbeatDue = true;
-    if (health.isDown !== wasDown) announce(state, sdownEvent(health));
+    maybeTellHealth(state, health);
     maybeCallPeers(state, health);
   }
 }
@@ -253,9 +251,14 @@ function isWorse(
   return master.report?.hasData === true || report.hasData === false;
 }
 
-function sdownEvent(health: ServerHealth): Happening {
-  if (!health.isDown) return { kind: 'serverUp', server: health.server };
-  return { kind: 'serverDown', server: health.server, evidence: health.evidence ?? 'silent' };
+function maybeTellHealth(state: State, health: ServerHealth): void {
+  const { server, isDown, evidence } = health;
+  if (isDown === health.isToldDown || (!isDown && health.isForgotten)) return;
+  health.isToldDown = isDown;
+  announce(
+    state,
+    isDown ? { kind: 'serverDown', server, evidence: evidence ?? 'silent' } : { kind: 'serverUp', server },
+  );
 }
 
 /** A keeper whose server does not answer asks the other monitors to probe it, so that their waiting time begins now. */

@@ -56,8 +56,8 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
   if (!isActedOn) return 'no-monitor';
   if (report.priority === 0) return 'priority-0';
   if (hasNeverSynced(report, rules.floor)) return 'never-synced';
-  if (linkDownMs(report) > rules.maxLinkDownMs) return 'link-down-too-long';
   if (missingBytes(report, rules.floor) > rules.maxLagBytes) return 'too-far-behind';
+  if (linkDownMs(report) > rules.maxLinkDownMs) return 'link-down-too-long';
   return null;
 }
 

@@ -2,6 +2,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { isEnough, isLive, isNewlyLinked, quorumOf, votersOf } from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
 import { healthOf, viewOf } from '../state/server-health.js';
+import { currentPause } from '../state/pause.js';
 import { announce } from '../state/state.js';
 import type { State } from '../state/state.js';
 
@@ -74,10 +75,20 @@ export function isServerOdown(state: State, server: ServerId): boolean {
 /** Brings the quorum's verdict of the master up to date. */
 export function judgeMaster(state: State): void {
   const master = state.record.table?.master ?? null;
-  const isOdown = master !== null && isServerOdown(state, master);
-  if (isOdown === state.isOdown || master === null) return;
-  state.isOdown = isOdown;
-  const agreeing = countAgreeing(state, master);
-  if (isOdown) announce(state, { kind: 'masterDown', server: master, agreeing, quorum: quorumOf(state) });
-  else announce(state, { kind: 'masterUp', server: master });
+  if (master === null) return;
+  state.isOdown = isServerOdown(state, master);
+  if (state.isOdown === state.isToldOdown) return;
+  const { isToldDown, answeredAtMs } = healthOf(state, master);
+  // A quorum that falls apart, or a monitor that was paused, does not bring the master back.
+  if (!state.isOdown && isToldDown) return;
+  state.isToldOdown = state.isOdown;
+  if (!state.isOdown) return announce(state, { kind: 'masterUp', server: master });
+  announce(state, {
+    kind: 'masterDown',
+    server: master,
+    agreeing: countAgreeing(state, master),
+    quorum: quorumOf(state),
+    ...(answeredAtMs === null ? {} : { silentMs: Math.round(state.now - answeredAtMs) }),
+    isPaused: currentPause(state) !== null,
+  });
 }

@@ -45,7 +45,16 @@ type ServerEvent =
   | { readonly kind: 'serverDown'; readonly server: ServerId; readonly evidence: Evidence }
   | { readonly kind: 'serverUp'; readonly server: ServerId }
   /** The quorum finds the master down (odown): `agreeing` monitors, of which `quorum` were needed. */
-  | { readonly kind: 'masterDown'; readonly server: ServerId; readonly agreeing: number; readonly quorum: number }
+  | {
+      readonly kind: 'masterDown';
+      readonly server: ServerId;
+      readonly agreeing: number;
+      readonly quorum: number;
+      /** Time since its last answer to this monitor, if there was one. */
+      readonly silentMs?: number;
+      /** Whether automatic failovers are paused. */
+      readonly isPaused?: boolean;
+    }
   | { readonly kind: 'masterUp'; readonly server: ServerId }
   /** The server has a new process. */
   | { readonly kind: 'serverRestarted'; readonly server: ServerId }

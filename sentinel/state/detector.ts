@@ -43,6 +43,10 @@ export interface ServerHealth {
   evidence: Evidence | null;
   isDown: boolean;
   downSinceMs: number | null;
+  /** Whether this monitor was paused, and has had no answer since. If the server is not down, that means nothing then. */
+  isForgotten: boolean;
+  /** Whether the last announcement said that it is down. */
+  isToldDown: boolean;
 }
 
 /** A server that was never probed; the first probe is due at once. */
@@ -70,6 +74,8 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     evidence: null,
     isDown: false,
     downSinceMs: null,
+    isForgotten: false,
+    isToldDown: false,
   };
 }
 
@@ -116,6 +122,7 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   health.refusedSinceMs = null;
   health.refusals = 0;
   health.hasCalled = false;
+  health.isForgotten = false;
   if (result.kind === 'alive') return;
   health.loadingSinceMs = result.kind === 'loading' ? (health.loadingSinceMs ?? now) : null;
   health.fault = result.kind === 'faulty' ? { kind: result.fault, detail: result.detail } : null;
@@ -151,6 +158,7 @@ export function forgetSilence(health: ServerHealth, now: number): void {
   health.refusedSinceMs = null;
   health.refusals = 0;
   health.nextProbeAtMs = now;
+  health.isForgotten = true;
 }
 
 interface Verdict {

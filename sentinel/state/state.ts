@@ -61,6 +61,8 @@ export interface State {
   untoldSwitch: UntoldSwitch | null;
   /** Whether the quorum finds the master down. */
   isOdown: boolean;
+  /** Whether the last announcement said so. */
+  isToldOdown: boolean;
   nextHeartbeatAtMs: number;
   /** Something in the views changed: peers hear it at the end of this step. */
   isHeartbeatDue: boolean;

@@ -39,9 +39,10 @@ export function replicasText(replicas: readonly JudgedReplica[], prospects: read
 
 /** How to promote the replica that lacks the fewest writes all the same; null if no replica merely lacks writes. */
 export function acceptLossText(prospects: readonly ServerProspect[]): string | null {
-  const losses = prospects
-    .filter(isExcluded)
-    .flatMap((each) => (each.unfit === 'too-far-behind' ? each.missingBytes : []));
+  const excluded = prospects.filter(isExcluded);
+  if (excluded.some(({ unfit }) => unfit === 'link-down-too-long'))
+    return 'accept the loss of the writes since it lost the master with: ts failover --accept-loss 1';
+  const losses = excluded.flatMap((each) => (each.unfit === 'too-far-behind' ? each.missingBytes : []));
   if (losses.length === 0) return null;
   const least = Math.min(...losses);
   return `accept the loss of ${sizeText(least)} with: ts failover --accept-loss ${least}`;

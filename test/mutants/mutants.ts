@@ -232,8 +232,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'servers are corrected only by a table that a majority has',
     'repair/reconcile.ts',
-    'orderOf(voter) >= 0) && isEnough(state, hasIt)',
-    'orderOf(voter) >= -1)',
+    ' || !isConfirmed(state, table)',
+    '',
   ),
   mutant(
     'a master that comes back without its data is not the master',

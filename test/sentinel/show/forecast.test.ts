@@ -33,7 +33,10 @@ describe('the forecast', () => {
 
   it('says of each server whether it would be promoted, and which limit it breaks', () => {
     const lab = Lab.well({ record: recordOf({ floor: at(9000) }) });
-    const isCutOff = { upstream: { master: S(5), isLinked: false, downMs: 70_000, isSyncing: false } };
+    const isCutOff = {
+      position: at(9000),
+      upstream: { master: S(5), isLinked: false, downMs: 70_000, isSyncing: false },
+    };
     lab.see(6, reportOf('replica')).see(7, reportOf('replica', isCutOff));
     const { servers } = forecast(lab.state);
     expect(servers).to.deep.equal([
