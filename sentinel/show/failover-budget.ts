@@ -13,9 +13,9 @@ import { withoutHost } from './without-host.js';
  * succeed the first time.
  */
 export interface FailoverBudget {
-  /** Until the quorum finds the master down. */
+  /** Until the quorum finds the master down, and the positions of the replicas are known. */
   readonly noticeMs: number;
-  /** From then until a monitor stands for election: the lease of the old master must have ended. */
+  /** Until the lease of the old master has ended, and a monitor stands for election. Runs beside `noticeMs`. */
   readonly fenceMs: number;
   /** Until a leader is elected, and its plan is on the disks of a majority. */
   readonly voteMs: number;
@@ -35,8 +35,8 @@ export function failoverBudget(state: State, master: ServerId): FailoverBudget |
   const boundMs = config.lease === null ? 0 : Math.max(askedLengthMs(after, config.lease), freeAtMs(after) - now);
   const openMs = config.lease === null ? 0 : TELL_LIMIT_MS;
   return {
-    noticeMs: Math.round(noticeMs),
-    fenceMs: Math.round(Math.max(0, boundMs - noticeMs) + positionWaitMs(after)),
+    noticeMs: Math.round(noticeMs + positionWaitMs(after)),
+    fenceMs: Math.round(boundMs + positionWaitMs(after)),
     voteMs: Math.round(electionMs(after) + writeMs(after)),
     promoteMs: Math.round(actionLimitMs(after, successor) + writeMs(after) + openMs),
     addressMs: config.hasVirtualAddress ? config.actionLimitMs : null,

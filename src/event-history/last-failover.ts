@@ -15,9 +15,12 @@ export function lastFailover(events: readonly EventDocument[]): FailoverTimes | 
   const last = events.slice(0, place).findLast((event) => LOSS.some((name) => isFrom(ended, event, name)));
   // An operator may have waited for a long time before the request.
   const isAsked = events.slice(place).some((event) => isRequestFor(ended, event));
-  const down = last?.event === 'master-down' && !isAsked ? last : undefined;
+  const down = last?.event === 'master-down' ? last : undefined;
+  const silentMs = down?.data['silent_ms'];
+  const hasWaited = isAsked || down?.data['is_paused'] === true;
   return {
-    fenceMs: down === undefined ? null : Math.max(0, Math.round(beganAtMs - Date.parse(down.at))),
+    noticeMs: typeof silentMs === 'number' ? silentMs : null,
+    fenceMs: down === undefined || hasWaited ? null : Math.max(0, Math.round(beganAtMs - Date.parse(down.at))),
     voteMs: Math.round(sum((phase) => VOTE.has(phase))),
     promoteMs: Math.round(sum((phase) => !VOTE.has(phase))),
     addressMs: addressMs(events, ended),

@@ -2,6 +2,7 @@ import * as z from 'zod/mini';
 import type { EventDocument } from '../api/documents/events/event.js';
 import type { TimelineEntry } from '../api/documents/events/timeline.js';
 import type { ErrorCode } from '../platform/errors.js';
+import { durationText } from '../values/measure-text.js';
 import { isDetail } from './details.js';
 import { oldNews } from './old-news.js';
 
@@ -43,8 +44,20 @@ export function timelineOf(events: readonly EventDocument[]): readonly TimelineE
     at: event.at,
     event: event.event,
     text: event.text,
-    details: (explanations.get(event) ?? []).map(({ text }) => text),
+    details: (explanations.get(event) ?? []).flatMap((each) => [each.text, ...waitBefore(each, events)]),
   }));
+}
+
+/** The phases of a failover begin with the election. A longer time without a master is told, too, in ms. */
+const NOTABLE_MS = 1000;
+
+function waitBefore(ended: EventDocument, events: readonly EventDocument[]): readonly string[] {
+  if (causeOf(ended) !== 'master-down') return [];
+  const down = events.findLast(
+    (each) => each.event === 'master-down' && each.told_by === ended.told_by && isOlder(each, ended),
+  );
+  const downMs = down === undefined ? 0 : msBetween(down, ended);
+  return downMs < NOTABLE_MS ? [] : [`the master had been found down ${durationText(downMs)} before`];
 }
 
 function isMasterChange({ event }: EventDocument): boolean {
@@ -56,20 +69,18 @@ export function withoutRepetitions(
   events: readonly EventDocument[],
   explanations: ReadonlySet<EventDocument> = new Set(),
 ): readonly EventDocument[] {
-  const told = new Map<string, number[]>();
-  const timesOf = (event: EventDocument): number[] => {
+  const told = new Map<string, { readonly first: EventDocument; readonly by: Set<string> }[]>();
+  const isNew = (event: EventDocument): boolean => {
     const times = told.get(reportOf(event)) ?? [];
     told.set(reportOf(event), times);
-    return times;
+    // If a monitor reports the same again, it has happened again.
+    const same = times.findLast(({ first, by }) => !by.has(event.told_by) && msBetween(first, event) < SAME_MS);
+    if (same === undefined) times.push({ first: event, by: new Set([event.told_by]) });
+    else same.by.add(event.told_by);
+    return same === undefined;
   };
-  for (const event of explanations) timesOf(event).push(Date.parse(event.at));
-  return events.filter((event) => {
-    const atMs = Date.parse(event.at);
-    const times = timesOf(event);
-    const isTold = times.some((each) => Math.abs(each - atMs) < SAME_MS);
-    if (!isTold) times.push(atMs);
-    return !isTold;
-  });
+  for (const event of explanations) isNew(event);
+  return events.filter(isNew);
 }
 
 /** Time between two events, by the clocks of the monitors that report them. */

@@ -28,7 +28,13 @@ describe('the times of the last failover', () => {
       ended(9000, { cause: 'handover' }),
       ended(9500, { outcome: 'deposed' }),
     ];
-    expect(lastFailover(events)).to.deep.equal({ fenceMs: 500, voteMs: 7, promoteMs: 31, addressMs: 15 });
+    expect(lastFailover(events)).to.deep.equal({
+      noticeMs: null,
+      fenceMs: 500,
+      voteMs: 7,
+      promoteMs: 31,
+      addressMs: 15,
+    });
   });
 
   it('have no time of the fence, if an operator asked for the failover, or if the loss was another one', () => {
@@ -40,6 +46,11 @@ describe('the times of the last failover', () => {
     expect(lastFailover([down, entry(6, 1200, { event: 'master-up' }).event, ended(900_000)])?.fenceMs).to.equal(null);
   });
 
+  it('do not count a pause as time of the fence', () => {
+    const down = entry(6, 1100, { event: 'master-down', data: { is_paused: true, silent_ms: 80 } }).event;
+    expect(lastFailover([down, ended(900_000)])).to.include({ noticeMs: 80, fenceMs: null });
+  });
+
   it('are unknown where there was none, or where its data have another form', () => {
     expect(lastFailover([])).to.equal(null);
     expect(lastFailover([ended(1000, { phases: 'many' })])).to.equal(null);
@@ -47,6 +58,7 @@ describe('the times of the last failover', () => {
 
   it('are found in the events of real monitors', () => {
     const times = lastFailover(twoFailovers());
+    expect(times?.noticeMs).to.be.within(1, 1000);
     expect(times?.fenceMs).to.be.within(0, 200);
     expect(times?.voteMs).to.be.within(1, 50);
     expect(times?.promoteMs).to.be.within(1, 50);

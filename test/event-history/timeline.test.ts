@@ -17,13 +17,30 @@ describe('the history for people', () => {
     }
   });
 
+  it('shows each time that a server goes down and up, once', () => {
+    const names = ['server-down', 'server-up', 'server-down', 'server-up', 'server-down'];
+    const events = names.flatMap((event, place) =>
+      [5, 6].map((n) => entry(n, 1000 * place + n, { event, data: { server: '10.0.0.7:6379' } }).event),
+    );
+    expect(timelineOf(events).map(({ event }) => event)).to.deep.equal(names);
+  });
+
+  it('tells a long wait before the election', () => {
+    const events = [
+      entry(6, 1000, { event: 'master-down' }),
+      entry(6, 2700, { event: 'master-changed', version: 2 }),
+      entry(6, 2700, { event: 'failover-ended', version: 2, data: { failover: { cause: 'master-down' } } }),
+    ].map(({ event }) => event);
+    expect(timelineOf(events)[0]?.details).to.include('the master had been found down 1.7 s before');
+  });
+
   describe('says who has asked for a new master', () => {
     const master = '10.0.0.5:6379';
     const request = (number: number, path: string, outcome = 'done') => {
       const data = { request: path, outcome, duration_ms: 40 };
       return entry(6, number, { event: 'request', version: 2, text: `somebody asked for ${path}`, data }).event;
     };
-    const down = entry(6, 1000, { event: 'master-down', text: 'the master is down', data: { server: master } }).event;
+    const down = entry(6, 1400, { event: 'master-down', text: 'the master is down', data: { server: master } }).event;
     const promotion = entry(6, 1500, {
       event: 'promotion-started',
       text: 'promoted; it lacks 6.1 MB of the writes',

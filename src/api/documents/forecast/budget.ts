@@ -9,16 +9,13 @@ export interface BudgetDocument {
   readonly last_ms: number | null;
 }
 
-/**
- * How long the parts of a past failover took, in ms; null where the events do not show it. They never show the notice:
- * nobody knows when the master was lost, only when the monitors found out.
- */
-export type FailoverTimes = Omit<{ readonly [Part in keyof FailoverBudget]: number | null }, 'noticeMs'>;
+/** How long the parts of a past failover took, in ms; null where the events do not show it. */
+export type FailoverTimes = { readonly [Part in keyof FailoverBudget]: number | null };
 
 /** Makes the public list of all parts, in their order; pure. */
 export function budgetDocuments(most: FailoverBudget, last: FailoverTimes | null): readonly BudgetDocument[] {
   return [
-    { part: 'notice', most_ms: most.noticeMs, last_ms: null },
+    { part: 'notice', most_ms: most.noticeMs, last_ms: last?.noticeMs ?? null },
     { part: 'fence', most_ms: most.fenceMs, last_ms: last?.fenceMs ?? null },
     { part: 'vote', most_ms: most.voteMs, last_ms: last?.voteMs ?? null },
     { part: 'promote', most_ms: most.promoteMs, last_ms: last?.promoteMs ?? null },
