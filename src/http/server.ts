@@ -39,6 +39,8 @@ export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options 
   server.maxHeadersCount = 64;
   const gates = letInBehindGates(server, options);
   server.on('clientError', (cause, socket) => answerGarbage(cause, socket, options.limits));
+  server.on('connect', (_request, socket) => refuse(socket, NO_PROXY));
+  server.on('checkExpectation', ({ socket }) => refuse(socket, UNEXPECTED));
   server.on('error', (err) => {
     if (server.listening) options.log.error({ err }, 'http server failed');
   });
@@ -120,6 +122,8 @@ type Garbage = readonly [status: string, problem: string];
 
 const UNREAD: Garbage = ['503 Service Unavailable', 'this monitor had no time to read the request; repeat it'];
 const NO_HTTP: Garbage = ['400 Bad Request', 'this is not a valid HTTP request'];
+const NO_PROXY: Garbage = ['400 Bad Request', 'this is not a proxy'];
+const UNEXPECTED: Garbage = ['417 Expectation Failed', 'the header Expect is not understood'];
 const GARBAGE: Readonly<Record<string, Garbage>> = {
   HPE_HEADER_OVERFLOW: ['431 Request Header Fields Too Large', 'the headers are larger than 8 KiB'],
   ERR_HTTP_REQUEST_TIMEOUT: ['408 Request Timeout', 'the request was not complete in time'],
@@ -135,8 +139,14 @@ function answerGarbage(error: Error, socket: Duplex, limits: ClientLimits): void
   const isUnread = gate?.hasToWait() === true;
   if (gate !== null && !isUnread) limits.reach('unfinished_request', gate.sender);
   if (code === 'ECONNRESET' || !socket.writable) return void socket.destroy();
-  const [status, problem] = isUnread ? UNREAD : (GARBAGE[String(code)] ?? NO_HTTP);
-  const { document } = errorAnswer(new AppError(isUnread ? 'E_BUSY' : 'E_USAGE', problem));
+  refuse(socket, isUnread ? UNREAD : (GARBAGE[String(code)] ?? NO_HTTP));
+}
+
+function refuse(socket: Duplex, garbage: Garbage): void {
+  // After CONNECT, Node no longer listens for errors of the socket.
+  socket.on('error', () => socket.destroy());
+  const [status, problem] = garbage;
+  const { document } = errorAnswer(new AppError(garbage === UNREAD ? 'E_BUSY' : 'E_USAGE', problem));
   const body = JSON.stringify(document);
   const head = [`HTTP/1.1 ${status}`, 'Connection: close', 'Content-Type: application/json'];
   const length = `Content-Length: ${Buffer.byteLength(body)}`;

@@ -23,7 +23,8 @@ const lag = size('0B', '1000GB');
 
 function readLag(text: string | null): number | null {
   if (text === null) return null;
-  const reading = lag.read(/^\d+$/.test(text) ? `${text}B` : text);
+  // Patroni has bare numbers, and kB for 1024 bytes.
+  const reading = lag.read(/^\d+$/.test(text) ? `${text}B` : text.replace(/kB$/, 'KiB'));
   if ('value' in reading) return reading.value;
   throw new AppError('E_USAGE', `lag ${reading.problem}`, { hint: `Write a number of bytes, or ${reading.hint}.` });
 }

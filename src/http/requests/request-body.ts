@@ -38,15 +38,12 @@ export function readPause(body: unknown): { readonly forMs: number; readonly rea
   const texts = readText(body, ['for', 'reason'], PAUSE_SAMPLE);
   const length = pauseLength.read(texts.get('for'));
   const reason = (texts.get('reason') ?? '').trim();
-  if ('value' in length && reason !== '' && reason.length <= LONGEST_REASON && !CONTROL.test(reason))
-    return { forMs: length.value, reason };
-  throw new AppError(
-    'E_USAGE',
-    `"for" must be ${pauseLength.form}, and "reason" one line of at most ${LONGEST_REASON} characters`,
-    {
-      hint: `Send ${PAUSE_SAMPLE}.`,
-    },
-  );
+  if (!('value' in length))
+    throw new AppError('E_USAGE', `"for" must be ${pauseLength.form}`, { hint: 'For example: 30m' });
+  if (reason !== '' && reason.length <= LONGEST_REASON && !CONTROL.test(reason)) return { forMs: length.value, reason };
+  throw new AppError('E_USAGE', `"reason" must be one line of at most ${LONGEST_REASON} characters`, {
+    hint: 'For example: new disks',
+  });
 }
 
 const PAUSE_SAMPLE = '{"for": "30m", "reason": "new disks"}';
