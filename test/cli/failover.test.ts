@@ -54,6 +54,14 @@ describe('ts failover', () => {
     expect([exitCode, stderr]).to.deep.equal([1, 'ts: 10.0.0.5:6379 is the only server of the group [E_NO_REPLICA]\n']);
   });
 
+  it('--at does not wait if the user may not make changes', async () => {
+    await bed.server.close();
+    bed = await startHttpBed({ secret: 'a secret that this user cannot read' });
+    bed.supervisor.preview = (_group, change) => previewOf(Lab.well({ self: 5 }).state, change);
+    const { stderr } = await ts(['failover', '--at', '03:00', '--monitor', `127.0.0.1:${bed.server.port}`]);
+    expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('ts waits');
+  });
+
   it('--at says at once what would happen, waits, and moves the master then', async () => {
     const timers = createManualTimers();
     let told = '';
@@ -84,7 +92,7 @@ describe('the time of --at', () => {
     it(`is the next one that ${text} can mean`, () => expect(readTime(text, now)).to.equal(expected));
   }
 
-  for (const text of ['24:00', '3:00', 'tomorrow', '2027-13-01T03:00', '2027-01-15T07:59', '']) {
+  for (const text of ['24:00', '3:00', 'tomorrow', '2027-13-01T03:00', '2027-02-30T03:00', '2027-01-15T07:59', '']) {
     it(`is refused: "${text}"`, () => expect(() => readTime(text, now)).to.throw(/^--at: /));
   }
 });

@@ -188,4 +188,12 @@ Monitor         Live    Votes                  Promised    Voted For       Last 
     const { stdout: json } = await ts(['show', 'monitor', '--json', ...at]);
     expect(JSON.parse(json)).to.have.nested.property('groups[0].monitors[1].muted.text', 'the disk is full');
   });
+
+  for (const table of ['server', 'group', 'monitor', 'lease']) {
+    it(`${table} shows a pause`, async () => {
+      const paused = { kind: 'paused', untilUnixMs: 1, reason: 'new disks', isMasterDown: false } as const;
+      bed.supervisor.pictures = [samplePicture({ notes: [paused] })];
+      expect((await ts(['show', table, ...at])).stdout).to.include('new disks');
+    });
+  }
 });

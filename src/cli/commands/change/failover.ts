@@ -1,4 +1,5 @@
 import { AppError, EXIT } from '../../../platform/errors.js';
+import { askDiagnosis } from '../../client/diagnosis-questions.js';
 import { findServer } from '../../client/find-server.js';
 import { CHANGE_GOES_ON } from '../../terminal/io.js';
 import type { Io } from '../../terminal/io.js';
@@ -18,6 +19,8 @@ export async function failover(io: Io, address: string | undefined, options: Fai
   // Report mistakes before the wait, while the operator still reads the terminal.
   const exitCode = await move({ ...now, dryRun: true });
   if (now.dryRun === true) return exitCode;
+  // Only those who may make changes get this answer.
+  await askMonitors(io, options, askDiagnosis);
   await waitUntil(io, atUnixMs);
   io.setLastWords?.(CHANGE_GOES_ON);
   return move(now);

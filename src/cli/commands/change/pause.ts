@@ -23,7 +23,13 @@ export async function pauseFailovers(io: Io, options: PauseOptions): Promise<num
 export async function resumeFailovers(io: Io, options: GroupOptions): Promise<number> {
   const done = await askMonitors(io, options, async (client) =>
     askResume(client, await askOnlyGroup(client, options.group)),
-  );
+  ).catch((cause: unknown) => {
+    if (!(cause instanceof AppError) || cause.code !== 'E_NO_REPLICA') throw cause;
+    throw new AppError(cause.code, `the pause goes on, because the master is down and ${cause.message}`, {
+      hint: cause.hint,
+      cause,
+    });
+  });
   io.stdout.write(`${done}\n`);
   return EXIT.ok;
 }

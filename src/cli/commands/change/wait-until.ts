@@ -20,7 +20,9 @@ export function readTime(text: string, nowUnixMs: number): number {
 
 /** NaN for anything else. Without a time zone it is the time of this host. */
 function readIsoTime(text: string): number {
-  return /^\d{4}-\d\d-\d\dT\d\d:\d\d/.test(text) ? Date.parse(text) : Number.NaN;
+  const [, date = '', day] = /^(\d{4}-\d\d-(\d\d))T\d\d:\d\d/.exec(text) ?? [];
+  // Date turns 30 February into a day in March.
+  return new Date(date).getUTCDate() === Number(day) ? Date.parse(text) : Number.NaN;
 }
 
 function nextTime(hours: number, minutes: number, nowUnixMs: number): number {

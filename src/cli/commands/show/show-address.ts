@@ -2,6 +2,7 @@ import { joinAddress, splitAddress } from '../../../endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { VirtualAddressesDocument } from '../../../api/documents/virtual-addresses.js';
 import { renderVirtualAddressTable, virtualAddressViews } from '../../tables/virtual-address-table.js';
+import { renderPauses } from '../../tables/pause-lines.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
@@ -27,7 +28,9 @@ export async function showAddress(io: Io, options: ShowOptions): Promise<number>
   );
   const all = views.flat();
   io.stdout.write(
-    options.json === true ? renderJson({ addresses: all }) : renderVirtualAddressTable(all, styleOf(io, options)),
+    options.json === true
+      ? renderJson({ addresses: all })
+      : renderVirtualAddressTable(all, styleOf(io, options)) + renderPauses(groups),
   );
   return all.every((view) => view.is_ok) ? EXIT.ok : EXIT.degraded;
 }

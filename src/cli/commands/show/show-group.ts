@@ -1,11 +1,13 @@
+import type { GroupSummary } from '../../../api/documents/group-summary.js';
 import { AppError } from '../../../platform/errors.js';
 import { exitCodeOf } from '../../terminal/exit-code.js';
 import { renderGroupTable } from '../../tables/group-table.js';
+import { renderPauses } from '../../tables/pause-lines.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
 import type { ShowOptions } from '../../client/options.js';
-import { askGroupList } from '../../client/questions.js';
+import { askGroupList, askGroups } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 
 /** `ts show group`: one line per group. */
@@ -18,5 +20,12 @@ export async function showGroup(io: Io, options: ShowOptions): Promise<number> {
     });
   }
   io.stdout.write(options.json === true ? renderJson({ groups }) : renderGroupTable(groups, styleOf(io, options)));
+  if (options.json !== true) await showPauses(io, options, groups);
   return exitCodeOf(groups.map(({ state }) => state));
+}
+
+/** A group in a pause is never `ok`. */
+async function showPauses(io: Io, options: ShowOptions, groups: readonly GroupSummary[]): Promise<void> {
+  if (groups.every(({ state }) => state === 'ok')) return;
+  io.stdout.write(renderPauses(await askMonitors(io, options, (client) => askGroups(client, options.group))));
 }

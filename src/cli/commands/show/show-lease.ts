@@ -1,4 +1,5 @@
 import { exitCodeOf } from '../../terminal/exit-code.js';
+import { renderPauses } from '../../tables/pause-lines.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
@@ -13,6 +14,10 @@ export async function showLease(io: Io, options: ShowOptions): Promise<number> {
   const content = {
     groups: groups.map(({ group, state, master, lease, asked }) => ({ group, state, master, lease, asked })),
   };
-  io.stdout.write(options.json === true ? renderJson(content) : renderLeaseTables(groups, styleOf(io, options)));
+  io.stdout.write(
+    options.json === true
+      ? renderJson(content)
+      : renderLeaseTables(groups, styleOf(io, options)) + renderPauses(groups),
+  );
   return exitCodeOf(groups.map(({ state }) => state));
 }

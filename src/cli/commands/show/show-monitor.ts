@@ -1,4 +1,5 @@
 import { exitCodeOf } from '../../terminal/exit-code.js';
+import { renderPauses } from '../../tables/pause-lines.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
@@ -11,6 +12,10 @@ import { askMonitors } from '../../client/session.js';
 export async function showMonitor(io: Io, options: ShowOptions): Promise<number> {
   const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
   const content = { groups: groups.map(({ group, state, monitors, asked }) => ({ group, state, monitors, asked })) };
-  io.stdout.write(options.json === true ? renderJson(content) : renderMonitorTables(groups, styleOf(io, options)));
+  io.stdout.write(
+    options.json === true
+      ? renderJson(content)
+      : renderMonitorTables(groups, styleOf(io, options)) + renderPauses(groups),
+  );
   return exitCodeOf(groups.map(({ state }) => state));
 }

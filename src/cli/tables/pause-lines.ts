@@ -1,0 +1,10 @@
+import type { GroupDocument } from '../../api/documents/group.js';
+import { printable } from '../terminal/printable.js';
+
+/** The pauses of automatic failovers, to stand below a table that has no notes; pure. */
+export function renderPauses(groups: readonly GroupDocument[]): string {
+  const lines = groups.flatMap(({ group, notes }) =>
+    notes.filter(({ kind }) => kind === 'paused').map(({ text }) => printable(`${group}: ${text}`)),
+  );
+  return lines.length === 0 ? '' : `\n${lines.join('\n')}\n`;
+}
