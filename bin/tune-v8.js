@@ -1,4 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { Socket } from 'node:net';
 import v8 from 'node:v8';
 
 const REQUEST = 'http.server.request.start';
@@ -13,6 +14,15 @@ export function tuneV8() {
   // The code of a failover runs seldom, and then there is no time to compile it again.
   v8.setFlagsFromString('--no-flush-bytecode');
   optimiseLate();
+  shareSocketShapes();
+}
+
+/**
+ * Node copies the options of each new socket and adds some. V8 makes new hidden classes for every such copy: 1.3 KB a
+ * connection that only a full collection frees. It stops that when it has seen options of many different shapes.
+ */
+function shareSocketShapes() {
+  for (let n = 0; n < 32; n++) new Socket({ [`shape${n}`]: true }).destroy();
 }
 
 /**
