@@ -10,6 +10,7 @@ import type { ServedTls } from '../tls/served-tls.js';
 import { errorAnswer } from '../api/documents/error.js';
 import { createApp } from './app.js';
 import type { AppOptions } from './app.js';
+import { createArrivals } from './gate/arrivals.js';
 import { Gate } from './gate/gate.js';
 import { createRepeatedAnswers } from './gate/repeated-answers.js';
 
@@ -35,9 +36,9 @@ export interface HttpServer {
 
 /** The HTTP port of a monitor (docs/reference/http.md). Every connection is bounded in size, number and time. */
 export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options }: HttpServerOptions): HttpServer {
-  const server = createServer(LIMITS, createApp({ ...options, nowUnixMs }));
+  const server = createServer({ ...LIMITS, noDelay: false }, createApp({ ...options, nowUnixMs }));
   server.maxHeadersCount = 64;
-  const gates = letInBehindGates(server, options);
+  const cutAll = letInBehindGates(server, options);
   server.on('clientError', (cause, socket) => answerGarbage(cause, socket, options.limits));
   server.on('connect', (_request, socket) => refuse(socket, NO_PROXY));
   server.on('checkExpectation', ({ socket }) => refuse(socket, UNEXPECTED));
@@ -46,7 +47,7 @@ export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options 
   });
   return {
     listen: () => listen(server, host, port),
-    close: () => close(server, gates),
+    close: () => close(server, cutAll),
     get port() {
       const address = server.address();
       return typeof address === 'object' && address !== null ? address.port : port;
@@ -65,25 +66,31 @@ const PLACES = { most: 512, mostOfOneSender: 64, mostHeldBytes: 16 * 1_048_576 }
 
 type Reception = Pick<HttpServerOptions, 'turns' | 'limits' | 'timers' | 'tls'>;
 
-/** Puts a gate and a limit of connections before Node's own listener. Returns the gates that are open. */
-function letInBehindGates(server: Server, { turns, limits, timers, tls }: Reception): ReadonlySet<Gate> {
+/** Puts a gate and a limit of connections before Node's own listener. Returns a function that cuts all connections. */
+function letInBehindGates(server: Server, { turns, limits, timers, tls }: Reception): () => void {
   const places = createPlaces({ ...PLACES, onFull: (limit, sender) => limits.reach(limit, sender) });
   const serve = server.listeners('connection');
   server.removeAllListeners('connection');
   const gates = new Set<Gate>();
   const answers = createRepeatedAnswers(() => timers.nowMs());
-  const handOver = (gate: Gate): void => serve.forEach((listener) => void listener.call(server, gate));
-  const admit = (socket: Socket): void => {
-    const gate = new Gate({ socket, turns, places, limits, timers, answers, handOver });
+  const admit = (socket: Socket, firstBytes: Buffer | null): void => {
+    const gate = new Gate({ socket, turns, places, limits, timers, answers });
     if (!places.enter(gate)) return void gate.destroy();
     gates.add(gate);
     gate.on('close', () => {
       gates.delete(gate);
       places.leave(gate);
     });
+    for (const listener of serve) listener.call(server, gate);
+    if (firstBytes !== null) gate.hold(firstBytes);
   };
-  server.on('connection', (socket: Socket) => (tls === undefined ? admit(socket) : tls.accept(socket, admit)));
-  return gates;
+  const arrivals = createArrivals({ answers, timers, admit });
+  const arrive = (socket: Socket): void => arrivals.add(socket);
+  server.on('connection', (socket: Socket) => (tls === undefined ? arrive(socket) : tls.accept(socket, arrive)));
+  return () => {
+    arrivals.close();
+    for (const gate of gates) gate.destroy();
+  };
 }
 
 function listen(server: Server, host: string, port: number): Promise<void> {
@@ -111,10 +118,10 @@ function listenError(cause: Error, host: string, port: number): AppError {
   });
 }
 
-function close(server: Server, gates: ReadonlySet<Gate>): Promise<void> {
+function close(server: Server, cutAll: () => void): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
-    for (const gate of gates) gate.destroy();
+    cutAll();
   });
 }
 

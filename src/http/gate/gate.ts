@@ -14,8 +14,6 @@ export interface GateOptions {
   readonly limits: Pick<ClientLimits, 'reach'>;
   readonly timers: Timers;
   readonly answers: RepeatedAnswers;
-  /** Gives the gate to the HTTP server. Not called if the client only gets a repeated answer. */
-  readonly handOver: (gate: Gate) => void;
 }
 
 /**
@@ -27,8 +25,8 @@ export class Gate extends Duplex implements Guest {
   readonly sender: string;
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
-  localAddress: string | undefined;
-  localPort: number | undefined;
+  readonly localAddress: string | undefined;
+  readonly localPort: number | undefined;
   /** The client has shown that it may make changes. */
   isTrusted = false;
   readonly #socket: Socket;
@@ -37,8 +35,7 @@ export class Gate extends Duplex implements Guest {
   readonly #limits: Pick<ClientLimits, 'reach'>;
   readonly #timers: Timers;
   readonly #answers: RepeatedAnswers;
-  /** Null when the HTTP server has the gate, or is not needed. */
-  #handOver: GateOptions['handOver'] | null;
+  #isFirstPiece = true;
   /** The first piece that the server got; null when more has followed. */
   #onlyPiece: Buffer | null = null;
   /** The answer that may be repeated, as far as it is written. */
@@ -50,7 +47,7 @@ export class Gate extends Duplex implements Guest {
   #activeAtMs: number;
   #cancelWatch: Cancel;
 
-  constructor({ socket, turns, places, limits, timers, answers, handOver }: GateOptions) {
+  constructor({ socket, turns, places, limits, timers, answers }: GateOptions) {
     super();
     this.#socket = socket;
     this.#turns = turns;
@@ -58,12 +55,13 @@ export class Gate extends Duplex implements Guest {
     this.#limits = limits;
     this.#timers = timers;
     this.#answers = answers;
-    this.#handOver = handOver;
     this.#activeAtMs = timers.nowMs();
     this.sender = senderOf(socket);
     ({ remoteAddress: this.remoteAddress, remotePort: this.remotePort } = socket);
+    ({ localAddress: this.localAddress, localPort: this.localPort } = socket);
     socket
-      .on('data', (chunk: Buffer) => this.#hold(chunk))
+      .setNoDelay()
+      .on('data', (chunk: Buffer) => this.hold(chunk))
       .on('end', () => {
         this.#hasEnded = true;
         this.#standInLine();
@@ -74,10 +72,7 @@ export class Gate extends Duplex implements Guest {
       })
       .on('error', () => this.destroy())
       .on('close', () => this.destroy());
-    this.#cancelWatch = timers.after(FIRST_BYTES_MS, () => {
-      this.#openServer();
-      this.#watch();
-    });
+    this.#cancelWatch = timers.after(IDLE_LIMITS_MS.stranger, () => this.#watch());
   }
 
   /** The next answer is the last one on this connection. The same request may get it again, as long as it is true. */
@@ -132,9 +127,10 @@ export class Gate extends Duplex implements Guest {
   }
 
   /**
+   * Takes bytes of the client.
    * The socket is paused while bytes are held, so usually nothing is held here yet; one more piece may be on its way.
    */
-  #hold(chunk: Buffer): void {
+  hold(chunk: Buffer): void {
     this.#held = this.#held.length === 0 ? chunk : Buffer.concat([this.#held, chunk]);
     this.#activeAtMs = this.#timers.nowMs();
     this.#count();
@@ -155,33 +151,14 @@ export class Gate extends Duplex implements Guest {
     this.#isInLine = true;
     this.#turns.take(this.sender, () => {
       this.#isInLine = false;
-      if (!this.destroyed && !this.#repeat()) this.#passOn();
+      if (!this.destroyed) this.#passOn();
       return false;
     });
   }
 
-  /** Answers the first request without the HTTP server; false if its answer is not known. */
-  #repeat(): boolean {
-    const answer = this.#handOver === null ? null : this.#answers.find(this.#held);
-    if (answer === null) return false;
-    this.#handOver = null;
-    this.#held = EMPTY;
-    this.#isWanted = false;
-    // A socket that is destroyed within the callback of a write makes an error with a stack trace, which is costly.
-    this.#socket.write(answer, () => queueMicrotask(() => this.destroy()));
-    return true;
-  }
-
-  #openServer(): void {
-    if (this.#handOver === null) return;
-    ({ localAddress: this.localAddress, localPort: this.localPort } = this.#socket);
-    this.#handOver(this);
-    this.#handOver = null;
-  }
-
   #passOn(): void {
-    const isFirst = this.#handOver !== null;
-    this.#openServer();
+    const isFirst = this.#isFirstPiece;
+    this.#isFirstPiece = false;
     if (this.#held.length > 0) {
       const end = endOfHead(this.#held);
       const part = this.#held.subarray(0, end);
@@ -208,8 +185,6 @@ export class Gate extends Duplex implements Guest {
 }
 
 const EMPTY = Buffer.alloc(0);
-/** A connection that is still silent then goes to the HTTP server, which limits the time for a request. */
-const FIRST_BYTES_MS = 250;
 /** A trusted client has more time, because nothing is sent while a change is carried out. */
 const IDLE_LIMITS_MS = { stranger: 10_000, trusted: 90_000 };
 const [CR, LF] = [13, 10];
