@@ -58,7 +58,8 @@ function masterLostAtMs(state: State): number | null {
   const { table } = state.record;
   if (table === null || !state.isOdown) return null;
   const health = healthOf(state, table.master);
-  return isOutOfUse(health) ? health.downSinceMs : null;
+  // After a pause of this monitor, the others may have replaced it already.
+  return isOutOfUse(health) && !health.isForgotten ? health.downSinceMs : null;
 }
 
 /**

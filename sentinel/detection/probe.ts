@@ -253,8 +253,8 @@ function isWorse(
 
 function maybeTellHealth(state: State, health: ServerHealth): void {
   const { server, isDown, evidence } = health;
-  if (isDown === health.isToldDown || (!isDown && health.isForgotten)) return;
-  health.isToldDown = isDown;
+  if (isDown === (health.toldDownAtMs !== null) || (!isDown && health.isForgotten)) return;
+  health.toldDownAtMs = isDown ? state.now : null;
   announce(
     state,
     isDown ? { kind: 'serverDown', server, evidence: evidence ?? 'silent' } : { kind: 'serverUp', server },

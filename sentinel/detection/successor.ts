@@ -236,27 +236,13 @@ function isHeardAfresh(state: State, server: ServerId): boolean {
 
 function rulesOf(state: State, allowance: Allowance): Rules {
   const isChoosing = 'epoch' in state.leadership && state.leadership.state !== 'leading';
-  const { floor } = isChoosing ? { ...state.record, ...state.votedFloor } : state.record;
+  const { table, floor } = isChoosing ? { ...state.record, ...state.votedFloor } : state.record;
   const allowedBytes = Math.max(state.config.maxLagBytes, allowance.acceptLossBytes);
-  const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + masterLostMs(state);
+  const lostAtMs = table === null ? null : state.serverHealth.get(table.master)?.toldDownAtMs;
+  const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {
     floor,
     maxLagBytes: isRuleOn(state.config, 'floor') ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,
   };
-}
-
-/**
- * For how long the master has been lost. This monitor may have been paused or started since. If it has never reached the
- * master, the last replica that had a link tells the time.
- */
-function masterLostMs({ now, config, record: { table }, serverHealth }: State): number {
-  const master = table === null ? undefined : serverHealth.get(table.master);
-  if (master === undefined || master.downSinceMs === null) return 0;
-  const downMs = now - master.downSinceMs;
-  if (master.answeredAtMs !== null) return Math.max(downMs, now - master.answeredAtMs - config.downAfterMs);
-  const linksDownMs = [...serverHealth.values()].flatMap(({ report }) =>
-    report?.upstream?.master === master.server ? (report.upstream.downMs ?? []) : [],
-  );
-  return linksDownMs.length === 0 ? downMs : Math.max(downMs, Math.min(...linksDownMs));
 }

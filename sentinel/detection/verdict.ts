@@ -78,9 +78,9 @@ export function judgeMaster(state: State): void {
   if (master === null) return;
   state.isOdown = isServerOdown(state, master);
   if (state.isOdown === state.isToldOdown) return;
-  const { isToldDown, answeredAtMs } = healthOf(state, master);
+  const { toldDownAtMs, answeredAtMs } = healthOf(state, master);
   // A quorum that falls apart, or a monitor that was paused, does not bring the master back.
-  if (!state.isOdown && isToldDown) return;
+  if (!state.isOdown && toldDownAtMs !== null) return;
   state.isToldOdown = state.isOdown;
   if (!state.isOdown) return announce(state, { kind: 'masterUp', server: master });
   announce(state, {

@@ -150,7 +150,8 @@ function maybeFence(state: State, server: ServerId): void {
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
   // A server that has not answered for so long will hardly answer now: it is stopped rather than asked.
   const { askMs, limitMs } = isDown && unansweredSinceMs !== null ? HUNG : patienceOf(state);
-  const keepsClients = isMadeReplica || report?.role === 'replica';
+  // A server that has not answered yet may only be busy. It is not stopped before it counts as down.
+  const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
   emit(state, { kind: 'fence', server, askMs, limitMs, keepsClients });
 }
 

@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { watchLeases } from '../../../src/simulator/checkers/lease-cover.js';
 import { watchWriters } from '../../../src/simulator/checkers/one-writer.js';
 import { isWell, writableServers } from '../../../src/simulator/model/group-health.js';
+import { happen } from '../../../src/simulator/scenario/faults.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { M, S } from '../../kit/worlds/lab.js';
 import { WATCH } from '../../kit/worlds/random-faults.js';
@@ -210,6 +211,21 @@ describe('a master that was fenced for long, and has no successor', () => {
     world.run(15_000);
     for (const n of [6, 7]) world.start(n);
     world.runUntil('the master', () => world.server(5).isWritable);
+  });
+});
+
+describe('a master that is busy while all monitors restart', () => {
+  it('is not stopped, although its keeper gets the lease late', () => {
+    const world = wellWorld();
+    for (const n of [5, 6, 7]) world.kill(n);
+    happen(world, { kind: 'hangServer', n: 5 }, 0);
+    world.start(5);
+    world.run(700);
+    for (const n of [6, 7]) world.start(n);
+    world.run(1300);
+    happen(world, { kind: 'wakeServer', n: 5 }, 0);
+    world.run(500);
+    expect(writableServers(world)).to.deep.equal([S(5)]);
   });
 });
 
