@@ -1,13 +1,20 @@
 import type { Task } from '../state/leadership.js';
 import type { MonitorId } from '../model/ids.js';
 import { membershipOf } from '../members/membership.js';
+import { agreementMs } from '../members/pace.js';
 import type { Outcome } from '../model/outcome.js';
 import { emit, send } from '../state/state.js';
 import { masterAfter } from './underway.js';
 import type { PendingRequest, State } from '../state/state.js';
 
-/** How long an operator waits at most for an answer, in ms. */
-export const REQUEST_LIMIT_MS = 10_000;
+/** How long an operator waits at most for an answer, in ms. A move needs some agreements, and the time to catch up. */
+export function requestLimitMs(state: State): number {
+  const { least, most } = REQUEST_LIMITS_MS;
+  return Math.min(most, Math.max(least, 2 * state.config.handoverLimitMs + 8 * agreementMs(state)));
+}
+
+/** `ts` gives up after a minute. */
+const REQUEST_LIMITS_MS = { least: 10_000, most: 50_000 };
 
 /** Answers the operator, here or through the monitor that handed the request over. */
 export function answer(state: State, id: string, from: MonitorId | null, outcome: Outcome): void {

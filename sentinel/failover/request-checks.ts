@@ -18,7 +18,7 @@ import {
 import { voterCounts } from '../show/voter-count.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
-import { REQUEST_LIMIT_MS, answer, isUnderway } from './request-answers.js';
+import { answer, isUnderway, requestLimitMs } from './request-answers.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll } from '../state/state.js';
 import type { PendingRequest, State } from '../state/state.js';
@@ -34,14 +34,14 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
   const early = absence(state) ?? mistake(state, change) ?? quorumLack(state, from);
   if (early !== null) return answer(state, id, from, early);
   const coordinator = from === null ? coordinatorOf(state) : state.config.self;
-  const deadlineMs = state.now + REQUEST_LIMIT_MS;
+  const deadlineMs = state.now + requestLimitMs(state);
   if (coordinator !== state.config.self) {
-    state.requests.set(id, { change, from, to: coordinator, deadlineMs, weighedSinceMs: null });
+    state.requests.set(id, { change, from, to: coordinator, sinceMs: state.now, deadlineMs, weighedSinceMs: null });
     return send(state, coordinator, { kind: 'ask', id, change });
   }
   const outcome = settled(state, change) ?? busy(state, change);
   if (outcome !== null) return answer(state, id, from, outcome);
-  state.requests.set(id, { change, from, to: null, deadlineMs, weighedSinceMs: state.now });
+  state.requests.set(id, { change, from, to: null, sinceMs: state.now, deadlineMs, weighedSinceMs: state.now });
   if (change.kind === 'add') invite(state, change.monitor);
   probeNow(state);
 }
@@ -92,6 +92,7 @@ export function onAsked(state: State, id: string, outcome: Outcome): void {
 /** Refuses requests whose time is up, or whose monitor was lost. */
 export function expireRequests(state: State): void {
   for (const [id, request] of state.requests) {
+    request.deadlineMs = Math.max(request.deadlineMs, request.sinceMs + requestLimitMs(state));
     if (request.to !== null && state.peers.get(request.to)?.isLinked !== true) {
       answer(state, id, request.from, { kind: 'carrierLost', carrier: request.to });
     } else if (state.now >= request.deadlineMs) {

@@ -137,7 +137,9 @@ export interface PendingRequest {
   readonly from: MonitorId | null;
   /** The monitor that the request was handed over to; null while it is carried out here. */
   readonly to: MonitorId | null;
-  readonly deadlineMs: number;
+  readonly sinceMs: number;
+  /** Moves on when the disks or the network turn out to be slow. */
+  deadlineMs: number;
   /**
    * The request is judged by probes after this moment, which may be in the future; null once it is being carried out.
    */

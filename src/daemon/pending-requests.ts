@@ -3,7 +3,7 @@ import type { Outcome } from '../../sentinel/index.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 
 /** Longer than the core itself waits: only a defect or a stopped group can exceed this limit. */
-const LIMIT_MS = 15_000;
+const LIMIT_MS = 55_000;
 /** Requests that may wait at the same time. */
 const MOST_WAITING = 64;
 

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { deadline, step, tick } from '../../sentinel/core.js';
 import { diskMs } from '../../sentinel/members/pace.js';
 import { writeDown } from '../../sentinel/state/state.js';
-import { Lab, S, at } from '../kit/worlds/lab.js';
-import { inFailover } from '../kit/worlds/leadership-lab.js';
+import { Lab, S, at, reportOf } from '../kit/worlds/lab.js';
+import { inFailover, inMove } from '../kit/worlds/leadership-lab.js';
 
 describe('a pause of the monitor', () => {
   it('is not detected when an idle monitor only waits for its next tick', () => {
@@ -50,6 +50,14 @@ describe('a pause of the monitor', () => {
     expect(lab.leadership).to.equal('settling');
     lab.take();
     tick(lab.state, lab.now + 5000);
+    expect(lab.leadership).to.equal('idle');
+    expect(lab.wanted('follow')).to.deep.equal([]);
+  });
+
+  it('ends a planned move, although an answer from before the pause says that the successor has everything', () => {
+    const lab = inMove('equalising');
+    lab.take();
+    step(lab.state, { kind: 'probed', server: S(6), result: reportOf('replica') }, lab.now + 5000);
     expect(lab.leadership).to.equal('idle');
     expect(lab.wanted('follow')).to.deep.equal([]);
   });

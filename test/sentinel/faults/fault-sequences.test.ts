@@ -229,6 +229,16 @@ describe('a master that is busy while all monitors restart', () => {
   });
 });
 
+describe('a planned move on disks that need six seconds', () => {
+  it('is answered when it is done, and not given up before', () => {
+    const world = wellWorld();
+    for (const n of [5, 6, 7]) world.host(n).diskMs = 6000;
+    world.request(7, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
+    world.runUntil('the answer', () => world.answers.has('move'), 60_000);
+    expect(world.answers.get('move')).to.include({ isDone: true });
+  });
+});
+
 /** Healthy hosts with the default times. The world throws as soon as a server takes writes without a lease. */
 function wellWorld(hosts = 3): World {
   const settings = {
