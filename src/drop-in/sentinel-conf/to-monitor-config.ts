@@ -67,9 +67,17 @@ export function toMonitorConfig(conf: SentinelConf, { hostName, localAddress }: 
   };
 }
 
-function accessWarnings({ password, bind, port }: SentinelConf): readonly string[] {
-  if (password !== null || bind.every(isLoopback)) return [];
-  return [`there is no requirepass: everybody who reaches port ${port} can replace all data of the servers`];
+/** `requirepass` protects commands, and the password of the servers protects the links between monitors. */
+function accessWarnings({ password, bind, port, groups }: SentinelConf): readonly string[] {
+  if (bind.every(isLoopback)) return [];
+  const missing = [
+    ...(password === null ? ['requirepass'] : []),
+    ...(groups.every(({ authPass }) => authPass === null) ? ['sentinel auth-pass'] : []),
+  ];
+  if (missing.length === 0) return [];
+  return [
+    `there is no ${missing.join(' and no ')}: everybody who reaches port ${port} can replace all data of the servers`,
+  ];
 }
 
 const LOG_LEVELS: Readonly<Record<SentinelConf['logLevel'], LogLevel>> = {

@@ -90,11 +90,12 @@ describe('toMonitorConfig', () => {
   for (const [title, lines, isWarned] of [
     ['warns that everybody may command it without a password', '', true],
     ['warns of that also if only one of its addresses is open', 'bind 127.0.0.1 10.0.0.9\n', true],
-    ['does not warn of that with a password', 'requirepass pw\n', false],
+    ['warns of that if everybody may link as a monitor', 'requirepass pw\n', true],
+    ['does not warn of that with both passwords', 'requirepass pw\nsentinel auth-pass m pw\n', false],
     ['does not warn of that if only this host reaches it', 'bind 127.0.0.1 ::1\n', false],
   ] as const) {
     it(title, () => {
-      const warnings = configOf(`${lines}${MONITOR}`).warnings.filter((text) => text.includes('requirepass'));
+      const warnings = configOf(`${MONITOR}${lines}`).warnings.filter((text) => text.includes('everybody'));
       expect(warnings).to.have.length(isWarned ? 1 : 0);
     });
   }
