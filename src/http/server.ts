@@ -1,5 +1,5 @@
 import { createServer } from 'node:http';
-import type { Server } from 'node:http';
+import type { Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinAddress } from '../endpoint/host-port.js';
@@ -41,7 +41,7 @@ export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options 
   const cutAll = letInBehindGates(server, options);
   server.on('clientError', (cause, socket) => answerGarbage(cause, socket, options.limits));
   server.on('connect', (_request, socket) => refuse(socket, NO_PROXY));
-  server.on('checkExpectation', ({ socket }) => refuse(socket, UNEXPECTED));
+  server.on('checkExpectation', (_request, response) => refuseExpectation(response));
   server.on('error', (err) => {
     if (server.listening) options.log.error({ err }, 'http server failed');
   });
@@ -125,12 +125,17 @@ function close(server: Server, cutAll: () => void): Promise<void> {
   });
 }
 
+function refuseExpectation(response: ServerResponse): void {
+  const { document } = errorAnswer(new AppError('E_USAGE', 'the header Expect is not understood'));
+  response.statusCode = 417;
+  response.setHeader('Content-Type', 'application/json').setHeader('Connection', 'close').end(JSON.stringify(document));
+}
+
 type Garbage = readonly [status: string, problem: string];
 
 const UNREAD: Garbage = ['503 Service Unavailable', 'this monitor had no time to read the request; repeat it'];
 const NO_HTTP: Garbage = ['400 Bad Request', 'this is not a valid HTTP request'];
 const NO_PROXY: Garbage = ['400 Bad Request', 'this is not a proxy'];
-const UNEXPECTED: Garbage = ['417 Expectation Failed', 'the header Expect is not understood'];
 const GARBAGE: Readonly<Record<string, Garbage>> = {
   HPE_HEADER_OVERFLOW: ['431 Request Header Fields Too Large', 'the headers are larger than 8 KiB'],
   ERR_HTTP_REQUEST_TIMEOUT: ['408 Request Timeout', 'the request was not complete in time'],
@@ -145,6 +150,7 @@ function answerGarbage(error: Error, socket: Duplex, limits: ClientLimits): void
   const gate = code === 'ERR_HTTP_REQUEST_TIMEOUT' && socket instanceof Gate ? socket : null;
   const isUnread = gate?.hasToWait() === true;
   if (gate !== null && !isUnread) limits.reach('unfinished_request', gate.sender);
+  if (code === 'HPE_HEADER_OVERFLOW' && socket instanceof Gate) limits.reach('request_size', socket.sender);
   if (code === 'ECONNRESET' || !socket.writable) return void socket.destroy();
   refuse(socket, isUnread ? UNREAD : (GARBAGE[String(code)] ?? NO_HTTP));
 }

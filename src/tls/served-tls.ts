@@ -82,9 +82,12 @@ class LimitedTls implements ServedTls {
 
   /** Limits how many connections wait, and how long. The returned function ends this. */
   #enter(socket: Socket, places: Places): () => void {
-    const { timers } = this.#options;
+    const { timers, limits } = this.#options;
     const sinceMs = timers.nowMs();
-    const cancel = timers.after(LIMIT_MS, () => socket.destroy());
+    const cancel = timers.after(LIMIT_MS, () => {
+      limits.reach('unfinished_request', guest.sender);
+      socket.destroy();
+    });
     const leave = (): void => {
       cancel();
       this.#waiting.delete(socket);

@@ -78,7 +78,10 @@ describe('garbage on the HTTP port', () => {
     ['a wrong length', 'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: ten\r\n\r\n', 400],
   ] as const) {
     it(`is refused with a JSON document: ${title}`, async () => {
+      const tooLarge = () => bed.reception.limits.counts().get('request_size') ?? 0;
+      const before = tooLarge();
       const answer = await sendBytes(bed, [Buffer.from(request)]);
+      expect(tooLarge() - before).to.equal(Number(status === 431));
       const [head = '', body = ''] = answer.split('\r\n\r\n');
       expect(head).to.match(new RegExp(`^HTTP/1.1 ${status} `));
       expect(JSON.parse(body)).to.have.nested.property('error.code', 'E_USAGE');

@@ -129,6 +129,14 @@ describe('a port of a monitor', () => {
     expect(port.errors).to.deep.equal(['ECONNRESET']);
   });
 
+  it('tells of a client that never finishes its handshake', async () => {
+    await open(false);
+    port.connect(STRANGER);
+    await waitFor('the connection', () => port.timers.waiting().length === 1);
+    port.timers.advance(10_000);
+    expect(port.limits.counts().get('unfinished_request')).to.equal(1);
+  });
+
   it('allows at most a thousand silent connections, and closes the oldest for a new one', async () => {
     await open(true);
     const connected = async () => {
