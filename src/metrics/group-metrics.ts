@@ -19,6 +19,16 @@ export const GROUP_METRICS: readonly ReadMetric[] = [
     '1 while clients can write to the master, as far as this monitor knows, else 0.',
     (picture) => Number(takesWrites(picture)),
   ),
+  {
+    name: 'quorate_master_refuses_writes',
+    kind: 'gauge',
+    help: '1 for the cause for which the master refuses writes; absent while there is none.',
+    labels: ['group', 'cause'],
+    read: ({ groups }) =>
+      groups.flatMap(({ picture: { group, writeStop } }) =>
+        writeStop === null ? [] : [{ labels: { group, cause: writeStop.cause }, value: 1 }],
+      ),
+  },
   groupGauge(
     'quorate_master_guarded',
     "1 while the monitor on the master's host runs, so that it can fence the master, else 0; absent where leases are off.",

@@ -68,6 +68,11 @@ describe('the metrics', () => {
     });
   }
 
+  it('show why the master refuses writes', async () => {
+    supervisor.pictures = [samplePicture({ writeStop: { cause: 'cannot-save' } })];
+    expect(await valueOf('quorate_master_refuses_writes', { group: 'telemetry', cause: 'cannot-save' })).to.equal(1);
+  });
+
   it('show what is left of the lease, and nothing where leases are off', async () => {
     const left = async (lease: Partial<GroupPicture['lease']>) => {
       supervisor.pictures = [
