@@ -51,8 +51,12 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'persist-before-send': { shows: 'disk-before-word', within: 5 },
 };
 
+/** With `FRESH_SEED=123456`, each violation must be found in the 500 seeds from that one. */
+const FRESH = process.env['FRESH_SEED'] === undefined ? {} : { from: Number(process.env['FRESH_SEED']), within: 500 };
+
 describe('a world in which a rule is switched off', () => {
-  for (const [rule, proof] of Object.entries(PROOFS)) {
+  for (const [rule, known] of Object.entries(PROOFS)) {
+    const proof = { ...known, ...FRESH };
     it(`has a violation within ${proof.within} seeds: ${rule}`, () => {
       expect(breaches(new Set([rule as BreakableRule]), proof)).to.include(proof.shows);
     });
