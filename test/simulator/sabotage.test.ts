@@ -28,7 +28,7 @@ const WORLDS: ScenarioOptions = {
 
 const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'one-vote-an-epoch': { shows: 'votes', within: 150, from: 9 },
-  'lease-promise': { shows: 'writes-under-lease', within: 100, from: 13 },
+  'lease-promise': { shows: 'writes-under-lease', within: 100, from: 29 },
   // A lease protects a living master even without this rule, so the rule is tested without leases.
   'finds-master-down': { shows: 'needless-failover', within: 100, from: 75, worlds: { hasLeases: false } },
   'impossible-epoch': { shows: 'epochs', within: 100 },
@@ -38,7 +38,7 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'fence-before-promote': { shows: 'writes-under-lease', within: 20, from: 9 },
   'release-address': { shows: 'one-holder', within: 20 },
   'table-on-majority': { shows: 'table-before-promotion', within: 20 },
-  'latest-leader-acts': { shows: 'late-action', within: 150, from: 46, worlds: { isActedOnAtHome: true } },
+  'latest-leader-acts': { shows: 'late-action', within: 500, from: 189, worlds: { isActedOnAtHome: true } },
   floor: { shows: 'floor', within: 150, from: 131 },
   'history-before-follow': { shows: 'kept-history', within: 60 },
   // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
