@@ -4,9 +4,9 @@ import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { isOutOfUse, keptMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
-import { canLead, isEnough, isPresent, keeperOf, needed, usableVoters } from '../members/members.js';
-import { countAgreeing, isWellReached } from '../detection/verdict.js';
-import { candidateStepMs, patienceMs, voteDelayMs } from '../members/pace.js';
+import { canLead, isEnough, isPresent, keeperOf, needed, serversOf, usableVoters } from '../members/members.js';
+import { countAgreeing, isAboutToAnswer, isWellReached } from '../detection/verdict.js';
+import { candidateStepMs, isRestOver, patienceMs, voteDelayMs } from '../members/pace.js';
 import { roll } from '../state/random.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -49,8 +49,8 @@ function isStandingDown(state: State): boolean {
 
 /** Whether this monitor still waits after a failed attempt. The loss of the master since then ends the wait. */
 function isResting(state: State): boolean {
-  const { restUntilMs, failedAtMs } = state.pace;
-  return state.now < restUntilMs && (masterLostAtMs(state) ?? failedAtMs) <= failedAtMs;
+  const { failedAtMs } = state.pace;
+  return !isRestOver(state) && (masterLostAtMs(state) ?? failedAtMs) <= failedAtMs;
 }
 
 /** Since when the master is down; null unless the quorum agrees, and if it only lacks a lease. */
@@ -146,12 +146,15 @@ export function isMyTurn(state: State, leadership: Looking): boolean {
 
 /**
  * After a network partition each side still finds the other side's servers down. Until all monitors have had time to
- * probe again, a candidate does not choose a server that only its own side reaches.
+ * probe again, a candidate does not choose a server that only its own side reaches, and does not pass over one of the
+ * other side.
  */
 function isHalfBlind(state: State, { cause, sinceMs }: Looking): boolean {
   if (state.now - sinceMs >= state.config.downAfterMs) return false;
   const [best] = preferred(state, cause);
-  return best !== undefined && !isWellReached(state, best);
+  if (best === undefined) return false;
+  const replicas = serversOf(state).filter((server) => server !== state.record.table?.master);
+  return !isWellReached(state, best) || (cause === 'failover' && replicas.some((each) => isAboutToAnswer(state, each)));
 }
 
 /** A voter agrees to a failover only if it finds the master down itself. Without enough of them no election is won. */

@@ -75,6 +75,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   noteLeader(state, beat);
   if (!wasLive) {
     announce(state, { kind: 'monitorHeard', monitor: from });
+    peer.linkTurnedAtMs = state.now;
     // Leaders pass over the server of a keeper that hears no majority.
     state.isHeartbeatDue = true;
   }

@@ -1,5 +1,5 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isEnough, isLive, isNewlyLinked, quorumOf, votersOf } from '../members/members.js';
+import { isEnough, isLive, isNewlyLinked, keeperOf, quorumOf, votersOf } from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
@@ -56,6 +56,14 @@ export function mayBeWellReached(state: State, server: ServerId): boolean {
     const peer = state.peers.get(voter);
     return reaching.has(voter) || (peer !== undefined && isNewlyLinked(state, peer));
   });
+}
+
+/** Whether the server is silent here, but its keeper reaches it and was itself cut off from here a moment ago. */
+export function isAboutToAnswer(state: State, server: ServerId): boolean {
+  const keeper = keeperOf(state, server);
+  const peer = keeper === null ? undefined : state.peers.get(keeper);
+  if (keeper === null || peer === undefined || !isNewlyLinked(state, peer)) return false;
+  return healthOf(state, server).unansweredSinceMs !== null && reachingMonitors(state, server).has(keeper);
 }
 
 function reachingMonitors(state: State, server: ServerId): ReadonlySet<MonitorId> {

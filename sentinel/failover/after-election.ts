@@ -1,6 +1,7 @@
 import type { Campaigning, Leadership, Task, Leading, Underway } from '../state/leadership.js';
 import { isFencedHere } from '../fencing/guard.js';
 import type { Epoch, ServerId } from '../model/ids.js';
+import { unguardedUntilMs } from '../lease/unguarded.js';
 import { serversOf, settledVoters } from '../members/members.js';
 import { afterChange, isSameElectorate } from '../members/membership.js';
 import type { MemberChange } from '../members/membership.js';
@@ -106,7 +107,7 @@ function unfinishedTask(state: State, table: Table | null): Task | null {
   if (table.target === null) return unfinishedMembers(state, table);
   const isUndone = table.phase === 'handover' && hasGoneBack(state, table.master, table.target);
   const isPromoted = isSeenPromoted(state, table.target);
-  const isServing = canServe(state, table.master) || !isFencedHere(state, table.master);
+  const isServing = canServe(state, table.master) || mayTakeWrites(state, table.master);
   if (table.phase === 'handover' && (isUndone || !isPromoted) && isServing) {
     return { kind: 'return', master: table.master, setback: { kind: 'leaderLost' }, request: null };
   }
@@ -162,10 +163,15 @@ function relieveBy(state: State, target: ServerId): Task | null {
   return { kind: 'handover', former, target, order, mark: null, held: null, request: null };
 }
 
-/** Whether the master is lost and, if it is on this host, fenced. */
+/** Whether the master is lost, and takes no more writes. */
 function canReplace(state: State): boolean {
   const { table } = state.record;
-  return state.isOdown && table !== null && isFencedHere(state, table.master);
+  return state.isOdown && table !== null && !mayTakeWrites(state, table.master);
+}
+
+/** What the votes do not exclude: the master is open on this host, or is unguarded and fell silent after the votes. */
+function mayTakeWrites(state: State, master: ServerId): boolean {
+  return !isFencedHere(state, master) || state.now < unguardedUntilMs(state);
 }
 
 /**

@@ -52,12 +52,13 @@ function keptUntilMs(state: State, keeper: MonitorId): number {
 
 /**
  * Until when a master without a keeper may take writes. It stops by itself only after its replicas stop answering, if
- * its engine can do that. A fenced master may still be opened by a command that its leader has already sent.
+ * its engine can do that. A fenced master may still be opened by a command that its leader has already sent. All
+ * this holds during a planned move, too: the move may have been undone.
  */
 export function unguardedUntilMs(state: State): number {
   const { table } = state.record;
   const length = state.config.lease;
-  if (state.unguardedSinceMs === null || table === null || table.phase !== 'stable' || length === null) return 0;
+  if (state.unguardedSinceMs === null || table === null || table.phase === 'promoting' || length === null) return 0;
   const health = healthOf(state, table.master);
   if (health.evidence === 'fenced') return (health.fencedSinceMs ?? state.now) + length.unguardedMs;
   const silentSinceMs = health.unansweredSinceMs ?? health.askedAtMs;

@@ -111,6 +111,15 @@ export function restAfterFailure(state: State, firstMs: number): void {
   state.pace.restUntilMs = state.now + firstMs * patienceFactor(state);
 }
 
+/** Whether that wait is over. It was chosen for the disks and links of that moment, and shrinks if they get faster. */
+export function isRestOver(state: State): boolean {
+  const { now, pace } = state;
+  return now >= pace.restUntilMs || now - pace.failedAtMs >= MOST_PATIENCES * patienceMs(state) * patienceFactor(state);
+}
+
+/** A first wait is at most this many times `patienceMs`. */
+const MOST_PATIENCES = 4;
+
 /** Resets the count of failed attempts: the group has what it needed. */
 export function noteSuccess({ pace }: State): void {
   pace.failures = 0;

@@ -1,6 +1,7 @@
 import type { LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { canActOn, isPresent, keeperOf, neededOf, serversOf, settledVoters, usableVoters } from '../members/members.js';
+import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { forgetHistory, mayFollow, mayHoldMore } from './keep-history.js';
 import { announce, emit } from '../state/state.js';
@@ -53,13 +54,18 @@ function isAnythingOdd(state: State, table: Table): boolean {
  * was away would undo what the others did meanwhile. While the voters change, a majority of the old ones is enough: it
  * shares a voter with every majority of the new ones.
  */
-function isConfirmed(state: State, table: Table): boolean {
+function isConfirmed(state: State, table: Table, sinceMs = Number.NEGATIVE_INFINITY): boolean {
   const usable = usableVoters(state);
   const orderOf = (voter: MonitorId): number =>
     voter === state.config.self ? 0 : compareTables(table, state.peers.get(voter)?.heartbeat?.version ?? null);
   if (!usable.includes(state.config.self) || usable.some((voter) => orderOf(voter) < 0)) return false;
   const voters = settledVoters(state);
-  return voters.filter((voter) => usable.includes(voter) && orderOf(voter) === 0).length >= neededOf(state, voters);
+  const isHeard = (voter: MonitorId): boolean =>
+    voter === state.config.self || (state.peers.get(voter)?.heardAtMs ?? sinceMs) > sinceMs;
+  return (
+    voters.filter((voter) => usable.includes(voter) && orderOf(voter) === 0 && isHeard(voter)).length >=
+    neededOf(state, voters)
+  );
 }
 
 function isAsInTable(state: State, server: ServerId, table: Table): boolean {
@@ -80,6 +86,8 @@ function correct(state: State, server: ServerId, table: Table): void {
   const correction = state.corrections.get(server) ?? { sinceMs: state.now, orderedAtMs: null };
   state.corrections.set(server, correction);
   if (state.now - correction.sinceMs < graceMs(state)) return;
+  // The others may have promoted this server since their last heartbeats.
+  if (mayBeSuccessor(state, server) && !isConfirmed(state, table, correction.sinceMs)) return;
   if (correction.orderedAtMs !== null && state.now - correction.orderedAtMs < ORDER_MS) return;
   if (countUnderway(state) >= state.config.parallelSyncs) return;
   if (isRuleOn(state.config, 'history-before-follow') && !mayFollow(state, server, table.master)) return;
@@ -107,6 +115,12 @@ function enforcerOf(state: State, server: ServerId, table: Table): MonitorId | n
 function isLeader(state: State): boolean {
   const { leadership } = state;
   return isAtRest(state) && 'epoch' in leadership && leadership.epoch === state.record.table?.epoch;
+}
+
+/** Whether the server may be the master of a later table. Nobody is elected while this monitor holds the lease. */
+function mayBeSuccessor(state: State, server: ServerId): boolean {
+  const isLeadingNow = isLeader(state) && state.leadership.state !== 'leading';
+  return healthOf(state, server).report?.role === 'master' && !isLeadingNow && !holdsLease(state);
 }
 
 function graceMs(state: State): number {

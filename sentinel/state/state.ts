@@ -113,7 +113,7 @@ export interface Peer {
   isLinked: boolean;
   /** Whether the last link ended because the peer's process ended. */
   hasClosed: boolean;
-  /** When the present link began, or the last one ended; null if there was none in this run. */
+  /** When the present link began or came back after a silence, or the last one ended; null if there was none in this run. */
   linkTurnedAtMs: number | null;
   /** When its last heartbeat came; null if never in this run. */
   heardAtMs: number | null;

@@ -30,6 +30,10 @@ describe('a simulated world', () => {
     [813_001_706, 'the keeper of the best replica has only just started'],
     [813_001_710, 'two candidates split the votes on slow links'],
     [813_007_952, 'many heartbeats are sent before the first echo comes'],
+    [815_000_479, 'an unguarded master is cut off while a planned move is undone'],
+    [815_000_663, 'a keeper has not heard that its server was promoted'],
+    [815_002_982, 'the best replica was cut off until a moment ago'],
+    [815_004_844, 'links get fast again after lost elections'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
   }
