@@ -4,7 +4,6 @@ import type { TestServer } from '../../resp/test-server.js';
 
 const RIGHTS = { password: null, isSentinel: false };
 
-// It measures time, so no other tests may run beside it.
 describe('the answers during a flood on the RESP port', () => {
   let bed: TestServer;
   beforeEach(async () => {
@@ -19,20 +18,18 @@ describe('the answers during a flood on the RESP port', () => {
     ['COMMAND', 'COMMAND\r\n'],
     ['costly patterns', costly],
   ] as const) {
-    it(`are not late for other clients if it consists of ${what}`, async () => {
+    it(`reach other clients before the flood is answered, if it consists of ${what}`, async () => {
       const flood = await bed.client('127.71.1.1');
-      flood.socket.removeAllListeners('data').resume();
-      for (let n = 0; n < 20; n += 1) flood.write(request.repeat(Math.ceil(20_000 / request.length)));
-      const waitsMs: number[] = [];
-      for (let n = 0; n < 50; n += 1) {
+      let isAnswered = false;
+      flood.socket.removeAllListeners('data');
+      flood.socket.on('data', (bytes) => void (isAnswered ||= bytes.includes('the end')));
+      flood.write(`${request.repeat(Math.ceil(400_000 / request.length))}PING "the end"\r\n`);
+      for (let n = 0; n < 20; n += 1) {
         const client = await bed.client('127.71.1.2');
-        const beganMs = performance.now();
         expect(await client.ask('PING')).to.equal('+PONG\r\n');
-        waitsMs.push(performance.now() - beganMs);
         client.close();
       }
-      const [median = 0] = waitsMs.toSorted((a, b) => a - b).slice(25);
-      expect(median).to.be.below(20);
+      expect(isAnswered).to.equal(false);
     });
   }
 });
