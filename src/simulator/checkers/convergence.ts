@@ -19,7 +19,8 @@ export function endingOf(site: Site): Ending {
   const isRecovered = hasForeign(site) ? hasNoChangeUnderway(site, pictures) : isWell(site, pictures);
   if (master !== undefined && isRecovered) return { kind: 'well', master };
   const isTold = pictures.length > 0 && pictures.every(({ notes }) => notes.length > 0);
-  return isTold && master === undefined && hasForeign(site) ? { kind: 'explained' } : { kind: 'open' };
+  const isStuck = master === undefined || pictures.every(({ notes }) => notes.some(({ kind }) => kind === 'noQuorum'));
+  return isTold && isStuck && hasForeign(site) ? { kind: 'explained' } : { kind: 'open' };
 }
 
 /**

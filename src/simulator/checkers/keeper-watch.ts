@@ -95,10 +95,17 @@ export function createExcuses(site: Site): Excuses {
       if (newestTable(site)?.order.includes(server.id) === false) return true;
       const unguardedSinceMs = guardedAtMs.get(server.n) ?? 0;
       const isCutInTime = (seenAtMs.get(server.n) ?? 0) <= unguardedSinceMs + leaseMsOf(site) + NOTICE_MS;
-      const isJustBack = site.agenda.now - (returnedAtMs.get(server.n) ?? -returnMs) < returnMs;
+      const backMs = site.agenda.now - (returnedAtMs.get(server.n) ?? Number.NEGATIVE_INFINITY);
+      const isJustBack = backMs < returnMs + uncorrectedMs(site, server);
       return isCutInTime || isJustBack || unseen.get(server.n) === true;
     },
   };
+}
+
+/** Where only its keeper can change a server, the others can just take its replicas away. Then its own limit stops it. */
+function uncorrectedMs(site: Site, { replicaRule }: ModelServer): number {
+  const isOutOfReach = [...site.hosts.keys()].some((monitor) => site.configOf(monitor).actsFrom === 'own-host');
+  return isOutOfReach ? (replicaRule?.withinMs ?? 0) : 0;
 }
 
 function hasEnoughReplicas(site: Site, { id, replicaRule }: ModelServer): boolean {

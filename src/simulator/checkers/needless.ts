@@ -44,7 +44,9 @@ export function watchNeedless(site: Site): Observer {
     if (master === undefined || !isWell(master) || isWanted(host)) return;
     const sinceMs = wellSinceMs.get(master.instance) ?? now;
     const lastedMs = now - sinceMs;
-    if (lastedMs < patienceMs) return;
+    // A master that cannot prove its data after a restart looks empty, until the monitors accept its data (ADR 0010).
+    const doubtMs = hasProof(master) ? 0 : site.configOf(host.monitor).rebootAfterMs;
+    if (lastedMs < patienceMs + doubtMs) return;
     throw new Violation('needless-failover', `${host.monitor} replaces ${master.id}, well for ${lastedMs} ms`);
   };
   let nextMs = 0;
@@ -62,4 +64,9 @@ export function watchNeedless(site: Site): Observer {
       }
     },
   };
+}
+
+/** Whether the server reports the history that its data come from, or has none to report. */
+function hasProof({ position, lineage }: ModelServer): boolean {
+  return position.ancestors.length > 0 || !lineage.some(({ fromOffset }) => fromOffset > 0);
 }

@@ -10,6 +10,9 @@ import { watchNeedless } from '../../../src/simulator/checkers/needless.js';
 import { watchWriters } from '../../../src/simulator/checkers/one-writer.js';
 import { watchPromotions } from '../../../src/simulator/checkers/promotions.js';
 import { watchSuccessors } from '../../../src/simulator/checkers/successor.js';
+import { watchHistories } from '../../../src/simulator/checkers/histories.js';
+import { perform } from '../../../src/simulator/model/perform.js';
+import type { ModelAction } from '../../../src/simulator/model/perform.js';
 import type { Host } from '../../../src/simulator/model/host.js';
 import type { Observer } from '../../../src/simulator/model/site.js';
 import { World } from '../../../src/simulator/world/world.js';
@@ -160,6 +163,19 @@ describe('the checker of needless failovers', () => {
     watch.onEffect?.(host, writeOf(tableOf({ epoch: E(3), version: 4 })));
     world.run(10_000);
     expect(() => watch.onEffect?.(host, writeOf({ ...plan, epoch: E(4), version: 5 }))).to.throw('well for');
+  });
+});
+
+describe('the checker of histories', () => {
+  it('sees lost writes of a demoted master as soon as the server that it follows is a master', () => {
+    const world = wellWorld([watchHistories]);
+    const act = (n: number, action: ModelAction): void => {
+      perform(world.server(n), action);
+      world.observers.onAction(world.server(n), action, world.host(n));
+    };
+    world.server(5).write(10);
+    act(5, { kind: 'follow', server: S(5), master: S(6), keepsClients: true });
+    expect(() => act(6, { kind: 'promote', server: S(6), opens: false, isReturn: false })).to.throw('loses 10 bytes');
   });
 });
 
