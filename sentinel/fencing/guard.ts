@@ -3,6 +3,7 @@ import { countLinked } from './master-open.js';
 import { holdsLease, isOutOfUse, isRegaining, keptMaster, releaseLease } from '../lease/lease.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
+import { newGuard } from '../state/guard-state.js';
 import type { Guard, Obstacle } from '../state/guard-state.js';
 import { leastReplicas, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
 import { mostLateMs } from '../members/pace.js';
@@ -80,6 +81,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
   if (server !== keptServer(state)) return;
   const { isDone } = result;
   if (action === 'fence' && state.guard.state === 'fencing') {
+    state.guard = { ...state.guard, failures: isDone ? 0 : state.guard.failures + 1 };
     become(state, isDone ? 'fenced' : 'unknown');
     if (isDone) announceGuard(state, 'serverFenced');
   }
@@ -149,10 +151,15 @@ function maybeFence(state: State, server: ServerId): void {
   become(state, 'fencing');
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
   // A server that has not answered for so long will hardly answer now: it is stopped rather than asked.
-  const { askMs, limitMs } = isDown && unansweredSinceMs !== null ? HUNG : patienceOf(state);
+  const { askMs, limitMs } = isDown && unansweredSinceMs !== null ? hungPatienceOf(guard) : patienceOf(state);
   // A server that has not answered yet may only be busy. It is not stopped before it counts as down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
   emit(state, { kind: 'fence', server, askMs, limitMs, keepsClients });
+}
+
+/** A host that was too busy to stop the server in time gets twice as long at the next attempt, up to some seconds. */
+function hungPatienceOf({ failures }: Guard): typeof HUNG {
+  return { ...HUNG, limitMs: HUNG.limitMs * 2 ** Math.min(4, failures) };
 }
 
 /** The part of the time limit for which a server is asked to refuse writes, before stronger means are used. */
@@ -178,8 +185,9 @@ function patienceOf(state: State): { askMs: number; limitMs: number } {
 function isLeftAlone(state: State, server: ServerId): boolean {
   if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
   const health = healthOf(state, server);
-  // A master that has hung since this monitor started may be open when it wakes up.
-  const isRisk = health.answeredAtMs === null && keptMaster(state) === server && !holdsLease(state);
+  // A server that has hung since this monitor started may be an open master when it wakes up, also a replaced one.
+  const isSuspect = keptMaster(state) === server || health.evidence === 'silent';
+  const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
   if (isRegaining(state) && (keptMaster(state) === server || state.record.table === null)) return true;
   return state.record.table === null && !isFounded(state) && mayBeSoleMaster(state, server);
@@ -230,13 +238,7 @@ function noteTampering(state: State, server: ServerId): void {
 function noteProcess(state: State, server: ServerId): void {
   const instance = healthOf(state, server).report?.instance ?? null;
   if (instance === null || instance === state.guard.instance || healthOf(state, server).refusals > 0) return;
-  state.guard = {
-    state: 'unknown',
-    sinceMs: state.guard.instance === null ? state.guard.sinceMs : state.now,
-    instance,
-    leastReplicas: null,
-    obstacle: null,
-  };
+  state.guard = { ...newGuard(state.guard.instance === null ? state.guard.sinceMs : state.now), instance };
 }
 
 function announceGuard(state: State, kind: 'serverFenced' | 'serverOpened'): void {

@@ -9,6 +9,8 @@ export interface Guard {
   readonly instance: string | null;
   /** The number of healthy replicas that the server was last told to require for writes; null when that is unknown. */
   readonly leastReplicas: number | null;
+  /** How many fences of this process have failed in a row. */
+  readonly failures: number;
   /** Why the server could not be opened when that was last tried; null when it could. */
   readonly obstacle: Obstacle | null;
 }
@@ -21,5 +23,5 @@ export interface Obstacle {
 
 /** The state before the keeper has fenced or opened anything. */
 export function newGuard(now: number): Guard {
-  return { state: 'unknown', sinceMs: now, instance: null, leastReplicas: null, obstacle: null };
+  return { state: 'unknown', sinceMs: now, instance: null, leastReplicas: null, failures: 0, obstacle: null };
 }

@@ -50,6 +50,16 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
+  it('allows twice the time for each further attempt to stop a server that hangs', () => {
+    const lab = open().see(5, { kind: 'silent' }).pass(1100);
+    for (let n = 0; n < 6; n++) {
+      done(lab, 'fence', false);
+      lab.pass(60);
+    }
+    const limitsMs = lab.wanted('fence').map(({ limitMs }) => limitMs);
+    expect(limitsMs).to.deep.equal([200, 600, 1200, 2400, 4800, 4800, 4800]);
+  });
+
   it('fences the server of a host that is added again, although an earlier fence was still in progress', () => {
     const former = [{ monitor: M(7), server: S(7), atUnixMs: 1 }];
     const without = { order: [S(5), S(6)], voters: [M(5), M(6)], former };
