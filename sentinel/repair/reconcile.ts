@@ -1,6 +1,16 @@
 import type { LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { canActOn, isPresent, keeperOf, neededOf, serversOf, settledVoters, usableVoters } from '../members/members.js';
+import {
+  canActOn,
+  isPresent,
+  keeperOf,
+  liveVoters,
+  mutedReason,
+  neededOf,
+  serversOf,
+  settledVoters,
+  usableVoters,
+} from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { forgetHistory, mayFollow, mayHoldMore } from './keep-history.js';
@@ -55,17 +65,23 @@ function isAnythingOdd(state: State, table: Table): boolean {
  * shares a voter with every majority of the new ones.
  */
 function isConfirmed(state: State, table: Table, sinceMs = Number.NEGATIVE_INFINITY): boolean {
-  const usable = usableVoters(state);
+  const knowing = liveVoters(state).filter((voter) => knowsItsTable(state, voter));
   const orderOf = (voter: MonitorId): number =>
     voter === state.config.self ? 0 : compareTables(table, state.peers.get(voter)?.heartbeat?.version ?? null);
-  if (!usable.includes(state.config.self) || usable.some((voter) => orderOf(voter) < 0)) return false;
+  if (!knowing.includes(state.config.self) || knowing.some((voter) => orderOf(voter) < 0)) return false;
   const voters = settledVoters(state);
   const isHeard = (voter: MonitorId): boolean =>
     voter === state.config.self || (state.peers.get(voter)?.heardAtMs ?? sinceMs) > sinceMs;
   return (
-    voters.filter((voter) => usable.includes(voter) && orderOf(voter) === 0 && isHeard(voter)).length >=
+    voters.filter((voter) => knowing.includes(voter) && orderOf(voter) === 0 && isHeard(voter)).length >=
     neededOf(state, voters)
   );
+}
+
+/** A monitor whose disk has failed cannot vote, but it has forgotten nothing. */
+function knowsItsTable(state: State, voter: MonitorId): boolean {
+  const cause = mutedReason(state, voter)?.kind;
+  return cause !== 'noMemory' && cause !== 'notMember' && (voter !== state.config.self || !state.isBlank);
 }
 
 function isAsInTable(state: State, server: ServerId, table: Table): boolean {

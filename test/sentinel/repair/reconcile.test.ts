@@ -79,15 +79,23 @@ describe('correcting servers', () => {
     expect(new Set(told).size).to.equal(1);
   });
 
-  it('waits while a change is under way, without a quorum, and while this monitor cannot vote', () => {
+  it('waits while a change is under way, and without a quorum', () => {
     const changing = new Lab({ record: recordOf({ table: tableOf({ phase: 'promoting', target: S(7) }) }) });
     changing.meet().see(6, reportOf('replica', astray));
     const alone = stray(6)
       .feed({ kind: 'unlinked', peer: M(5), isClosed: true })
       .feed({ kind: 'unlinked', peer: M(7), isClosed: true })
       .pass(3000);
+    for (const lab of [changing, alone]) expect(lab.wanted('follow')).to.have.length(0);
+  });
+
+  it('goes on when the disk of this monitor has failed, but not when it has lost its memory', () => {
     const mute = stray(6).feed({ kind: 'persistFailed', reason: 'EIO' }).passWell(900);
-    for (const lab of [changing, alone, mute]) expect(lab.wanted('follow')).to.have.length(0);
+    expect(mute.wanted('follow')).to.have.length(1);
+    const forgetful = stray(6).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    const echoes = [{ monitor: M(6), seq: 0, heldMs: 0, kept: E(2) }];
+    for (let n = 0; n < 20; n++) forgetful.hear(7, beatOf({ echoes })).answerLooks().pass(50);
+    expect(forgetful.wanted('follow')).to.have.length(0);
   });
 
   it('leaves a server alone that does not answer', () => {
