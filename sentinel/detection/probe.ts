@@ -7,7 +7,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { isKeptHere, keeperOf, serversOf } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import { agreementMs, floorPeriodMs, usualMs } from '../members/pace.js';
-import { borneOut, furthest, lagBehind } from '../model/position.js';
+import { borneOut, hasLeft, furthest, lagBehind } from '../model/position.js';
 import { isLinkedTo } from '../model/report.js';
 import type { ProbeResult, ServerReport } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
@@ -165,7 +165,9 @@ function maybeRaiseFloor(state: State, health: ServerHealth, { before, report }:
   const table = state.record.table;
   if (table?.phase !== 'stable' || table.master !== health.server || report.role !== 'master') return;
   if (report.position === null || hasLostData(state, health)) return;
-  const known = before?.position ?? state.record.floor;
+  // The server may have copied other data since its last report. Then that report says nothing about the present ones.
+  const earlier = before?.position ?? null;
+  const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.floor;
   const position = isAlone(state) ? report.position : borneOut(known, report.position, state.config.maxLagBytes);
   if (position !== report.position) health.isReportWanted = true;
   const floor = isAlone(state) ? position : furthest(state.record.floor, position);

@@ -43,6 +43,11 @@ export function borneOut(before: Position | null, latest: Position, mostBytes: n
   return before !== null && (lagBehind(latest, before) ?? 0) > mostBytes ? before : latest;
 }
 
+/** Whether `position` is in another history than `earlier`, and lacks some of its writes. */
+export function hasLeft(position: Position, earlier: Position): boolean {
+  return position.history !== earlier.history && lagBehind(earlier, position) !== 0;
+}
+
 /** The youngest history that both have a part of; null when none is known. */
 export function sharedHistory(reference: Position, position: Position): string | null {
   if (descendsFrom(reference, position.history)) return position.history;
