@@ -4,11 +4,20 @@ import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { isOutOfUse, keptMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
-import { canLead, isEnough, isPresent, keeperOf, needed, serversOf, usableVoters } from '../members/members.js';
+import {
+  canLead,
+  isEnough,
+  isPresent,
+  keeperOf,
+  mutedReason,
+  needed,
+  serversOf,
+  usableVoters,
+} from '../members/members.js';
 import { countAgreeing, isAboutToAnswer, isWellReached } from '../detection/verdict.js';
 import { candidateStepMs, isRestOver, patienceMs, voteDelayMs } from '../members/pace.js';
 import { roll } from '../state/random.js';
-import { isUseless } from '../detection/reach.js';
+import { isUseless, loneWitness } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce } from '../state/state.js';
 import type { State } from '../state/state.js';
@@ -21,6 +30,7 @@ import {
   relief,
   soleMaster,
   successors,
+  isNearFloor,
 } from '../detection/successor.js';
 import { compareTables, isAtRest } from '../model/table.js';
 import type { Table } from '../model/table.js';
@@ -37,7 +47,14 @@ export function causeToLead(state: State): Cause | null {
   if (isVoting(state) || mayRivalWin(state)) return null;
   const cause = causeToStand(state);
   if (cause === null || !canLead(state) || leaseForbids(state, state.config.self) !== null) return null;
-  return isEnough(state, (voter) => isPresent(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
+  return isEnough(state, (voter) => mayVote(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
+}
+
+/** Whether the voter is present and able to vote, and does not abstain for longer than a candidate can wait. */
+export function mayVote(state: State, voter: MonitorId): boolean {
+  if (!isPresent(state, voter) || mutedReason(state, voter) !== null) return false;
+  const peer = state.peers.get(voter);
+  return (peer?.heardAtMs ?? 0) + (peer?.heartbeat?.abstainsMs ?? 0) - state.now < voteDelayMs(state);
 }
 
 /** Whether this monitor leaves the work to another one. A lost master does not wait for a leader that has finished. */
@@ -166,13 +183,24 @@ function canBeAgreed(state: State, master: ServerId): boolean {
 function canHelp(state: State, cause: Cause): boolean {
   const { table } = state.record;
   if (cause !== 'failover' && cause !== 'resume') return true;
-  if (successors(state).length > 0) return true;
+  if (successors(state).some((server) => isAcceptable(state, server))) return true;
   if (cause === 'failover' || table === null) return false;
   if (table.target === null) return table.next !== null;
   const isPromoted = isSeenPromoted(state, table.target);
   return (
     isPromoted || presentMaster(state) !== null || (table.phase === 'handover' && isReachable(state, table.master))
   );
+}
+
+/** Whether the server is near enough to the floors of enough voters. Otherwise an elected leader would pass it over. */
+function isAcceptable(state: State, server: ServerId): boolean {
+  const master = state.record.table?.master;
+  const witness = master === undefined ? null : loneWitness(state, master);
+  return isEnough(state, (voter) => {
+    const beat = state.peers.get(voter)?.heartbeat;
+    const floor = voter !== witness && beat?.master === master ? (beat?.floor ?? null) : null;
+    return isPresent(state, voter) && isNearFloor(state, server, floor);
+  });
 }
 
 /** Announces once that no server can be promoted. The monitor keeps looking for one. */
@@ -191,6 +219,18 @@ export function restAfterDefeatMs(state: State, { votes }: Campaigning): number 
   const ahead = new Set(rivals.filter((rival) => rival !== null && rival < state.config.self)).size;
   const stepMs = candidateStepMs(state);
   return patienceMs(state) + 2 * ahead * stepMs + roll(state.random, stepMs);
+}
+
+/**
+ * How long a candidate waits after a lost election for the promises of its voters to end; 0 if none was in the way. For
+ * a voter that abstains it waits only briefly: the heartbeats of that voter tell the rest, and others may be enough.
+ */
+export function promisesLeftMs(state: State, { votes }: Campaigning): number {
+  const leftMs = [...votes.values()].map(({ refusal, freeInMs }) => {
+    if (refusal === null) return 0;
+    return refusal.kind === 'leasePromised' ? freeInMs : Math.min(freeInMs, patienceMs(state));
+  });
+  return Math.max(0, ...leftMs);
 }
 
 function waitMs(state: State, cause: Cause): number {

@@ -1,7 +1,7 @@
 import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
 import { isImpossible, tellImpossible } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
-import { heldMs, onLeaseRequest, onSameTable, promiseLeft, requestLease } from '../lease/lease.js';
+import { abstainsUntilMs, heldMs, onLeaseRequest, onSameTable, promiseLeft, requestLease } from '../lease/lease.js';
 import { isLive, keeperOf, promiseLack, serversOf } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
 import { checkMemory } from './memory.js';
@@ -49,6 +49,8 @@ function heartbeat(state: State): Heartbeat {
     lease: table === null || isUseless(state, table.master) ? null : requestLease(state, seq),
     longestLeaseMs: state.record.longestLeaseMs,
     promise: promiseLeft(state),
+    abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
+    floor: table !== null && healthOf(state, table.master).isDown ? state.record.floor : null,
     heldMs: heldMs(state),
     obstacle: obstacleHere(state),
     muted: promiseLack(state),
@@ -113,6 +115,8 @@ const NOTHING_SAID: Heartbeat = {
   lease: null,
   longestLeaseMs: 0,
   promise: null,
+  abstainsMs: 0,
+  floor: null,
   heldMs: null,
   obstacle: null,
   muted: null,

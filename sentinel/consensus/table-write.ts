@@ -194,12 +194,12 @@ function adopt(state: State, table: Table, from: MonitorId | null, extra: Partia
 }
 
 /**
- * The position that the new master had as the successor, a moment ago; null if that is not known. Without it, a master
+ * The position that the master had a moment ago, during the change; null if that is not known. Without it, a master
  * that comes back empty before its first report would count as complete.
  */
 function firstFloor(state: State, { master, version }: Table): Position | null {
   const { floor, table } = state.record;
-  if (floor === null || table?.version !== version - 1 || table.target !== master) return null;
+  if (floor === null || table?.version !== version - 1 || ![table.target, table.master].includes(master)) return null;
   const health = state.serverHealth.get(master);
   const seen = health?.report?.position ?? null;
   const isFresh = state.now - (health?.reportedAtMs ?? 0) <= 2 * state.periods.reportMs;

@@ -7,7 +7,7 @@ import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { isTooLate, positionWaitMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { exclusion, isRefusing, rank } from './selection.js';
+import { exclusion, isRefusing, missingBytes, rank } from './selection.js';
 import type { Candidate, Exclusion, Rules } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
@@ -139,6 +139,11 @@ export function whyExcluded(state: State, server: ServerId): Exclusion | null {
   const candidate = candidatesOf(state).find((each) => each.server === server);
   if (candidate === undefined) return { unfit: 'unreachable' };
   return exclusion(candidate, rulesOf(state, { acceptLossBytes: 0 }));
+}
+
+/** Whether the server lacks no more of the writes up to `floor` than a successor may. */
+export function isNearFloor(state: State, server: ServerId, floor: Position | null): boolean {
+  return missingBytes(healthOf(state, server).report, floor) <= rulesOf(state, { acceptLossBytes: 0 }).maxLagBytes;
 }
 
 /** Every server but the master, with why it cannot take the master's place. */

@@ -43,6 +43,8 @@ export function takeOffice(state: State, leadership: Campaigning): Leadership {
 
 /** Carries out an operator's request under an epoch that this monitor leads already. */
 export function beginRequested(state: State, epoch: Epoch, id: string): Leadership {
+  // The floors of the votes are as old as the election.
+  state.votedFloor = null;
   const task = requestedTask(state, id);
   return task === null ? becomeLeader(state, epoch) : begin(state, epoch, { task, trail: [] });
 }

@@ -79,13 +79,20 @@ function whileUnderway(state: State, leadership: Underway): LeadershipEvent | nu
     if (isVirtualAddressFree(state)) return { kind: 'done', position: leadership.promoted.position };
     return state.now >= catchUpByMs(state, leadership) ? { kind: 'late' } : null;
   }
-  if (leadership.state !== 'nearing' && leadership.state !== 'equalising') return null;
+  return leadership.state === 'nearing' || leadership.state === 'equalising'
+    ? whileCatchingUp(state, leadership)
+    : null;
+}
+
+function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | null {
   const marked = maybeMark(state, leadership);
   state.leadership = marked;
   // After a pause the last answers may be out of date, so the time limit is checked before them.
   if (state.now >= catchUpByMs(state, leadership)) return { kind: 'late' };
   if (leadership.state === 'nearing' && isNear(state, marked)) return { kind: 'near' };
   if (leadership.state === 'equalising' && isEqual(state, marked)) return { kind: 'equal' };
+  // If the master has come back empty, the replicas keep their data only for a moment.
+  if (state.isOdown) return { kind: 'failed', setback: { kind: 'masterLost' } };
   hurryProbe(state, marked);
   return null;
 }

@@ -111,7 +111,7 @@ export function goBackUnreleased(state: State, leadership: Underway): Leadership
   return undo(state, leadership, { kind: 'addressStays', reason: state.virtualAddress.problem });
 }
 
-/** An action on a server failed: the move is undone. */
+/** The master is down, or an action on a server failed: the move is undone. */
 export function goBack(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
   return undo(state, leadership, event.setback);
 }
@@ -175,7 +175,7 @@ function returnAgain(state: State, leadership: Underway, task: Return): Underway
 function leaveToElection(state: State, leadership: Underway, { master }: Return): Idle {
   announce(state, { kind: 'returnFailed', epoch: leadership.epoch, former: master });
   endRequests(state, { kind: 'returnLate', master });
-  restAfterFailure(state, state.periods.retryMs);
+  if (!state.isOdown) restAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };
 }
 

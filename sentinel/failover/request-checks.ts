@@ -14,7 +14,9 @@ import {
   serversOf,
   usableVoters,
   votersOf,
+  isEnough,
 } from '../members/members.js';
+import { mayVote } from '../consensus/candidacy.js';
 import { voterCounts } from '../show/voter-count.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
@@ -50,7 +52,7 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
 export function weighRequests(state: State): void {
   for (const [id, request] of state.requests) {
     if (request.weighedSinceMs === null || state.now < request.weighedSinceMs) continue;
-    if (leaseForbids(state, state.config.self) !== null || isBeingFenced(state)) continue;
+    if (isTooEarlyToStand(state) || isBeingFenced(state)) continue;
     if (!isSeenSince(state, request.weighedSinceMs)) continue;
     const { change } = request;
     if (isNewcomerAwaited(state, change, request.weighedSinceMs)) continue;
@@ -75,6 +77,12 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
     busy(state, change) ??
     impossible(state, change)
   );
+}
+
+/** Whether an election could not be won yet. A lost one spends an epoch, and may cost the master its lease. */
+function isTooEarlyToStand(state: State): boolean {
+  if (leaseForbids(state, state.config.self) !== null) return true;
+  return state.leadership.state === 'idle' && hasQuorum(state) && !isEnough(state, (voter) => mayVote(state, voter));
 }
 
 /** Whether a lost master on this host must still be fenced. That comes before any request. */

@@ -34,7 +34,7 @@ import {
   openUnkept,
 } from './promotion.js';
 import { restAfterFailure } from '../members/pace.js';
-import { restAfterDefeatMs } from '../consensus/candidacy.js';
+import { promisesLeftMs, restAfterDefeatMs } from '../consensus/candidacy.js';
 import { resendWrite } from '../consensus/table-write.js';
 import type { RefusedVote, Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
@@ -134,10 +134,12 @@ export const TRANSITIONS: readonly Transition[] = [
   row('recording', 'late', ['recording', 'idle'], { why: 'no majority stored the plan in time', act: giveUpPlan }),
   row('nearing', 'near', ['holding'], { why: 'the successor receives the stream of writes', act: hold }),
   row('nearing', 'late', ['returning'], { why: 'the successor is too far behind', act: goBackLate }),
+  row('nearing', 'failed', ['returning'], { why: 'the master is down', act: goBack }),
   row('holding', 'done', ['equalising'], { why: 'the master holds back new writes', act: onHeld }),
   row('holding', 'failed', ['returning'], { why: 'the master cannot hold back its writes', act: goBack }),
   row('equalising', 'equal', ['demoting'], { why: 'the successor has all that the master has', act: demote }),
   row('equalising', 'late', ['returning'], { why: 'the successor did not catch up in time', act: goBackLate }),
+  row('equalising', 'failed', ['returning'], { why: 'the master is down', act: goBack }),
   row('demoting', 'done', ['promoting'], { why: 'the old master takes no more writes', act: onDemoted }),
   row('demoting', 'failed', ['returning'], { why: 'the old master could not be demoted', act: goBack }),
   row('promoting', 'done', ['settling'], { why: 'the successor says that it is the master', act: onPromoted }),
@@ -232,7 +234,7 @@ function serveRequest(state: State, leadership: Leading, event: On<'asked'>): Le
 }
 
 function loseElection(state: State, leadership: Campaigning, event: On<'notElected'>): Idle {
-  const waitMs = Math.max(0, ...[...leadership.votes.values()].map((vote) => (vote.isGranted ? 0 : vote.freeInMs)));
+  const waitMs = promisesLeftMs(state, leadership);
   announce(state, { kind: 'electionLost', epoch: leadership.epoch, refusals: event.refusals });
   if (waitMs > 0) postponeRequests(state, waitMs);
   else endRequests(state, { kind: 'notElected', refusals: event.refusals });

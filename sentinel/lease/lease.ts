@@ -202,7 +202,12 @@ export function heldMs(state: State): number | null {
 export function freeAtMs(state: State): number {
   const { given } = state.lease;
   const promisedMs = given === null || given.keeper === state.config.self ? 0 : given.untilMs;
-  return Math.max(promisedMs, forgottenUntilMs(state), unguardedUntilMs(state));
+  return Math.max(promisedMs, abstainsUntilMs(state));
+}
+
+/** Until when this voter votes for nobody, not even for the keeper of the master. */
+export function abstainsUntilMs(state: State): number {
+  return Math.max(forgottenUntilMs(state), unguardedUntilMs(state));
 }
 
 /** Until when a restarted voter may be bound by a promise that it has forgotten. */

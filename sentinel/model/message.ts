@@ -85,6 +85,10 @@ export interface Heartbeat {
    * one.
    */
   readonly promise: { readonly keeper: MonitorId; readonly leftMs: number } | null;
+  /** For how much longer the sender votes for nobody, because it was restarted or the master is unguarded, in ms. */
+  readonly abstainsMs: number;
+  /** The highest position of the master that the sender knows; null while it does not find the master down. */
+  readonly floor: Position | null;
   /** For how much longer the sender holds a lease; null when it holds none. */
   readonly heldMs: number | null;
   /** Why the sender has no right to open its server; null when it has that right, or keeps no server. */

@@ -196,6 +196,7 @@ export interface WentBack {
 /** Why a planned move was undone. */
 export type Setback =
   | { readonly kind: 'successorLate'; readonly limitMs: number }
+  | { readonly kind: 'masterLost' }
   /** `reason` comes from the program that moves the addresses; null when it gave none. */
   | { readonly kind: 'addressStays'; readonly reason: string | null }
   /** `reason` comes from the engine. */

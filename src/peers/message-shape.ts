@@ -129,6 +129,8 @@ export const MESSAGE_SHAPES: { readonly [K in Message['kind']]: z.ZodMiniType<Ex
     lease: z.nullable(z.object({ lengthMs: leaseMs })),
     longestLeaseMs: leaseMs,
     promise: z.nullable(z.object({ keeper: monitor, leftMs: timeMs })),
+    abstainsMs: timeMs,
+    floor: z.nullable(position),
     heldMs: z.nullable(timeMs),
     obstacle: z.nullable(text),
     muted: z.nullable(muteCause),

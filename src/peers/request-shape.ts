@@ -58,6 +58,7 @@ export const actRefusalShape: z.ZodMiniType<ActRefusal> = z.discriminatedUnion('
 
 const setback: z.ZodMiniType<Setback> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('successorLate'), limitMs: timeMs }),
+  z.object({ kind: z.literal('masterLost') }),
   z.object({ kind: z.literal('addressStays'), reason: z.nullable(text) }),
   z.object({ kind: z.literal('actionFailed'), reason: text }),
   z.object({ kind: z.literal('keeperAbsent'), server }),

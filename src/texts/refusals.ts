@@ -257,6 +257,8 @@ export function setbackText(setback: Setback): string {
   switch (setback.kind) {
     case 'successorLate':
       return `the successor did not catch up within ${setback.limitMs} ms`;
+    case 'masterLost':
+      return 'the master went down during the move';
     case 'addressStays':
       return setback.reason ?? 'a virtual address could not be taken away from this host';
     case 'actionFailed':

@@ -136,6 +136,8 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
     lease: orNull(fc.record({ lengthMs: fc.nat(600_000) })),
     longestLeaseMs: fc.nat(600_000),
     promise: orNull(fc.record({ keeper: monitor, leftMs: timeMs })),
+    abstainsMs: timeMs,
+    floor: orNull(position),
     heldMs: orNull(timeMs),
     obstacle: orNull(text),
     virtualAddressNotes: fc.array(addressNote, { maxLength: 3 }),

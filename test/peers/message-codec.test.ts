@@ -12,6 +12,8 @@ const NO_LEASE = {
   lease: null,
   longestLeaseMs: 0,
   promise: null,
+  abstainsMs: 0,
+  floor: null,
   heldMs: null,
   obstacle: null,
   virtualAddressNotes: [],

@@ -34,6 +34,10 @@ describe('a simulated world', () => {
     [815_000_663, 'a keeper has not heard that its server was promoted'],
     [815_002_982, 'the best replica was cut off until a moment ago'],
     [815_004_844, 'links get fast again after lost elections'],
+    [817_009_399, 'a restarted voter may have promised a long lease'],
+    [817_009_546, 'a keeper starts beside a replaced master that hangs'],
+    [817_016_861, 'an old master wakes up while the disk of a voter is full'],
+    [817_018_542, 'the last report of a new master is from a history that it has left'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
   }

@@ -1,0 +1,33 @@
+import { expect } from 'chai';
+import { isWell, writableServers } from '../../../src/simulator/model/group-health.js';
+import { World } from '../../../src/simulator/world/world.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const BYTES = 5000;
+
+describe('a master that restarts without its data during a planned move', () => {
+  for (const [what, settings] of [
+    ['with leases', { lease }],
+    ['without leases', {}],
+  ] as const) {
+    for (const isUndone of [false, true]) {
+      it(`is replaced by a server that has them, ${what}, if the move ${isUndone ? 'goes back' : 'works'}`, () => {
+        for (let afterMs = 0; afterMs < 25; afterMs++) {
+          const world = new World({ settings });
+          world.runUntil('first table', () => isWell(world));
+          world.write(world.server(5), BYTES);
+          world.run(3000);
+          world.server(6).failsToPromote = isUndone;
+          world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+          world.run(afterMs);
+          world.killServer(5);
+          world.server(5).restart('empty');
+          world.run(2000);
+          world.runUntil(`all are well after a restart at ${afterMs} ms`, () => isWell(world));
+          const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
+          expect(offsets, `restart at ${afterMs} ms`).to.deep.equal([BYTES]);
+        }
+      });
+    }
+  }
+});
