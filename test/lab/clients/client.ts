@@ -14,6 +14,8 @@ const STALL_MS = 250;
 // Writes unique values all the time, each of them once, and logs the outcome of each as soon as it is known.
 const plan = JSON.parse(process.argv[2] ?? '') as ClientPlan;
 const log = openSync(plan.logFile, 'a');
+// A fence that blocks the port lets the monitor's own user through, and the monitors of the lab run as root.
+process.setuid?.('nobody');
 const finder = plan.server === null ? findMaster({ ...plan, timers, onSwitch: moveTo }) : null;
 let link: ClientLink | null = null;
 let isLooking = false;

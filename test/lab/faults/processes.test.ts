@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
 import { sharedNowMs } from '../clients/client-plan.js';
 import type { Lab } from '../kit/lab.js';
@@ -31,6 +32,16 @@ describe('processes that hang or end', () => {
     lab.server(master.number).kill('SIGCONT');
     await lab.waitForAcknowledged('following', { sinceMs: wokenMs + 500 });
     expect((await lab.master()).number).not.to.equal(master.number);
+    await lab.mend();
+    await lab.settle();
+    await expectSound(lab);
+  });
+
+  it('do not leave two masters when a hung master continues that could not be killed in time', async () => {
+    const killer = execFileSync('pgrep', ['-P', String(master.monitor.pid()), '-f', 'quorate-process']);
+    process.kill(Number(killer), 'SIGSTOP');
+    const hungMs = lab.signalServer(master.number, 'SIGSTOP');
+    await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
     await lab.mend();
     await lab.settle();
     await expectSound(lab);
