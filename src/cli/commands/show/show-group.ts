@@ -26,6 +26,12 @@ export async function showGroup(io: Io, options: ShowOptions): Promise<number> {
 
 /** A group in a pause is never `ok`. */
 async function showPauses(io: Io, options: ShowOptions, groups: readonly GroupSummary[]): Promise<void> {
-  if (groups.every(({ state }) => state === 'ok')) return;
-  io.stdout.write(renderPauses(await askMonitors(io, options, (client) => askGroups(client, options.group))));
+  const unwell = groups.filter(({ state }) => state !== 'ok');
+  if (unwell.length === 0) return;
+  const documents = await askMonitors(io, options, async (client) => {
+    const answers = [];
+    for (const { group } of unwell) answers.push(...(await askGroups(client, group)));
+    return answers;
+  });
+  io.stdout.write(renderPauses(documents));
 }
