@@ -26,12 +26,13 @@ export function createArrivals({ answers, timers, admit }: ArrivalsOptions): Arr
   let cancel: Cancel | null = null;
   function onFirstBytes(this: Socket, bytes: Buffer): void {
     waiting.splice(waiting.indexOf(this), 1);
+    this.off('data', onFirstBytes);
     const answer = answers.find(bytes);
-    if (answer === null) return admit(this.off('data', onFirstBytes), bytes);
+    if (answer === null) return admit(this, bytes);
     this.write(answer);
     // The kernel takes a short answer at once. Only TLS needs longer.
     if (this.writableLength === 0) this.destroy();
-    else this.off('data', onFirstBytes).destroySoon();
+    else this.destroySoon();
   }
   const admitOldest = (count: number): void => {
     for (const socket of waiting.splice(0, count)) {
