@@ -38,7 +38,8 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'fence-before-promote': { shows: 'writes-under-lease', within: 20, from: 9 },
   'release-address': { shows: 'one-holder', within: 20 },
   'table-on-majority': { shows: 'table-before-promotion', within: 20 },
-  'latest-leader-acts': { shows: 'late-action', within: 500, from: 189, worlds: { isActedOnAtHome: true } },
+  // With leases the next leader is seldom elected while a question is still on its way.
+  'latest-leader-acts': { shows: 'late-action', within: 150, worlds: { isActedOnAtHome: true, hasLeases: false } },
   floor: { shows: 'floor', within: 150, from: 131 },
   'history-before-follow': { shows: 'kept-history', within: 60 },
   // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
