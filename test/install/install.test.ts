@@ -83,6 +83,21 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(log).to.match(/"rung":"stop","result":"done","detail":"process \d+ was killed"/);
   });
 
+  it('let the user of the monitor cut off its own server, and no other port', async () => {
+    const master = await site.master();
+    const other = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const script =
+      '$s = IO::Socket::UNIX->new("/run/quorate-rights/quorate-block"); print $s "@ARGV\\n"; print scalar <$s>';
+    const ask = (verb: string, port: number) =>
+      other.run(`runuser -u quorate -- perl -MIO::Socket::UNIX -e '${script}' ${verb} ${other.address}:${port}`);
+    const ping = () => master.run(`timeout 1 redis-cli -h ${other.address} ${PASSWORD} PING || echo silent`);
+    expect(await ask('block', 22)).to.match(/^refused /);
+    expect(await ask('block', 6379)).to.match(/^done /);
+    expect(await ping()).to.equal('silent\n');
+    expect(await ask('unblock', 6379)).to.match(/^done /);
+    expect(await ping()).to.equal('PONG\n');
+  });
+
   it('keep the writes that only the old master has, also those in its append-only file', async () => {
     const master = await site.master();
     const replicas = site.hosts.filter((host) => host !== master);
