@@ -66,8 +66,7 @@ function isStandingDown(state: State): boolean {
 
 /** Whether this monitor still waits after a failed attempt. The loss of the master since then ends the wait. */
 function isResting(state: State): boolean {
-  const { failedAtMs } = state.pace;
-  return !isRestOver(state) && (masterLostAtMs(state) ?? failedAtMs) <= failedAtMs;
+  return !isRestOver(state) && (masterLostAtMs(state) ?? Number.NEGATIVE_INFINITY) < state.pace.failedAtMs;
 }
 
 /** Since when the master is down; null unless the quorum agrees, and if it only lacks a lease. */

@@ -1,6 +1,6 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { JudgedReplica, Unfit } from '../model/outcome.js';
-import { sharedHistory } from '../model/position.js';
+import { furthest, sharedHistory } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { canActOn, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
 import { isOutOfUse } from '../lease/lease.js';
@@ -141,8 +141,9 @@ export function whyExcluded(state: State, server: ServerId): Exclusion | null {
   return exclusion(candidate, rulesOf(state, { acceptLossBytes: 0 }));
 }
 
-/** Whether the server lacks no more of the writes up to `floor` than a successor may. */
-export function isNearFloor(state: State, server: ServerId, floor: Position | null): boolean {
+/** Whether the server lacks no more writes than a successor may, by this monitor's floor together with that of a voter. */
+export function isNearFloor(state: State, server: ServerId, voted: Position | null): boolean {
+  const floor = furthest(state.record.floor, voted);
   return missingBytes(healthOf(state, server).report, floor) <= rulesOf(state, { acceptLossBytes: 0 }).maxLagBytes;
 }
 

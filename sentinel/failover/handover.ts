@@ -175,7 +175,7 @@ function returnAgain(state: State, leadership: Underway, task: Return): Underway
 function leaveToElection(state: State, leadership: Underway, { master }: Return): Idle {
   announce(state, { kind: 'returnFailed', epoch: leadership.epoch, former: master });
   endRequests(state, { kind: 'returnLate', master });
-  if (!state.isOdown) restAfterFailure(state, state.periods.retryMs);
+  if (!healthOf(state, master).isDown) restAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };
 }
 

@@ -65,6 +65,10 @@ describe('an election that cannot succeed', () => {
     });
   }
 
+  it('is not expected of a voter whose floor is from a history that the group has left', () => {
+    expect(withVoter(alone(), { floor: at(9000, 'old') }).sent('voteRequest')).not.to.have.length(0);
+  });
+
   it('is not begun for an operator either: the request waits for the voters', () => {
     const lab = Lab.well({ self: 5 }).meet({ abstainsMs: 5000 }, { abstainsMs: 5000 });
     lab.ask({ kind: 'order', order: [S(5), S(7), S(6)] });
