@@ -21,7 +21,9 @@ export function watchHistories(site: Site): Observer {
     demoted.delete(server);
     if (master === undefined) return;
     const own = writesOf(server);
-    const safe = Math.max(...[writesOf(master), ...kept].map((copy) => common(own, copy)));
+    // Another old master is judged when it follows, too.
+    const others = [...site.servers.values()].filter(({ role }) => role === 'master').map(writesOf);
+    const safe = Math.max(...[...others, ...kept].map((copy) => common(own, copy)));
     if (safe >= own.offset) return;
     const text = `${server.id} is to follow ${master.id} and loses ${own.offset - safe} bytes that nobody kept`;
     throw new Violation('kept-history', text);

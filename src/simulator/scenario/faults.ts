@@ -70,6 +70,9 @@ const FLAP_MS = 50;
  */
 const EPOCH_STEP = 2_000_000_000;
 
+/** No world has so many elections. */
+const FAR_EPOCHS = 1_000_000;
+
 /** Makes the fault happen. `place` makes the names of requests unique. */
 export function happen(world: World, fault: Fault, place: number): void {
   world.note(null, () => describe(fault));
@@ -272,8 +275,10 @@ function changeMembers(world: World, fault: Extract<Fault, { kind: 'add' | 'remo
 
 /** A faulty monitor asks for a vote, or writes the table, in an impossible epoch. */
 function sendImpossibleEpoch(world: World, { n, m, epoch: value }: Extract<Fault, { kind: 'impossibleEpoch' }>): void {
-  const { disk } = world.host(n);
+  const { disk, state } = world.host(n);
   if (n === m || disk === null || disk.promised === 0) return;
+  // What several monitors claim at the same time is believed. Only one of them may be faulty.
+  if ([...(state?.peers.values() ?? [])].some(({ claimed }) => (claimed ?? 0) > disk.promised + FAR_EPOCHS)) return;
   const epoch = epochOf(value);
   const { table } = disk;
   const message: Message =
