@@ -57,11 +57,24 @@ export function createApp(options: AppOptions): RequestListener {
   const scrape = answerMetrics(options);
   const app = createRouter(options, scrape);
   return (request, response) => {
+    if (!isComplete(request)) return refuseRequest(response, 400, 'a request needs a valid path, and the header Host');
     // Routing costs about as much as the rest of a plain scrape. If it fails, the router tries again and tells the error.
     const isScrape = request.method === 'GET' && request.url === '/metrics' && hasOwnName(request, options.ownNames);
     if (isScrape) scrape(request, response).catch(() => void app(request, response));
     else app(request, response);
   };
+}
+
+/** Node and express would refuse these requests, too, but not with a JSON document. */
+function isComplete({ url = '', headers, httpVersion }: IncomingMessage): boolean {
+  return (headers.host !== undefined || httpVersion === '1.0') && (url.startsWith('/') || URL.canParse(url));
+}
+
+/** Refuses a request before it reaches the router, and closes the connection. */
+export function refuseRequest(response: ServerResponse, status: number, problem: string): void {
+  const { document } = errorAnswer(new AppError('E_USAGE', problem));
+  response.statusCode = status;
+  response.setHeader('Content-Type', 'application/json').setHeader('Connection', 'close').end(JSON.stringify(document));
 }
 
 function createRouter(options: AppOptions, scrape: RequestHandler): Express {

@@ -1,5 +1,5 @@
 import { createServer } from 'node:http';
-import type { Server, ServerResponse } from 'node:http';
+import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinAddress } from '../endpoint/host-port.js';
@@ -8,7 +8,7 @@ import { createPlaces } from '../clients/places.js';
 import { AppError } from '../platform/errors.js';
 import type { ServedTls } from '../tls/served-tls.js';
 import { errorAnswer } from '../api/documents/error.js';
-import { createApp } from './app.js';
+import { createApp, refuseRequest } from './app.js';
 import type { AppOptions } from './app.js';
 import { createArrivals } from './gate/arrivals.js';
 import { Gate } from './gate/gate.js';
@@ -36,12 +36,17 @@ export interface HttpServer {
 
 /** The HTTP port of a monitor (docs/reference/http.md). Every connection is bounded in size, number and time. */
 export function createHttpServer({ host, port, nowUnixMs = Date.now, ...options }: HttpServerOptions): HttpServer {
-  const server = createServer({ ...LIMITS, noDelay: false }, createApp({ ...options, nowUnixMs }));
+  const server = createServer(
+    { ...LIMITS, noDelay: false, requireHostHeader: false },
+    createApp({ ...options, nowUnixMs }),
+  );
   server.maxHeadersCount = 64;
   const cutAll = letInBehindGates(server, options);
   server.on('clientError', (cause, socket) => answerGarbage(cause, socket, options.limits));
   server.on('connect', (_request, socket) => refuse(socket, NO_PROXY));
-  server.on('checkExpectation', (_request, response) => refuseExpectation(response));
+  server.on('checkExpectation', (_request, response) =>
+    refuseRequest(response, 417, 'the header Expect is not understood'),
+  );
   server.on('error', (err) => {
     if (server.listening) options.log.error({ err }, 'http server failed');
   });
@@ -123,12 +128,6 @@ function close(server: Server, cutAll: () => void): Promise<void> {
     server.close(() => resolve());
     cutAll();
   });
-}
-
-function refuseExpectation(response: ServerResponse): void {
-  const { document } = errorAnswer(new AppError('E_USAGE', 'the header Expect is not understood'));
-  response.statusCode = 417;
-  response.setHeader('Content-Type', 'application/json').setHeader('Connection', 'close').end(JSON.stringify(document));
 }
 
 type Garbage = readonly [status: string, problem: string];

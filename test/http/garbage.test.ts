@@ -67,6 +67,8 @@ describe('garbage on the HTTP port', () => {
   for (const [title, request, status] of [
     ['an unknown method', 'FOO / HTTP/1.1\r\nHost: x\r\n\r\n', 400],
     ['CONNECT', 'CONNECT x:1 HTTP/1.1\r\nHost: x\r\n\r\n', 400],
+    ['no header Host', 'GET /healthz HTTP/1.1\r\n\r\n', 400],
+    ['a path that is none', 'GET http://[/ HTTP/1.1\r\nHost: x\r\n\r\n', 400],
     ['an unknown expectation', 'GET / HTTP/1.1\r\nHost: x\r\nExpect: x\r\n\r\n', 417],
     ['too large headers', `GET / HTTP/1.1\r\nHost: x\r\nX-Long: ${'a'.repeat(9000)}\r\n\r\n`, 431],
     [
