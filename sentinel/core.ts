@@ -13,7 +13,7 @@ import { answerWaiting, onVote, onVoteRequest } from './consensus/election.js';
 import { endAction } from './failover/end-action.js';
 import { fire } from './failover/transitions.js';
 import { askKeepers, giveUpActions, onAct, onActed, onActRefused, onPerformedFor } from './failover/ask-keeper.js';
-import type { Epoch, MonitorId } from './model/ids.js';
+import type { MonitorId } from './model/ids.js';
 import { onGuarded, tendGuard } from './fencing/guard.js';
 import { maybeTellSwitch } from './fencing/master-open.js';
 import { newGuard } from './state/guard-state.js';
@@ -41,6 +41,9 @@ import { announce } from './state/state.js';
 import type { State } from './state/state.js';
 import { maybeTilt } from './tilt.js';
 import { judgeAll, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
+import { announceLasting } from './show/lasting-events.js';
+import { EMPTY_RECORD } from './model/record.js';
+import { isImpossible } from './consensus/epoch-check.js';
 
 /** What a monitor starts with: the seed of its random numbers, the time, and the record on its disk. */
 export interface Start {
@@ -79,6 +82,7 @@ export function create(config: CoreConfig, start: Start): State {
     untoldSwitch: null,
     isOdown: false,
     isToldOdown: false,
+    lasting: { lookedAtMs: start.now, refusal: null, isPaused: false },
     nextHeartbeatAtMs: start.now,
     isHeartbeatDue: true,
     floorSavedAtMs: start.now,
@@ -131,15 +135,6 @@ export function deadline(state: State): number {
   return state.pace.dueAtMs;
 }
 
-const EMPTY_RECORD: DurableRecord = {
-  promised: 0 as Epoch,
-  votedFor: null,
-  table: null,
-  floor: null,
-  longestLeaseMs: 0,
-  discovered: { servers: [], monitors: [] },
-};
-
 function passTime(state: State, now: number): void {
   const before = state.now;
   state.now = Math.max(before, now);
@@ -168,6 +163,7 @@ function advance(state: State): void {
   correctServers(state);
   askKeepers(state);
   expireRequests(state);
+  announceLasting(state);
   probeDue(state);
   maybeBeat(state);
   checkInvariants(state, before);
@@ -245,7 +241,7 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
       return onWrite(state, from, message.epoch, message.table);
     case 'written': {
       const write = 'write' in state.leadership ? state.leadership.write : null;
-      if (onWritten(from, message, write)) fire(state, { kind: 'deposed' });
+      if (onWritten(from, message, write) && !isImpossible(state, message.promised)) fire(state, { kind: 'deposed' });
       return;
     }
     case 'act':

@@ -1,6 +1,6 @@
 import { catchUpByMs } from './failover/handover.js';
 import { suspicionMs } from './state/detector.js';
-import { agreementMs } from './members/pace.js';
+import { firstLeaseMs } from './members/pace.js';
 import type { ServerHealth } from './state/detector.js';
 import { GUARD_RETRY_MS } from './fencing/guard.js';
 import { TELL_LIMIT_MS } from './fencing/master-open.js';
@@ -69,6 +69,6 @@ function considerServer(state: State, health: ServerHealth, consider: (atMs: num
     if (!health.hasCalled) consider(owedSinceMs + suspicionMs(config) + 1);
   }
   if (health.loadingSinceMs !== null) consider(health.loadingSinceMs + config.rebootAfterMs + 1);
-  if (health.fencedSinceMs !== null) consider(health.fencedSinceMs + config.downAfterMs + agreementMs(state) + 1);
+  if (health.fencedSinceMs !== null) consider(health.fencedSinceMs + config.downAfterMs + firstLeaseMs(state) + 1);
   if (health.mismatchSinceMs !== null) consider(health.mismatchSinceMs + config.downAfterMs + 1);
 }

@@ -15,7 +15,7 @@ import {
   usableVoters,
 } from '../members/members.js';
 import { countAgreeing, isAboutToAnswer, isWellReached } from '../detection/verdict.js';
-import { candidateStepMs, isRestOver, patienceMs, voteDelayMs } from '../members/pace.js';
+import { agreementMs, candidateStepMs, isRestOver, patienceMs, voteDelayMs } from '../members/pace.js';
 import { roll } from '../state/random.js';
 import { isUseless, loneWitness } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -96,11 +96,13 @@ function isVoting({ config, record: { promised, votedFor }, durable }: State): b
 }
 
 /**
- * Whether this monitor has lost an election, and too many voters are still writing a vote to disk. Another candidate may
- * win with these votes. A new election would take them away, and could not be won before they are on disk.
+ * Whether too many voters are still writing a vote to disk. Another candidate may win with these votes. A new election
+ * would take them away, and could not be won before they are on disk. Heartbeats show the end of a write late, so on
+ * fast disks they count only after a lost election.
  */
 function mayRivalWin(state: State): boolean {
-  return state.pace.failures > 0 && !isEnough(state, (voter) => !isWritingVote(state, voter));
+  if (isEnough(state, (voter) => !isWritingVote(state, voter))) return false;
+  return state.pace.failures > 0 || agreementMs(state) > state.periods.patienceMs;
 }
 
 function isWritingVote(state: State, voter: MonitorId): boolean {

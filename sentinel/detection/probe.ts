@@ -6,7 +6,7 @@ import { maybeAdopt } from '../members/discovery.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isKeptHere, keeperOf, serversOf } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
-import { agreementMs, floorPeriodMs, usualMs } from '../members/pace.js';
+import { firstLeaseMs, floorPeriodMs, usualMs } from '../members/pace.js';
 import { borneOut, hasLeft, furthest, lagBehind } from '../model/position.js';
 import { isLinkedTo } from '../model/report.js';
 import type { ProbeResult, ServerReport } from '../model/report.js';
@@ -191,7 +191,7 @@ function standpoint(state: State, health: ServerHealth): Standpoint {
     isMaster: table?.phase === 'stable' && table.master === health.server,
     lease: leaseOf(state, keeper),
     usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server),
-    agreementMs: health.fencedSinceMs === null ? 0 : agreementMs(state),
+    firstLeaseMs: health.fencedSinceMs === null ? 0 : firstLeaseMs(state),
     hasLostData: hasLostData(state, health),
   };
 }

@@ -65,10 +65,26 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
  * The servers that can be promoted, best first. First come those that clients can reach, that accept writes and that
  * have a keeper; then priority, position, place in the order and id decide.
  */
-export function rank(candidates: readonly Candidate[], rules: Rules): readonly Candidate[] {
+export function rank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
+  const rules = rulesAmong(candidates, given);
   const fit = candidates.filter((candidate) => unfitness(candidate, rules) === null);
   const latest = latestPosition(fit, rules.floor);
   return fit.toSorted((a, b) => compare(a, b, latest));
+}
+
+/**
+ * The time of a lost link only stands for the age of the data, and a restarted replica has forgotten it. So it does not
+ * exclude a server that has more writes than one that may be promoted.
+ */
+export function rulesAmong(candidates: readonly Candidate[], rules: Rules): Rules {
+  const fit = candidates.filter((candidate) => unfitness(candidate, rules) === null);
+  const ahead = candidates.filter(({ report }) => fit.some((each) => isAhead(report, each.report)));
+  return { ...rules, maxLinkDownMs: Math.max(rules.maxLinkDownMs, ...ahead.map(({ report }) => linkDownMs(report))) };
+}
+
+function isAhead(report: ServerReport | null, other: ServerReport | null): boolean {
+  const [own, theirs] = [report?.position ?? null, other?.position ?? null];
+  return own !== null && theirs !== null && own.offset > theirs.offset && lagBehind(theirs, own) === 0;
 }
 
 /**

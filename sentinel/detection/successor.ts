@@ -7,7 +7,7 @@ import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { isTooLate, positionWaitMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { exclusion, isRefusing, missingBytes, rank } from './selection.js';
+import { exclusion, isRefusing, missingBytes, rank, rulesAmong } from './selection.js';
 import type { Candidate, Exclusion, Rules } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
@@ -136,9 +136,10 @@ export function whyUnfit(state: State, server: ServerId): Unfit | null {
 
 /** The same, with the limit that the server breaks. */
 export function whyExcluded(state: State, server: ServerId): Exclusion | null {
-  const candidate = candidatesOf(state).find((each) => each.server === server);
+  const candidates = candidatesOf(state);
+  const candidate = candidates.find((each) => each.server === server);
   if (candidate === undefined) return { unfit: 'unreachable' };
-  return exclusion(candidate, rulesOf(state, { acceptLossBytes: 0 }));
+  return exclusion(candidate, rulesAmong(candidates, rulesOf(state, { acceptLossBytes: 0 })));
 }
 
 /** Whether the server lacks no more writes than a successor may, by this monitor's floor together with that of a voter. */

@@ -27,6 +27,7 @@ import {
 import type { Pause, Table } from '../model/table.js';
 import { emitPromote } from './underway.js';
 import { healthOf } from '../state/server-health.js';
+import { isRefusing } from '../detection/selection.js';
 
 /**
  * A majority voted for this monitor. The votes tell whether a change is unfinished: the new leader finishes it, or
@@ -162,6 +163,9 @@ function relieveBy(state: State, target: ServerId): Task | null {
   const { table } = state.record;
   if (table === null) return null;
   const { master: former, order } = table;
+  const health = healthOf(state, former);
+  const refusal = isRefusing(health) ? health.report?.refusal : null;
+  announce(state, { kind: 'reliefStarted', server: former, cause: refusal ?? 'monitor-late' });
   return { kind: 'handover', former, target, order, mark: null, held: null, request: null };
 }
 

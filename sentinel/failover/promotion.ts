@@ -12,6 +12,7 @@ import { chooseSuccessor, isSeenPromoted, presentMaster } from '../detection/suc
 import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 import { probeNow } from '../detection/probe.js';
+import type { FailoverSummary } from '../model/announcement.js';
 
 /** How often the promotion of one server is tried while it is not down. */
 const TRIES = 2;
@@ -84,7 +85,9 @@ export function onOpened(state: State, leadership: Underway): Leading {
 /** The task is done: announces that, answers its requests, and goes back to `leading`. */
 export function finish(state: State, leadership: Underway): Leading {
   const { task } = leadership;
-  if (task.kind === 'handover') announceEnd(state, leadership, { cause: 'handover', outcome: 'done' });
+  if (task.kind === 'handover') {
+    announceEnd(state, leadership, { cause: task.request === null ? 'relief' : 'handover', outcome: 'done' });
+  }
   if (task.kind === 'failover') announceEnd(state, leadership, { cause: task.cause, outcome: 'done' });
   if (task.kind === 'return') announceEnd(state, leadership, { cause: 'handover', outcome: 'went-back' });
   // A failed move that no operator asked for is tried again, but less and less often.
@@ -117,11 +120,7 @@ function releaseWriters(state: State, task: Task): void {
   if (task.kind === 'handover') emit(state, { kind: 'resume', server: task.former, dismissesClients: true });
 }
 
-function announceEnd(
-  state: State,
-  leadership: Underway,
-  end: { cause: 'master-down' | 'handover' | 'resumed'; outcome: 'done' | 'went-back' },
-): void {
+function announceEnd(state: State, leadership: Underway, end: Omit<FailoverSummary, 'phases'>): void {
   const phases = [...leadership.trail, { phase: leadership.state, durationMs: state.now - leadership.sinceMs }];
   announce(state, { kind: 'failoverEnded', epoch: leadership.epoch, failover: { ...end, phases } });
 }

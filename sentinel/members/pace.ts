@@ -153,6 +153,11 @@ export function agreementMs(state: State): number {
   });
 }
 
+/** How long the keeper of a new master may need for its lease: the voters write the table, and perhaps a longer length. */
+export function firstLeaseMs(state: State): number {
+  return 2 * agreementMs(state);
+}
+
 /** How long an election may take until it counts as lost. */
 export function electionMs(state: State): number {
   return (state.periods.electionMs + 3 * agreementMs(state)) * patienceFactor(state);

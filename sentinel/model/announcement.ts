@@ -2,6 +2,7 @@ import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Evidence } from './message.js';
 import type { MuteCause, RefusedVote, Setback } from './outcome.js';
 import type { Former, Version } from './table.js';
+import type { WriteRefusal, WriteStopCause } from './report.js';
 
 /** An event: what happened in a group, when, and under which table. Log, subscribers and metrics show it in their own way. */
 export type Announcement = Happening & Circumstances;
@@ -31,6 +32,8 @@ type TableEvent =
   /** The master of the table is another one, and takes writes. */
   | { readonly kind: 'masterChanged'; readonly former: ServerId; readonly master: ServerId }
   | { readonly kind: 'orderChanged'; readonly order: readonly ServerId[] }
+  /** The time of a pause of automatic failovers is over. */
+  | { readonly kind: 'pauseEnded' }
   | { readonly kind: 'memberAdded' | 'memberRemoved'; readonly server: ServerId }
   | { readonly kind: 'memberAdded' | 'memberRemoved'; readonly monitor: MonitorId };
 
@@ -56,6 +59,9 @@ type ServerEvent =
       readonly isPaused?: boolean;
     }
   | { readonly kind: 'masterUp'; readonly server: ServerId }
+  /** The master has answered, but refused writes, for some time. */
+  | { readonly kind: 'writesRefused'; readonly server: ServerId; readonly cause: WriteStopCause }
+  | { readonly kind: 'writesResumed'; readonly server: ServerId }
   /** The server has a new process. */
   | { readonly kind: 'serverRestarted'; readonly server: ServerId }
   /** The role of the server has changed. Now it agrees with the table (`roleMatches`), or differs from it. */
@@ -128,6 +134,8 @@ type FailoverEvent =
   | { readonly kind: 'noSuccessor' }
   /** This server could not be promoted, and there is no other one to try. */
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
+  /** The master answers, but gives its role away: it refuses writes, or its keeper is overloaded. */
+  | { readonly kind: 'reliefStarted'; readonly server: ServerId; readonly cause: WriteRefusal | 'monitor-late' }
   /** A planned move to this server was undone. */
   | { readonly kind: 'handoverUndone'; readonly server: ServerId; readonly setback: Setback }
   /**
@@ -155,7 +163,7 @@ export interface Removal extends Former {
 
 /** What led to a failover or a planned move, how it ended, and where the time went. */
 export interface FailoverSummary {
-  readonly cause: 'master-down' | 'handover' | 'resumed';
+  readonly cause: 'master-down' | 'handover' | 'relief' | 'resumed';
   readonly outcome: 'done' | 'no-good-replica' | 'not-elected' | 'went-back' | 'deposed';
   readonly phases: readonly { readonly phase: string; readonly durationMs: number }[];
 }

@@ -16,3 +16,13 @@ export interface DurableRecord {
   /** Drop-in mode only: the servers and monitors that were discovered. None is forgotten automatically. */
   readonly discovered: { readonly servers: readonly ServerId[]; readonly monitors: readonly MonitorId[] };
 }
+
+/** The record of a monitor that has promised nothing. */
+export const EMPTY_RECORD: DurableRecord = {
+  promised: 0 as Epoch,
+  votedFor: null,
+  table: null,
+  floor: null,
+  longestLeaseMs: 0,
+  discovered: { servers: [], monitors: [] },
+};

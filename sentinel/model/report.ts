@@ -21,6 +21,9 @@ export type ProbeResult =
  */
 export type WriteRefusal = 'cannot-save' | 'memory-full' | 'few-replicas';
 
+/** Why clients cannot write to a master that answers: its own refusal, or a fence (`fencing/write-stop.ts`). */
+export type WriteStopCause = WriteRefusal | 'no-lease' | 'fenced' | 'rights';
+
 /** How many replicas a master finds connected, and how many it asks for before it takes writes. */
 export interface Shortage {
   readonly linked: number;

@@ -59,6 +59,8 @@ export type Note =
   | { readonly kind: 'serverFaulty'; readonly server: ServerId; readonly detail: string; readonly seenBy: MonitorId }
   /** The server holds writes that the master lacks, and the monitor could not keep them. */
   | { readonly kind: 'historyNotKept'; readonly server: ServerId; readonly monitor: MonitorId; readonly reason: string }
+  /** The monitor cannot send notifications on this channel. Only the shell notices that, and adds this note. */
+  | { readonly kind: 'channelFailing'; readonly channel: string; readonly monitor: MonitorId; readonly reason: string }
   /** Processes of these names run as the same monitor. Only the shell notices that, and adds this note. */
   | { readonly kind: 'doubleIdentity'; readonly monitor: MonitorId; readonly names: readonly string[] };
 

@@ -98,10 +98,10 @@ export interface Standpoint {
    */
   readonly usualMs: number;
   /**
-   * How long it takes until a majority has a new table on disk: the keeper gets no lease, and opens nothing, before that.
+   * How long the disks of the voters may delay the first lease: the keeper opens nothing before that.
    * Needed only while the server is fenced.
    */
-  readonly agreementMs: number;
+  readonly firstLeaseMs: number;
   /** The server claims to be the master that this monitor knew, but it does not hold that master's data. */
   readonly hasLostData: boolean;
 }
@@ -182,7 +182,7 @@ function weigh(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
   if (health.fencedSinceMs !== null) {
     // Its keeper has had the promises that it needs, and still does not open it: more than a lease is missing.
     const evidence = from.lease === 'old' ? 'not-opened' : 'fenced';
-    return { evidence, isDown: at.now - health.fencedSinceMs > at.config.downAfterMs + from.agreementMs };
+    return { evidence, isDown: at.now - health.fencedSinceMs > at.config.downAfterMs + from.firstLeaseMs };
   }
   if (health.mismatchSinceMs !== null) {
     return { evidence: 'role-mismatch', isDown: at.now - health.mismatchSinceMs > at.config.downAfterMs };

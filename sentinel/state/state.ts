@@ -63,6 +63,7 @@ export interface State {
   isOdown: boolean;
   /** Whether the last announcement said so. */
   isToldOdown: boolean;
+  readonly lasting: Lasting;
   nextHeartbeatAtMs: number;
   /** Something in the views changed: peers hear it at the end of this step. */
   isHeartbeatDue: boolean;
@@ -144,6 +145,14 @@ export interface PendingRequest {
    * The request is judged by probes after this moment, which may be in the future; null once it is being carried out.
    */
   weighedSinceMs: number | null;
+}
+
+/** What `show/lasting-events.ts` saw at its last look. */
+interface Lasting {
+  lookedAtMs: number;
+  /** Since when the master refuses writes, and whether that was announced; null while it takes them. */
+  refusal: { readonly server: ServerId; readonly sinceMs: number; isTold: boolean } | null;
+  isPaused: boolean;
 }
 
 /** A change of the master that clients were not told of yet. */

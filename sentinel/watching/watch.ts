@@ -134,7 +134,7 @@ const STANDPOINT = {
   isMaster: false,
   lease: 'none',
   usualMs: 0,
-  agreementMs: 0,
+  firstLeaseMs: 0,
   hasLostData: false,
 } as const;
 

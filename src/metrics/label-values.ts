@@ -5,7 +5,7 @@ import type { Rung, RungOutcome } from '../fence/rung.js';
  * Every value that a label of a counter can have. A series must exist before its first event, or `rate()` and
  * `increase()` miss that event. The compiler refuses an incomplete list.
  */
-export const CAUSES = namesOf<FailoverSummary['cause']>({ 'master-down': 1, handover: 1, resumed: 1 });
+export const CAUSES = namesOf<FailoverSummary['cause']>({ 'master-down': 1, handover: 1, relief: 1, resumed: 1 });
 export const OUTCOMES = namesOf<FailoverSummary['outcome']>({
   done: 1,
   'no-good-replica': 1,

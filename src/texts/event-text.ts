@@ -1,5 +1,6 @@
 import type { FailoverSummary, Happening } from '../../sentinel/index.js';
 import { announcementText } from './announcement-text.js';
+import { causeText } from './write-stop-text.js';
 
 type Kind = Happening['kind'];
 
@@ -21,6 +22,7 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   orderChanged: ({ order }) => `the order of the servers is now ${order.join(', ')}`,
   memberAdded: (event) => `${memberOf(event)} was added to the group`,
   memberRemoved: (event) => `${memberOf(event)} was removed from the group`,
+  pauseEnded: () => 'the pause is over: automatic failovers are on again',
   hostRemoved: ({ monitor }) => `the host of ${monitor} was removed from the group`,
   groupReset: (_event, by) => `${by} has forgotten the servers and monitors that do not answer`,
 
@@ -29,6 +31,8 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   masterDown: ({ server, agreeing, quorum }) =>
     `the master ${server} is down (monitors that agree: ${agreeing}, needed: ${quorum})`,
   masterUp: ({ server }) => `the master ${server} is up again`,
+  writesRefused: ({ server, cause }) => `the master ${server} refuses writes: ${causeText(cause)}`,
+  writesResumed: ({ server }) => `the master ${server} takes writes again`,
   serverRestarted: ({ server }) => `${server} was restarted`,
   roleMatches: ({ server, role }) => `${server} is ${role} now, as the table says`,
   roleDiffers: ({ server, role }) => `${server} is ${role} now, but the table says otherwise`,
@@ -73,6 +77,7 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   failoverEnded: ({ failover }) => failoverText(failover),
   noSuccessor: () => 'no replica can be promoted',
   promotionFailed: ({ server }) => `${server} could not be promoted, and there is no other replica to try`,
+  reliefStarted: ({ server, cause }) => `the master ${server} gives its role away: ${causeText(cause)}`,
   handoverUndone: (event) => `the planned move to ${event.server} was undone: ${announcementText(event)}`,
   returnFailed: (event) => `a planned move was undone, but ${announcementText(event)}`,
 
@@ -96,6 +101,7 @@ function memberOf(event: HappeningOf<'memberAdded'>): string {
 const CAUSES: Readonly<Record<FailoverSummary['cause'], string>> = {
   'master-down': 'the failover',
   handover: 'the planned move',
+  relief: 'the automatic move',
   resumed: 'the failover that an earlier leader had begun',
 };
 

@@ -2,21 +2,37 @@ import type { ServerId, WriteStop } from '../../sentinel/index.js';
 
 /** Why the master refuses writes, and what to do about it: the end of a sentence, and perhaps more sentences. */
 export function writeStopText({ stop, successor }: { stop: WriteStop; successor: ServerId | null }): string {
+  const cause = causeText(stop.cause);
   switch (stop.cause) {
     case 'no-lease':
-      return 'too few monitors grant a lease to the monitor on its host. If it lasts, ts show lease shows which ones do: repair the network to the others.';
+      return `${cause}. If it lasts, ts show lease shows which ones do: repair the network to the others.`;
     case 'rights':
-      return `its monitor has no right to open it (${stop.reason}). Grant it that right.`;
+      return `${cause} (${stop.reason}). Grant it that right.`;
     case 'cannot-save':
-      return `it cannot write its data to its disk. ${moveText(successor)} Make room on that disk, or see the log of the server.`;
+      return `${cause}. ${moveText(successor)} Make room on that disk, or see the log of the server.`;
     case 'memory-full':
-      return `it has reached its memory limit. ${moveText(successor)} Raise the limit, or remove data.`;
+      return `${cause}. ${moveText(successor)} Raise the limit, or remove data.`;
     case 'few-replicas':
       return `${stop.linked} of its replicas are connected, but it needs ${stop.needed} (min_healthy_replicas, or more in its own configuration). Start the missing ones.`;
     case 'fenced':
-      return 'somebody fenced it by hand, and this group has no leases. docs/reference/fence.md says how to open it.';
+      return `${cause}. docs/reference/fence.md says how to open it.`;
   }
 }
+
+/** What is wrong with a master that answers, as the end of a sentence. */
+export function causeText(cause: WriteStop['cause'] | 'monitor-late'): string {
+  return CAUSES[cause];
+}
+
+const CAUSES = {
+  'no-lease': 'too few monitors grant a lease to the monitor on its host',
+  rights: 'its monitor has no right to open it',
+  'cannot-save': 'it cannot write its data to its disk',
+  'memory-full': 'it has reached its memory limit',
+  'few-replicas': 'too few of its replicas are connected',
+  fenced: 'somebody fenced it by hand, and this group has no leases',
+  'monitor-late': 'the monitor on its host is overloaded',
+} as const;
 
 /** A replica without that problem becomes the master automatically. */
 function moveText(successor: ServerId | null): string {

@@ -42,6 +42,9 @@ describe('a simulated world', () => {
     [817_009_546, 'a keeper starts beside a replaced master that hangs'],
     [817_016_861, 'an old master wakes up while the disk of a voter is full'],
     [817_018_542, 'the last report of a new master is from a history that it has left'],
+    [901_004_321, 'the replica with the most data has lost its link long ago, and the other one was restarted'],
+    [901_010_680, 'a replica follows before the old master that has the same writes'],
+    [901_013_790, 'one monitor has longer times than the others, and all disks are very slow'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
   }

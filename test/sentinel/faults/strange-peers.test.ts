@@ -40,6 +40,13 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.state.record).to.include({ promised: E(5), votedFor: M(6) });
   });
 
+  it('goes on leading when a voter refuses its table because of an impossible epoch', () => {
+    const lab = inFailover();
+    const { epoch, version } = lab.state.record.table ?? tableOf();
+    lab.hear(5, { kind: 'written', epoch, version, isStored: false, promised: E(6_000_000_000) });
+    expect(lab.leadership).to.equal('recording');
+  });
+
   it('ignores a table of another monitor in the epoch that it leads', () => {
     const lab = inFailover();
     const { table } = lab.state.record;

@@ -13,10 +13,10 @@ const far: Standpoint = {
   isMaster: true,
   lease: 'none',
   usualMs: 0,
-  agreementMs: 0,
+  firstLeaseMs: 0,
   hasLostData: false,
 };
-const slowDisks: Standpoint = { ...far, agreementMs: 3000 };
+const slowDisks: Standpoint = { ...far, firstLeaseMs: 3000 };
 const near: Standpoint = { ...far, isKeeper: true };
 const replica: Standpoint = { ...far, isMaster: false };
 const lost: Standpoint = { ...far, hasLostData: true };

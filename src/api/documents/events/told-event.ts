@@ -31,6 +31,7 @@ function partsInTable(event: Announcement): readonly string[] | null {
     case 'masterChanged':
       return [event.master];
     case 'orderChanged':
+    case 'pauseEnded':
       return [];
     case 'memberAdded':
     case 'memberRemoved':
