@@ -34,8 +34,8 @@ groups:
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: 'The master {{ $labels.server }} of group {{ $labels.group }} is down, and no replica could take its place'
-          description: '`ts show server` has the reason for each replica. Best start the old master again.'
+          summary: 'The master {{ $labels.server }} of group {{ $labels.group }} is down, and was not replaced'
+          description: 'Automatic failovers are paused, or no replica is fit: `ts why` says which. Best start the old master again.'
 
       - alert: QuorateNotOneMaster
         expr: >-
@@ -94,3 +94,11 @@ groups:
         annotations:
           summary: 'The server {{ $labels.server }} holds writes that could not be kept, so it is no replica'
           description: 'Make room for them, or give them up: `ts show server` has the reason and the command.'
+
+      - alert: QuorateEventsWait
+        expr: min by (group, channel) (quorate_notifications_waiting) > 0
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $value }} events of group {{ $labels.group }} have not been sent by {{ $labels.channel }}'
+          description: '`ts show events` has the reason. They are sent as soon as the receiver takes them.'

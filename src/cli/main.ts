@@ -2,7 +2,7 @@ import { CommanderError } from 'commander';
 import { AppError, EXIT } from '../platform/errors.js';
 import { exitCodeOfError } from './terminal/exit-code.js';
 import type { Io } from './terminal/io.js';
-import { printableLines } from './terminal/printable.js';
+import { printableLines } from '../values/printable.js';
 import { createProgram } from './program.js';
 import { readVersion } from './version.js';
 

@@ -103,16 +103,13 @@ class RunningDaemon implements Daemon {
   constructor(options: DaemonOptions) {
     this.#options = options;
     const { config } = options;
+    const monitorsOf = (group: string) => this.#groups.get(group)?.picture().monitors ?? [];
     this.#events = createEventFunnel({
       ...options,
       monitor: config.monitor,
       groups: config.groups.map(({ name }) => name),
       send: (to, message) => this.links.sendOnTopic(to, message),
-      isLive: (group, monitor) =>
-        this.#groups
-          .get(group)
-          ?.picture()
-          .monitors.some((each) => each.monitor === monitor && each.isLive) === true,
+      isLive: (group, monitor) => monitorsOf(group).some((each) => each.monitor === monitor && each.isLive),
     });
     this.#records = new Map(options.store.records);
     this.#requests = createRequests({ timers: options.timers });
@@ -255,7 +252,8 @@ class RunningDaemon implements Daemon {
       groupNames: () => config.groups.map((group) => group.name),
       picture: (group) => {
         const picture = this.#groups.get(group)?.picture();
-        return picture && this.#doubles.addTo(picture);
+        const notes = [...(picture?.notes ?? []), ...this.#events.notifier.notes(group)];
+        return picture && this.#doubles.addTo({ ...picture, notes });
       },
       forecast: (group) => this.#groups.get(group)?.forecast() ?? null,
       preview: (group, change) =>
@@ -293,7 +291,7 @@ class RunningDaemon implements Daemon {
       addresses: async (group) => await this.#groups.get(group)?.addresses(),
       statistics: (group) => {
         const running = this.#groups.get(group);
-        return running === undefined ? undefined : { probeMs: running.probeMs() };
+        return running && { probeMs: running.probeMs() };
       },
     };
   }

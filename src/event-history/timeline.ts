@@ -1,9 +1,8 @@
 import * as z from 'zod/mini';
 import type { EventDocument } from '../api/documents/events/event.js';
 import type { TimelineEntry } from '../api/documents/events/timeline.js';
-import type { ErrorCode } from '../platform/errors.js';
 import { durationText } from '../values/measure-text.js';
-import { isDetail } from './details.js';
+import { isNotable } from './details.js';
 import { oldNews } from './old-news.js';
 
 /** If several monitors report the same within this time, in ms, it is shown once. */
@@ -11,16 +10,6 @@ export const SAME_MS = 10_000;
 
 /** Events that are shown only where they explain another one. */
 const EXPLANATIONS: ReadonlySet<string> = new Set(['master-down', 'master-up', 'failover-ended', 'successor-chosen']);
-
-/** Outcomes of requests that the operator had to write again: nothing has happened. */
-const MISTAKES: ReadonlySet<string> = new Set<ErrorCode>([
-  'E_USAGE',
-  'E_HOST_NAME',
-  'E_UNKNOWN_SERVER',
-  'E_DOUBLED_SERVER',
-  'E_MISSING_SERVER',
-  'E_NO_HISTORY',
-]);
 
 /** Makes a history for people from the events of a group, which are given oldest first; pure. */
 export function timelineOf(events: readonly EventDocument[]): readonly TimelineEntry[] {
@@ -32,12 +21,7 @@ export function timelineOf(events: readonly EventDocument[]): readonly TimelineE
   const used = new Set([...explanations.values()].flat());
   const old = oldNews(events);
   const shown = events.filter(
-    (event) =>
-      !isDetail(event.event) &&
-      !EXPLANATIONS.has(event.event) &&
-      !used.has(event) &&
-      !old.has(event) &&
-      !MISTAKES.has(String(event.data['outcome'])),
+    (event) => isNotable(event) && !EXPLANATIONS.has(event.event) && !used.has(event) && !old.has(event),
   );
   return withoutRepetitions(shown, used).map((event) => ({
     id: event.id,
@@ -122,19 +106,20 @@ function explanationOf(
   const ended = after.find(({ event }) => event === 'failover-ended');
   const asked = after.find((each) => isRequestFor(change, each));
   const cause = causeOf(ended);
-  const isPlanned = cause === 'handover' || (cause !== 'master-down' && asked !== undefined);
+  const relief = cause === 'relief' ? before.findLast(({ event }) => event === 'relief-started') : undefined;
+  const isPlanned = cause === 'handover' || cause === 'relief' || (cause !== 'master-down' && asked !== undefined);
   const losses = ['server-down', 'master-down'].map((name) =>
     before.findLast((each) => each.event === name && isAboutFormer(each)),
   );
   const promoted = before.findLast(({ event }) => event === 'promotion-started');
   const cost = promoted?.data['missing_bytes'] === undefined ? undefined : promoted;
   const lost = after.filter((each) => each.event === 'history-kept' && isAboutFormer(each));
-  return [...(isPlanned ? [] : losses), asked, cost, ended, ...lost].filter((event) => event !== undefined);
+  return [...(isPlanned ? [] : losses), relief, asked, cost, ended, ...lost].filter((event) => event !== undefined);
 }
 
 const summaryShape = z.object({ failover: z.object({ cause: z.string() }) });
 
-/** What led to a failover, if its end was reported: `master-down`, `handover` or `resumed`. */
+/** What led to a failover, if its end was reported: `master-down`, `handover`, `relief` or `resumed`. */
 function causeOf(ended: EventDocument | undefined): string | undefined {
   return summaryShape.safeParse(ended?.data).data?.failover.cause;
 }

@@ -14,6 +14,9 @@ export const GROUP_METRICS: readonly ReadMetric[] = [
   groupGauge('quorate_has_quorum', '1 while the live monitors suffice to replace a master, else 0.', ({ hasQuorum }) =>
     Number(hasQuorum),
   ),
+  groupGauge('quorate_paused', '1 while an operator has switched automatic failovers off, else 0.', ({ notes }) =>
+    Number(notes.some(({ kind }) => kind === 'paused')),
+  ),
   groupGauge(
     'quorate_master_takes_writes',
     '1 while clients can write to the master, as far as this monitor knows, else 0.',

@@ -1,5 +1,5 @@
 import type { NotificationConfig } from '../config/notifications.js';
-import { isDetail } from '../event-history/details.js';
+import { isNotable } from '../event-history/details.js';
 import type { RunCommand } from '../platform/processes/run-command.js';
 import type { Timers } from '../platform/timers.js';
 import type { Carrier, Channel } from './channels/channel.js';
@@ -35,5 +35,5 @@ export function createChannels({ config, ...options }: ChannelsOptions): readonl
 }
 
 function filtered(carrier: Carrier, names: readonly string[]): Channel {
-  return { ...carrier, wants: ({ event }) => (names.length === 0 ? !isDetail(event) : names.includes(event)) };
+  return { ...carrier, wants: (event) => (names.length === 0 ? isNotable(event) : names.includes(event.event)) };
 }

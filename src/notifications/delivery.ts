@@ -1,4 +1,4 @@
-import type { MonitorId } from '../../sentinel/index.js';
+import type { MonitorId, Note } from '../../sentinel/index.js';
 import type { ChannelDocument } from '../api/documents/events/notifications.js';
 import type { EventDocument } from '../api/documents/events/event.js';
 import type { Entry } from '../event-history/entry.js';
@@ -23,6 +23,8 @@ export interface Delivery {
   forget(monitor: MonitorId): void;
   report(): Report;
   state(): ChannelDocument;
+  /** For the table of the group: who cannot send. */
+  notes(): readonly Note[];
   close(): void;
 }
 
@@ -85,6 +87,7 @@ class ChannelDelivery implements Delivery {
     this.#options = options;
     this.#senders = createSenders({
       self,
+      isLocal: channel.isLocal,
       isLive: (monitor) => isLive(group, monitor),
       nowMs: () => timers.nowMs(),
     });
@@ -120,6 +123,11 @@ class ChannelDelivery implements Delivery {
       last_sent_at: lastSentUnixMs === null ? null : isoTime(lastSentUnixMs),
       problem: this.#senders.problem(),
     };
+  }
+
+  notes(): readonly Note[] {
+    const failing = this.#senders.failing();
+    return failing === null ? [] : [{ kind: 'channelFailing', channel: this.#options.channel.name, ...failing }];
   }
 
   close(): void {

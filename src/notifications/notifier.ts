@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import type { MonitorId } from '../../sentinel/index.js';
+import type { MonitorId, Note } from '../../sentinel/index.js';
 import type { EventDocument } from '../api/documents/events/event.js';
 import type { ChannelDocument, ChannelTest } from '../api/documents/events/notifications.js';
 import type { EventHistory } from '../event-history/event-history.js';
@@ -20,6 +20,8 @@ import type { ProgressFile } from './progress-file.js';
 export interface Notifier {
   /** The state of each channel for a group. */
   states(group: string): readonly ChannelDocument[];
+  /** A note for each channel on which a monitor cannot send the events of a group. */
+  notes(group: string): readonly Note[];
   /** Sends a sample on each channel at once. */
   test(sample: EventDocument): Promise<readonly ChannelTest[]>;
   /** To be called when there is a new link to this monitor. */
@@ -82,6 +84,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
   const deliveries = new Map(
     groups.map((group) => [group, new Map(channels.map((channel) => [channel.name, start(group, channel)]))]),
   );
+  const deliveriesOf = (group: string): readonly Delivery[] => [...(deliveries.get(group)?.values() ?? [])];
   const allDone = () => objectOf(deliveries, (ofGroup) => objectOf(ofGroup, (delivery) => delivery.report().done));
   const stopListening = history.listen(({ group }) => deliveries.get(group)?.forEach((delivery) => delivery.wake()));
   const testChannel = async (channel: Channel, sample: EventDocument): Promise<ChannelTest> => {
@@ -90,7 +93,8 @@ export function createNotifier(options: NotifierOptions): Notifier {
     return { channel: channel.name, problem: await within({ timers, limitMs: TEST_LIMIT_MS, work, onLimit }) };
   };
   return {
-    states: (group) => [...(deliveries.get(group)?.values() ?? [])].map((delivery) => delivery.state()),
+    states: (group) => deliveriesOf(group).map((delivery) => delivery.state()),
+    notes: (group) => deliveriesOf(group).flatMap((delivery) => delivery.notes()),
     test: (sample) => Promise.all(channels.map((channel) => testChannel(channel, sample))),
     greet: (peer) => {
       for (const [group, ofGroup] of deliveries) {

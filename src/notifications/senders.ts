@@ -20,10 +20,14 @@ export interface Senders {
   lastSentUnixMs(): number | null;
   /** Which of them could not send lately, and why. */
   problem(): string | null;
+  /** A monitor that has to send, and has failed several times in a row; null if there is none. */
+  failing(): { readonly monitor: MonitorId; readonly reason: string } | null;
 }
 
 export interface SendersOptions {
   readonly self: MonitorId;
+  /** Whether every monitor sends for itself. */
+  readonly isLocal: boolean;
   readonly isLive: (monitor: MonitorId) => boolean;
   readonly nowMs: () => number;
 }
@@ -32,7 +36,7 @@ export interface SendersOptions {
 const FORGIVEN_MS = 300_000;
 
 /** Has only this monitor at first. */
-export function createSenders({ self, isLive, nowMs }: SendersOptions): Senders {
+export function createSenders({ self, isLocal, isLive, nowMs }: SendersOptions): Senders {
   const known = new Map<MonitorId, Attempts & { readonly atMs: number }>();
   const note: Senders['note'] = (monitor, attempts) => void known.set(monitor, { ...attempts, atMs: nowMs() });
   note(self, { lastSentUnixMs: null, problem: null, isFailing: false });
@@ -41,18 +45,26 @@ export function createSenders({ self, isLive, nowMs }: SendersOptions): Senders 
       .filter(([monitor]) => monitor === self || isLive(monitor))
       .map(([monitor, attempts]) => ({ monitor, isRecent: nowMs() - attempts.atMs < FORGIVEN_MS, ...attempts }))
       .toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
+  const chosen = (): MonitorId => {
+    const senders = present();
+    const able = senders.find(({ isFailing, isRecent }) => !isFailing || !isRecent);
+    return (able ?? senders[0])?.monitor ?? self;
+  };
   return {
     note,
     forget: (monitor) => void known.delete(monitor),
-    chosen: () => {
-      const senders = present();
-      const able = senders.find(({ isFailing, isRecent }) => !isFailing || !isRecent);
-      return (able ?? senders[0])?.monitor ?? self;
-    },
+    chosen,
     lastSentUnixMs: () => Math.max(...present().map(({ lastSentUnixMs }) => lastSentUnixMs ?? 0)) || null,
     problem: () => {
       const troubled = present().find(({ problem, isRecent }) => problem !== null && isRecent);
       return troubled === undefined ? null : `${troubled.monitor}: ${troubled.problem}`;
+    },
+    failing: () => {
+      // This is asked for every picture of the group, and nearly always nobody fails.
+      if (![...known.values()].some(({ isFailing }) => isFailing)) return null;
+      const failed = present().filter(({ isFailing, isRecent }) => isFailing && isRecent);
+      const found = failed.find(({ monitor }) => isLocal || monitor === chosen());
+      return found === undefined ? null : { monitor: found.monitor, reason: found.problem ?? '' };
     },
   };
 }

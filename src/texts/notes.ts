@@ -47,6 +47,8 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
     case 'leaseTooLong':
     case 'doubleIdentity':
       return monitorText(note);
+    case 'channelFailing':
+      return `Monitor ${note.monitor} cannot send events to ${note.channel}: ${note.reason}. ts show events says how many wait.`;
     case 'virtualAddressProblem':
       return `A virtual address is not as it should be on ${note.host}: ${note.reason}.`;
     case 'virtualAddressDoubt':
@@ -113,7 +115,7 @@ function serverText(note: ServerNote): string {
   switch (note.kind) {
     case 'severalMasters':
       return (
-        `${note.masters.join(' and ')} both say that they are master. Choose the one with the right data, and name it first in this command: ` +
+        `${note.masters.join(' and ')} ${note.masters.length === 2 ? 'both' : 'all'} say that they are master. Choose the one with the right data, and name it first in this command: ` +
         `${orderCommand(note.servers)}. The others become its replicas and lose their own data.`
       );
     case 'serversAwaited':

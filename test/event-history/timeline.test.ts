@@ -25,6 +25,15 @@ describe('the history for people', () => {
     expect(timelineOf(events).map(({ event }) => event)).to.deep.equal(names);
   });
 
+  it('says why a master that answered has given its role away', () => {
+    const events = [
+      entry(5, 1000, { event: 'relief-started', text: 'its memory is full' }),
+      entry(5, 1100, { event: 'master-changed', version: 2 }),
+      entry(5, 1100, { event: 'failover-ended', version: 2, text: 'done', data: { failover: { cause: 'relief' } } }),
+    ].map(({ event }) => event);
+    expect(timelineOf(events).map(({ details }) => details)).to.deep.equal([['its memory is full', 'done']]);
+  });
+
   it('tells a long wait before the election', () => {
     const events = [
       entry(6, 1000, { event: 'master-down' }),

@@ -20,11 +20,14 @@ interface Word {
   readonly picture?: Partial<GroupPicture>;
   readonly takesWrites?: boolean;
   readonly rungs?: readonly RungReport[];
+  /** How many events wait for a webhook. */
+  readonly waiting?: number;
 }
 
 /** The answer of a monitor to a scrape. */
-async function answerOf({ picture = {}, takesWrites = true, rungs = [] }: Word): Promise<string> {
+async function answerOf({ picture = {}, takesWrites = true, rungs = [], waiting = 0 }: Word): Promise<string> {
   const supervisor = createFakeSupervisor([{ ...WELL, ...picture }], {
+    notifications: () => [{ channel: 'webhook', waiting, sender: null, last_sent_at: null, problem: null }],
     listenToRungs: (listener) => {
       queueMicrotask(() => rungs.forEach((rung) => listener('telemetry', rung)));
       return () => undefined;
@@ -85,6 +88,7 @@ const FAULTS: readonly (readonly [string, readonly (Word | null)[], Readonly<Rec
   ['a fence fails for the first time', [{ rungs: [failedRung] }, {}, {}], { 0: ['QuorateFenceFailed'] }],
   ['a replica is down', [replicaDown, replicaDown, replicaDown], { 295: [], 300: ['QuorateServerDown'] }],
   ['a history is not kept', [historyLeft, {}, {}], { 55: [], 60: ['QuorateHistoryNotKept'] }],
+  ['a webhook stops taking events', [{ waiting: 3 }, { waiting: 3 }, null], { 895: [], 900: ['QuorateEventsWait'] }],
 ];
 
 describe('the alerts of conf/prometheus/quorate.rules.yml', () => {

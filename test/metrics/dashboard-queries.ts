@@ -10,5 +10,5 @@ export function dashboardQueries({ group, range }: { group: string; range: strin
   const { panels } = dashboardShape.parse(JSON.parse(readText('conf/prometheus/grafana-dashboard.json')));
   return panels
     .flatMap(({ targets = [] }) => targets)
-    .map(({ expr }) => expr.replaceAll('$group', group).replaceAll(/\$__(?:rate_interval|range)/g, range));
+    .map(({ expr }) => expr.replaceAll('$group', group).replaceAll(/\$__(?:rate_interval|interval|range)/g, range));
 }

@@ -154,7 +154,7 @@ describe('the metrics', () => {
     const counters = [...(await scrape()).values()].filter(({ name }) => /^quorate_(?!client_).*_total$/.test(name));
     expect(counters.map(({ name, samples }) => [name, samples.length])).to.deep.equal([
       ['quorate_events_total', eventNames().length],
-      ['quorate_failovers_total', 15],
+      ['quorate_failovers_total', 20],
       ['quorate_fence_rungs_total', 12],
     ]);
     expect(counters.flatMap((family) => valuesOf(family) ?? []).filter((value) => value !== 0)).to.deep.equal([]);

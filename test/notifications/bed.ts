@@ -132,6 +132,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
       void notifier.close();
     },
     stateOn: (n: number) => of(n).notifier.states('g')[0],
+    notesOn: (n: number) => of(n).notifier.notes('g'),
     /** Something happens, and the monitor on host `n` reports it. Returns its id. */
     happen: (n: number, fields: Partial<EventDocument> = {}): string => {
       count += 1;

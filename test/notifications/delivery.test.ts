@@ -26,6 +26,17 @@ describe('events that are sent', () => {
     expect(stateOn(7)).to.deep.include({ waiting: 0, sender: M(5), problem: null });
   });
 
+  it('leave a note on every monitor while the receiver cannot be reached', async () => {
+    const { happen, notesOn, pass, walledOff } = await begin();
+    for (const n of [5, 6, 7]) walledOff.add(n);
+    happen(6);
+    await pass(60_000);
+    expect(notesOn(7)).to.deep.equal([{ kind: 'channelFailing', channel: 'test', monitor: M(5), reason: 'no route' }]);
+    walledOff.clear();
+    await pass(70_000);
+    expect(notesOn(7)).to.deep.equal([]);
+  });
+
   it('arrive after the sender has died', async () => {
     const { arrived, happen, kill, pass } = await begin();
     const ids = [happen(5), happen(6)];

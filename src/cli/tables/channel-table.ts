@@ -1,5 +1,5 @@
 import type { NotificationsDocument } from '../../api/documents/events/notifications.js';
-import { printable } from '../terminal/printable.js';
+import { printable } from '../../values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { localTime } from '../../values/times.js';
 import { renderTextTable } from './text-table.js';

@@ -1,7 +1,7 @@
 import type { GroupDocument } from '../../api/documents/group.js';
 import type { MonitorDocument } from '../../api/documents/monitor.js';
 import { formatAge } from './age.js';
-import { printable } from '../terminal/printable.js';
+import { printable } from '../../values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { renderTextTable } from './text-table.js';
 import type { Cell } from './text-table.js';

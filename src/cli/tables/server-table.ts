@@ -4,7 +4,7 @@ import type { GroupDocument } from '../../api/documents/group.js';
 import type { ServerDocument } from '../../api/documents/server.js';
 import { sizeText } from '../../values/measure-text.js';
 import { formatAge } from './age.js';
-import { printable } from '../terminal/printable.js';
+import { printable } from '../../values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { statusColor } from './state-color.js';
 import { renderTextTable } from './text-table.js';

@@ -1,5 +1,5 @@
 import stringWidth from 'fast-string-width';
-import { printable } from '../terminal/printable.js';
+import { printable } from '../../values/printable.js';
 import { paint } from '../terminal/style.js';
 import type { Color, Style } from '../terminal/style.js';
 import { wrapText } from '../terminal/wrap.js';

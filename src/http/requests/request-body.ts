@@ -3,6 +3,7 @@ import type { NextFunction, Request, Response } from 'express';
 import { MOST_MEMBERS } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
 import { duration } from '../../values/quantity.js';
+import { printable } from '../../values/printable.js';
 
 /** Reads `{"order": ["10.0.0.5", ...]}`. Throws AppError E_USAGE. */
 export function readOrder(body: unknown): readonly string[] {
@@ -40,7 +41,8 @@ export function readPause(body: unknown): { readonly forMs: number; readonly rea
   const reason = (texts.get('reason') ?? '').trim();
   if (!('value' in length))
     throw new AppError('E_USAGE', `"for" must be ${pauseLength.form}`, { hint: 'For example: 30m' });
-  if (reason !== '' && reason.length <= LONGEST_REASON && !CONTROL.test(reason)) return { forMs: length.value, reason };
+  const isLine = reason !== '' && reason === printable(reason);
+  if (isLine && reason.length <= LONGEST_REASON) return { forMs: length.value, reason };
   throw new AppError('E_USAGE', `"reason" must be one line of at most ${LONGEST_REASON} characters`, {
     hint: 'For example: new disks',
   });
@@ -50,7 +52,6 @@ const PAUSE_SAMPLE = '{"for": "30m", "reason": "new disks"}';
 const pauseLength = duration('1m', '7d');
 /** In characters. */
 const LONGEST_REASON = 256;
-const CONTROL = /\p{Cc}/u;
 
 /** Reads texts by these names; each may be left out. Throws AppError E_USAGE. */
 export function readText(body: unknown, names: readonly string[], sample: string): ReadonlyMap<string, string> {

@@ -1,5 +1,6 @@
 import type { EventDocument } from '../../api/documents/events/event.js';
 import { timelineOf } from '../../event-history/timeline.js';
+import { printable } from '../../values/printable.js';
 
 /** An event as other programs get it; docs/guide/notifications.md explains the fields. */
 export interface EventMessage extends EventDocument {
@@ -13,5 +14,5 @@ export interface EventMessage extends EventDocument {
 export function messageOf(event: EventDocument, events: () => readonly EventDocument[]): EventMessage {
   const isExplained = event.event === 'master-changed';
   const entry = isExplained ? timelineOf(events()).find(({ id }) => id === event.id) : undefined;
-  return { schema: 1, ...event, details: entry?.details ?? [] };
+  return { schema: 1, ...event, text: printable(event.text), details: entry?.details.map(printable) ?? [] };
 }

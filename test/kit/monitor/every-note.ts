@@ -33,6 +33,7 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   noSuccessor: { master: server, replicas: [{ server, unfit: 'never-synced' }], isLossEnough: false },
   serverFaulty: { server, detail: 'NOAUTH', seenBy: monitor },
   historyNotKept: { server, monitor, reason: 'the disk is full' },
+  channelFailing: { channel: 'webhook 10.0.0.9', monitor, reason: 'no answer' },
   doubleIdentity: { monitor, names: ['ts01', 'ts02'] },
   virtualAddressProblem: onHost,
   virtualAddressDoubt: onHost,

@@ -7,6 +7,7 @@ import { problemText } from '../../../src/notifications/problem-text.js';
 import { createRunCommand } from '../../../src/platform/processes/run-command.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { NEW_MASTER, SERVER_UP } from './messages.js';
+import { messageOf } from '../../../src/notifications/channels/message.js';
 
 describe('a program that gets events', () => {
   let directory = '';
@@ -20,6 +21,12 @@ describe('a program that gets events', () => {
     writeFileSync(file, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
     return createProgram({ command: [file, 'own'], run: createRunCommand({ timers }) });
   };
+
+  it('is run also for an event with control characters in its text', async () => {
+    const output = join(directory, 'strange');
+    await programOf(`echo "$7" > ${output}`).send([messageOf({ ...SERVER_UP, text: 'a\0b\nc' }, () => [])]);
+    expect(readFileSync(output, 'utf8')).to.equal('a?b?c\n');
+  });
 
   it('has the old and the new master and the reasons in its arguments', async () => {
     const output = join(directory, 'output');

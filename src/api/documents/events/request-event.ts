@@ -4,6 +4,7 @@ import { splitAddress } from '../../../endpoint/host-port.js';
 import { isoTime } from '../../../values/times.js';
 import { requestText } from '../../../texts/request-text.js';
 import type { EventDocument } from './event.js';
+import { printable } from '../../../values/printable.js';
 
 /** The event that an operator asked for something; `picture` is the group when the request had ended. Pure. */
 export function requestEvent(entry: AuditEntry, picture: GroupPicture, atUnixMs: number): EventDocument {
@@ -11,12 +12,13 @@ export function requestEvent(entry: AuditEntry, picture: GroupPicture, atUnixMs:
   const { group, epoch, version, self, master } = picture;
   const { host } = splitAddress(from);
   const operator = user === undefined ? `somebody on ${host}` : `${user} on ${host}`;
+  const result = outcome === 'done' ? outcome : `refused, ${text}`;
   return {
     id: [group, epoch, version, 'request', self, atUnixMs, from].join('/'),
     group,
     event: 'request',
     at: isoTime(atUnixMs),
-    text: `${operator} asked for ${requestText(request, given)}: ${outcome === 'done' ? outcome : `refused, ${text}`}`,
+    text: printable(`${operator} asked for ${requestText(request, given)}: ${result}`),
     told_by: self,
     epoch,
     version,

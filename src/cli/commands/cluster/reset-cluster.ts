@@ -6,7 +6,7 @@ import type { DryRunOptions } from '../../client/options.js';
 import { askGroups, askOnlyGroup, askRemoveMember } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { printable } from '../../terminal/printable.js';
+import { printable } from '../../../values/printable.js';
 import { evenText } from '../../../texts/refusals.js';
 
 export interface ResetOptions extends DryRunOptions {

@@ -5,7 +5,7 @@ import { canonicalHost, splitAddress } from '../../../endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
 import type { PrintOptions } from '../../client/options.js';
-import { printableLines } from '../../terminal/printable.js';
+import { printableLines } from '../../../values/printable.js';
 
 /** `ts print config SENTINEL_CONF`: turns the configuration of a redis-sentinel into a quorate.yaml. */
 export async function printConfig(io: Io, file: string, { host }: PrintOptions): Promise<number> {

@@ -9,7 +9,7 @@ import { readPresent, replaceFile } from './keepalived-install.js';
 import { readOwnConfig } from './own-config.js';
 import { checkWithKeepalived, reloadKeepalived } from './keepalived-program.js';
 import type { PrintOptions } from '../../client/options.js';
-import { printableLines } from '../../terminal/printable.js';
+import { printableLines } from '../../../values/printable.js';
 
 /** `ts print keepalived`: prints keepalived.conf for every host, or for one; `--write` installs the file of this host. */
 export async function printKeepalived(io: Io, options: PrintOptions): Promise<number> {

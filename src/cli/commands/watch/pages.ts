@@ -4,7 +4,7 @@ import { WIDE_HEADS, serverRow, serversByAddress } from '../../tables/server-tab
 import type { ServerHead } from '../../tables/server-table.js';
 import { layOutTable, renderTextTable } from '../../tables/text-table.js';
 import type { TableLines } from '../../tables/text-table.js';
-import { printable, printableLines } from '../../terminal/printable.js';
+import { printable, printableLines } from '../../../values/printable.js';
 import type { Style } from '../../terminal/style.js';
 import { foldText } from '../../terminal/wrap.js';
 import { localTime } from '../../../values/times.js';

@@ -1,7 +1,7 @@
 import { formatAge } from '../../tables/age.js';
 import { leaseText } from '../../tables/lease-table.js';
 import { stateColor } from '../../tables/state-color.js';
-import { printable, printableLines } from '../../terminal/printable.js';
+import { printable, printableLines } from '../../../values/printable.js';
 import { paint } from '../../terminal/style.js';
 import type { Color, Style } from '../../terminal/style.js';
 import { foldText } from '../../terminal/wrap.js';
