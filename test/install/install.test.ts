@@ -42,10 +42,13 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await site.settle();
     const master = await site.master();
     expect(master.address).to.equal('10.0.0.5');
-    const acknowledged = writes().filter(({ outcome }) => outcome === 'acknowledged');
+    const acknowledgedNow = () => writes().filter(({ outcome }) => outcome === 'acknowledged');
+    const isByNew = ({ server }: Write) => server.startsWith(master.address);
+    await waitFor('writes on the new master', () => acknowledgedNow().filter(isByNew).length > 100);
+    const acknowledged = acknowledgedNow();
     const kept = await master.run(`redis-cli ${PASSWORD} SMEMBERS client-1`);
     const lost = acknowledged.filter(({ value }) => !kept.split('\n').includes(String(value)));
-    expect([lost.length, acknowledged.length > 100]).to.deep.equal([0, true]);
+    expect(lost).to.deep.equal([]);
     expect(longestGap(writes())).to.be.below(1000);
   });
 
