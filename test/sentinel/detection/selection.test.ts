@@ -160,7 +160,15 @@ const someCandidate: fc.Arbitrary<Candidate> = fc.record({
 
 /** Compares every candidate with every other one, takes the best, and repeats this with the rest. */
 function simpleRank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
-  const left = candidates.filter((each) => unfitness(each, given) === null);
+  const fit = candidates.filter((each) => unfitness(each, given) === null);
+  const downMsOf = (each: Candidate): number => each.report?.upstream?.downMs ?? 0;
+  const isAhead = (one: Candidate, other: Candidate): boolean => {
+    const [a, b] = [one.report?.position ?? null, other.report?.position ?? null];
+    return a !== null && b !== null && a.history === b.history && a.offset > b.offset;
+  };
+  const excused = candidates.filter((each) => fit.some((other) => isAhead(each, other))).map(downMsOf);
+  const maxLinkDownMs = Math.max(given.maxLinkDownMs, ...excused);
+  const left = candidates.filter((each) => unfitness(each, { ...given, maxLinkDownMs }) === null);
   const ranked: Candidate[] = [];
   while (left.length > 0) {
     const best = left.find((one) => left.every((other) => one === other || isBetter(one, other)));
