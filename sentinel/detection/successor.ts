@@ -92,10 +92,10 @@ function isInNeed(state: State, master: ServerId): boolean {
   return sinceMs !== null && state.now - sinceMs >= state.config.downAfterMs;
 }
 
-/** How late the monitor on the server's host runs its steps. */
+/** How late the monitor on the server's host runs its steps. What an absent one has said last does not count. */
 function latenessBeside(state: State, server: ServerId): number {
   const keeper = keeperOf(state, server);
-  return keeper === null ? 0 : (state.peers.get(keeper)?.heartbeat?.lateMs ?? 0);
+  return keeper === null || !isPresent(state, keeper) ? 0 : (state.peers.get(keeper)?.heartbeat?.lateMs ?? 0);
 }
 
 /** The best server that was not tried yet; null when there is none. */

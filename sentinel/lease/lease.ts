@@ -107,7 +107,19 @@ function canPromise(state: State, keeper: MonitorId): boolean {
   const { given } = state.lease;
   const { self } = state.config;
   const isFree = given === null || state.now >= given.untilMs || given.keeper === keeper || given.keeper === self;
-  return isFree && !state.isBlank && isMember(state, self);
+  return isFree && !mayOweSuccessor(state) && !state.isBlank && isMember(state, self);
+}
+
+/**
+ * A restart may have cost this voter the table that ended a planned move, and its promise to the new keeper. That is
+ * not so if that keeper has no later table itself.
+ */
+function mayOweSuccessor(state: State): boolean {
+  const { table } = state.record;
+  if (table?.phase !== 'handover' || table.target === null || state.now >= forgottenUntilMs(state)) return false;
+  const keeper = keeperOf(state, table.target);
+  if (keeper === null || keeper === state.config.self) return false;
+  return !isPresent(state, keeper) || compareTables(state.peers.get(keeper)?.heartbeat?.version ?? null, table) > 0;
 }
 
 function promise(

@@ -18,6 +18,7 @@ export function newPeer(): Peer {
     heardAtMs: null,
     heartbeat: null,
     trips: [],
+    silence: null,
     claimed: null,
     kept: 0 as Epoch,
     goneAtMs: null,

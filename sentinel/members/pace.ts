@@ -24,11 +24,21 @@ export function nextSeq({ pace, now }: State): number {
  * Measures the round trip to a peer, once for each heartbeat: the peer tells which one it heard last, and how long ago.
  */
 export function noteEcho(state: State, peer: Peer, beat: Heartbeat): void {
+  const silentMs = state.now - (peer.heardAtMs ?? peer.linkTurnedAtMs ?? state.now);
+  if (silentMs > LONG_SILENCE_MS) peer.silence = { endMs: state.now, ms: silentMs };
   const echo = echoTo(state, beat);
   const sentAtMs = echo === undefined ? undefined : state.pace.sentAtMs.get(echo.seq);
   if (echo === undefined || sentAtMs === undefined || echo.seq === echoTo(state, peer.heartbeat)?.seq) return;
-  peer.trips = measured(peer.trips, Math.max(0, state.now - sentAtMs - echo.heldMs));
+  const ms = Math.max(0, state.now - sentAtMs - echo.heldMs);
+  // A peer that was paused or cut off answers all heartbeats that have waited. That says nothing about the network.
+  const hasWaited = peer.silence !== null && sentAtMs < peer.silence.endMs && peer.silence.ms > WAITED_PART * ms;
+  if (!hasWaited) peer.trips = measured(peer.trips, ms);
 }
+
+/** Longer than the time between two heartbeats ever is, in ms. */
+const LONG_SILENCE_MS = 2500;
+/** If the network only becomes slow, the silence is half as long as the round trip. */
+const WAITED_PART = 0.75;
 
 function echoTo({ config }: State, beat: Heartbeat | null): Heartbeat['echoes'][number] | undefined {
   return beat?.echoes.find(({ monitor }) => monitor === config.self);

@@ -121,6 +121,8 @@ export interface Peer {
   heartbeat: Heartbeat | null;
   /** The latest round-trip times, without the time that the peer needed to answer. */
   trips: Recent;
+  /** The last long time without a heartbeat from it, and when that ended; null if there was none. */
+  silence: { readonly endMs: number; readonly ms: number } | null;
   /** The epoch that the peer last named, believed or not. */
   claimed: Epoch | null;
   /** The highest promised epoch that the peer ever reported to be on its disk. */

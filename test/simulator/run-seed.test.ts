@@ -45,6 +45,7 @@ describe('a simulated world', () => {
     [901_004_321, 'the replica with the most data has lost its link long ago, and the other one was restarted'],
     [901_010_680, 'a replica follows before the old master that has the same writes'],
     [901_013_790, 'one monitor has longer times than the others, and all disks are very slow'],
+    [902_011_177, 'the monitor beside the only replica was overloaded, and has ended'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
   }

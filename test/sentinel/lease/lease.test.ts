@@ -70,6 +70,14 @@ describe('a voter and the lease', () => {
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
   });
 
+  it('promises the old master of a planned move nothing after a restart, while its successor may have a lease', () => {
+    const table = tableOf({ phase: 'handover', target: S(7) });
+    const lab = Lab.well({ self: 6, record: recordOf({ table, longestLeaseMs: 1000 }), settings: { lease } });
+    lab.feed({ kind: 'unlinked', peer: M(7), isClosed: false });
+    expect(lab.hear(5, asks()).sent('leased')).to.have.length(0);
+    expect(lab.pass(1001).hear(5, asks()).sent('leased')).to.have.length(1);
+  });
+
   it('promises a longer lease than ever before only when that length is on its disk', () => {
     const lab = voter().hear(5, asks({ lease: { lengthMs: 1500 } }));
     expect(lab.sent('leased')).to.have.length(0);

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { actionLimitMs, floorPeriodMs, noteSuccess, restAfterFailure } from '../../../sentinel/members/pace.js';
 import { healthOf } from '../../../sentinel/state/server-health.js';
-import { Lab, S } from '../../kit/worlds/lab.js';
+import { E, Lab, M, S, beatOf } from '../../kit/worlds/lab.js';
 
 describe('the pace of a monitor', () => {
   it('is slower after each failed attempt to lead, up to a limit, and as quick as before after a success', () => {
@@ -23,6 +23,14 @@ describe('the pace of a monitor', () => {
     const usualMs = floorPeriodMs(state);
     state.pace.diskMs = usualMs;
     expect(floorPeriodMs(state)).to.equal(10 * usualMs);
+  });
+
+  it('does not take the pause of a peer for a slow network', () => {
+    const lab = Lab.well().pass(15_000);
+    const waited = [...lab.state.pace.sentAtMs.keys()].slice(0, 6);
+    for (const seq of waited) lab.hear(5, beatOf({ echoes: [{ monitor: M(6), seq, heldMs: 0, kept: E(0) }] }));
+    expect(waited).to.have.length(6);
+    expect(lab.state.peers.get(M(5))?.trips).to.deep.equal([]);
   });
 
   it('gives an action more time where the answers of the server take longer', () => {
