@@ -46,6 +46,8 @@ describe('a simulated world', () => {
     [901_010_680, 'a replica follows before the old master that has the same writes'],
     [901_013_790, 'one monitor has longer times than the others, and all disks are very slow'],
     [902_011_177, 'the monitor beside the only replica was overloaded, and has ended'],
+    [903_001_406, 'the keeper has lost its file, and its master does not remember its history'],
+    [903_001_985, 'a single voter adds two hosts right after each other'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
   }

@@ -115,8 +115,10 @@ interface Electorates {
 
 function noteElectorates(all: Map<MonitorId, Electorates>, { monitor }: Host, now: Electorates['now']): void {
   const known = all.get(monitor);
-  if (known === undefined || JSON.stringify(known.now) !== JSON.stringify(now))
-    all.set(monitor, { now, before: known?.now ?? [] });
+  if (known !== undefined && JSON.stringify(known.now) === JSON.stringify(now)) return;
+  // While a change is only planned, every election still needs the present voters. So the ones before them still count.
+  const isPlan = now.length > 1 && known?.now.length === 1 && JSON.stringify(known.now[0]) === JSON.stringify(now[0]);
+  all.set(monitor, { now, before: [...(known?.now ?? []), ...(isPlan ? known.before : [])] });
 }
 
 /** A voter that restarted is bound by its possible earlier promises. A voter that does not run cannot vote. */

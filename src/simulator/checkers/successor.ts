@@ -33,10 +33,11 @@ export function watchSuccessors(site: Site): Observer {
     // A slow disk may still have the floor of a former master.
     const own = { voter: host.monitor, floor: host.disk?.table?.master === table.master ? host.disk.floor : null };
     const heard = floors.get(`${table.epoch} ${host.monitor}`)?.floors ?? [];
-    const known = [own, ...heard]
+    const ownFloor = isFloorOfEmptyMaster(site, host, { own: own.floor, heard }) ? null : own.floor;
+    const known = [{ ...own, floor: ownFloor }, ...heard]
       .filter(({ voter }) => !isLoneWitness(site, voter, table.master))
       .flatMap(({ floor }) => floor ?? [])
-      .filter((each) => isRelated(each, own.floor));
+      .filter((each) => isRelated(each, ownFloor));
     judge({ site, host, table, reign: reigns.get(table.master), floors: known, calmSinceMs: calm.sinceMs });
   });
   return {
@@ -65,6 +66,20 @@ export function watchSuccessors(site: Site): Observer {
  */
 function isRelated(a: Position, b: Position | null): boolean {
   return b === null || a.history === b.history || descends(a, b) || descends(b, a);
+}
+
+/**
+ * Whether the leader has its floor from its own server, and all its voters take that server for one that has lost its data.
+ * That happens when a host has lost the files of both.
+ */
+function isFloorOfEmptyMaster(
+  site: Site,
+  host: Host,
+  { own, heard }: { own: Position | null; heard: Heard['floors'] },
+): boolean {
+  const master = [...site.servers.values()].find(({ id }) => id === host.disk?.table?.master);
+  if (master === undefined || keeperOf(site, master) !== host || own?.history !== master.position.history) return false;
+  return heard.length > 0 && heard.every(({ floor }) => floor !== null && !isRelated(floor, own));
 }
 
 function descends(a: Position, b: Position): boolean {
