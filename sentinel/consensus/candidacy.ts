@@ -44,7 +44,7 @@ const JITTER_MS = 40;
 /** Why this monitor should stand for election now; null when no election is needed, or it may not stand. */
 export function causeToLead(state: State): Cause | null {
   if (isStandingDown(state) || isResting(state)) return null;
-  if (isVoting(state) || mayRivalWin(state)) return null;
+  if (isElectionOpen(state)) return null;
   const cause = causeToStand(state);
   if (cause === null || !canLead(state) || leaseForbids(state, state.config.self) !== null) return null;
   return isEnough(state, (voter) => mayVote(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
@@ -88,6 +88,11 @@ function isBoundElsewhere(state: State, voter: MonitorId): boolean {
   if (promise === null || !isRuleOn(state.config, 'lease-promise')) return false;
   if (isPresent(state, promise.keeper) || state.peers.get(promise.keeper)?.hasClosed === true) return false;
   return (peer?.heardAtMs ?? 0) + promise.leftMs - state.now >= voteDelayMs(state);
+}
+
+/** Whether another candidate may still win. A new election would only take its votes away. */
+export function isElectionOpen(state: State): boolean {
+  return isVoting(state) || mayRivalWin(state);
 }
 
 /** Whether this monitor is still writing its vote for another candidate to disk. */

@@ -16,7 +16,7 @@ import {
   votersOf,
   isEnough,
 } from '../members/members.js';
-import { mayVote } from '../consensus/candidacy.js';
+import { isElectionOpen, mayVote } from '../consensus/candidacy.js';
 import { voterCounts } from '../show/voter-count.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
@@ -82,6 +82,7 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
 /** Whether an election could not be won yet. A lost one spends an epoch, and may cost the master its lease. */
 function isTooEarlyToStand(state: State): boolean {
   if (leaseForbids(state, state.config.self) !== null) return true;
+  if (state.leadership.state === 'idle' && isElectionOpen(state)) return true;
   return state.leadership.state === 'idle' && hasQuorum(state) && !isEnough(state, (voter) => mayVote(state, voter));
 }
 

@@ -48,6 +48,7 @@ describe('a simulated world', () => {
     [902_011_177, 'the monitor beside the only replica was overloaded, and has ended'],
     [903_001_406, 'the keeper has lost its file, and its master does not remember its history'],
     [903_001_985, 'a single voter adds two hosts right after each other'],
+    [903_018_176, 'a request waits on a monitor that is writing its vote to a very slow disk'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
   }
