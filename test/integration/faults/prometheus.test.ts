@@ -11,6 +11,8 @@ import { dashboardQueries } from '../../metrics/dashboard-queries.js';
 import { Site } from '../site.js';
 
 const LISTEN = '127.0.95.9:9090';
+/** Time between two points of a panel. */
+const STEP = '500ms';
 
 describe('Prometheus with the shipped alerts and dashboard', () => {
   let site: Site;
@@ -22,7 +24,7 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
     await site.startMonitors({ notifications: { program: { command: ['/bin/true'] } } });
     await site.settle();
     prometheus = await startPrometheus();
-    await waitFor('a scrape of every monitor', async () => (await query('up == 1')).length === 3);
+    await waitFor('two scrapes of every monitor', async () => (await query(`up offset ${STEP} == 1`)).length === 3);
   });
   after(async () => {
     await prometheus?.stop(3000);
@@ -56,14 +58,24 @@ describe('Prometheus with the shipped alerts and dashboard', () => {
 
   it('has data for every panel after a failover', async () => {
     await site.waitForMaster(2, 2);
-    const queries = dashboardQueries({ group: 'telemetry', range: '1m' });
-    for (const each of queries) await waitFor(each, async () => (await query(each)).length > 0, 5000);
+    const queries = dashboardQueries({ group: 'telemetry', range: '1m', step: STEP });
+    for (const each of queries) await waitFor(each, async () => (await plot(each)).length > 0, 5000);
   });
 });
 
 /** @returns the series that answer the query now */
-async function query(text: string): Promise<readonly unknown[]> {
-  const url = `http://${LISTEN}/api/v1/query?query=${encodeURIComponent(text)}`;
+function query(text: string): Promise<readonly unknown[]> {
+  return series('query', { query: text });
+}
+
+/** @returns the series of the last minute, as a panel asks for them */
+function plot(text: string): Promise<readonly unknown[]> {
+  const end = Date.now() / 1000;
+  return series('query_range', { query: text, start: String(end - 60), end: String(end), step: STEP });
+}
+
+async function series(path: string, parameters: Record<string, string>): Promise<readonly unknown[]> {
+  const url = `http://${LISTEN}/api/v1/${path}?${new URLSearchParams(parameters)}`;
   const answer = await fetch(url, { signal: AbortSignal.timeout(2000) });
   if (!answer.ok) throw new Error(`Prometheus answers ${answer.status}: ${await answer.text()}`);
   const { data } = (await answer.json()) as { data: { result: readonly unknown[] } };

@@ -18,7 +18,8 @@ describe('events in RabbitMQ', () => {
       await channel.assertQueue('all', { durable: true });
       await channel.bindQueue('all', 'quorate', 'telemetry.*');
     });
-    await site.startMonitors({ notifications: { amqp: { url: broker.url } } });
+    // Requests with a mistake are sent only to a channel that asks for all requests.
+    await site.startMonitors({ notifications: { amqp: { url: broker.url, events: ['request', 'master-changed'] } } });
     await site.settle();
   });
   after(async () => {
