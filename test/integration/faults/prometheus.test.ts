@@ -75,7 +75,7 @@ function plot(text: string): Promise<readonly unknown[]> {
 }
 
 async function series(path: string, parameters: Record<string, string>): Promise<readonly unknown[]> {
-  const url = `http://${LISTEN}/api/v1/${path}?${new URLSearchParams(parameters)}`;
+  const url = `http://${LISTEN}/api/v1/${path}?${new URLSearchParams(parameters).toString()}`;
   const answer = await fetch(url, { signal: AbortSignal.timeout(2000) });
   if (!answer.ok) throw new Error(`Prometheus answers ${answer.status}: ${await answer.text()}`);
   const { data } = (await answer.json()) as { data: { result: readonly unknown[] } };
