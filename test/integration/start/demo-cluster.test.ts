@@ -26,7 +26,8 @@ describe('demo cluster', () => {
       group: 'telemetry',
       addresses: ADDRESSES,
       dir,
-      downAfterMs: 1000,
+      // Sentinel pings once a second. With only that long it may find a new master down, and fail over again.
+      downAfterMs: 2000,
       redisLines,
       monitor: redisSentinelKind({ redisSentinel: findProgram({ name: 'redis-sentinel', path }) }),
       timers,
