@@ -25,6 +25,8 @@ export { HISTORY_RETRY_MS } from './repair/keep-history.js';
 export type { DurableRecord } from './model/record.js';
 export type {
   Ancestor,
+  CopyProgress,
+  Details,
   Fault,
   Position,
   ProbeResult,
@@ -45,7 +47,7 @@ export type {
 export type { VoterCount } from './model/quorum.js';
 export type { Change } from './model/request.js';
 export type { Rule } from './model/switchable-rules.js';
-export { leastReplicas } from './members/members.js';
+export { leastReplicas, serversOf, votersOf } from './members/members.js';
 export { MOST_MEMBERS } from './model/table.js';
 export type { Pause, Phase, Table } from './model/table.js';
 export { actionLimitMs } from './members/pace.js';

@@ -27,6 +27,8 @@ export interface Rules {
   readonly maxLagBytes: number;
   /** How long a replica's link to the old master may have been down, in ms. */
   readonly maxLinkDownMs: number;
+  /** Too few servers answer to be sure that one of them has every acknowledged write. */
+  readonly isUnconfirmed?: boolean;
 }
 
 /** Why a server cannot be the successor, and the limit that it breaks, if the reason has one. */
@@ -58,7 +60,7 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
   if (hasNeverSynced(report, rules.floor)) return 'never-synced';
   if (missingBytes(report, rules.floor) > rules.maxLagBytes) return 'too-far-behind';
   if (linkDownMs(report) > rules.maxLinkDownMs) return 'link-down-too-long';
-  return null;
+  return rules.isUnconfirmed === true ? 'unconfirmed' : null;
 }
 
 /**

@@ -11,8 +11,9 @@ import { exclusion, isRefusing, missingBytes, rank, rulesAmong } from './selecti
 import type { Candidate, Exclusion, Rules } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
-import { isWellReached, mayBeWellReached } from './verdict.js';
+import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
 import { lacksData, probePeriodMs } from './probe.js';
+import { neededWitnesses } from './witnesses.js';
 
 /** A replica's link may have been down for this many times `downAfter`, plus the time that the master has been down. */
 const LINK_DOWN_FACTOR = 10;
@@ -221,11 +222,19 @@ function candidatesOf(state: State): readonly Candidate[] {
       isReachable,
       place,
       isWellReached: isReachable && mayBeWellReached(state, server),
-      isActedOn: canActOn(state, server),
+      isActedOn: canActOn(state, server) && !isFaultyAtHome(state, server),
       isGuarded: state.config.lease === null || (keeper !== null && hearsEnough(state, keeper)),
     });
   }
   return candidates;
+}
+
+/** Whether only the keeper can act on the server, and says that it cannot. */
+function isFaultyAtHome(state: State, server: ServerId): boolean {
+  const keeper = state.config.actsFrom === 'own-host' ? keeperOf(state, server) : null;
+  return (
+    keeper !== null && viewsOf(state, server).some(({ monitor, view }) => monitor === keeper && view.fault !== null)
+  );
 }
 
 /** Whether the keeper is present, and hears enough voters to get a lease. */
@@ -251,5 +260,14 @@ function rulesOf(state: State, allowance: Allowance): Rules {
     floor,
     maxLagBytes: isRuleOn(state.config, 'floor') ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,
+    isUnconfirmed: allowance.acceptLossBytes === 0 && lacksWitnesses(state),
   };
+}
+
+/** A master that serves has every acknowledged write, so a planned move needs no other witness. */
+function lacksWitnesses(state: State): boolean {
+  const needed = neededWitnesses(state);
+  if (needed === 0 || (presentMaster(state) !== null && !state.isOdown)) return false;
+  const hasData = (server: ServerId): boolean => (healthOf(state, server).report?.position ?? null) !== null;
+  return serversOf(state).filter((server) => isAnswering(state, server) && hasData(server)).length <= needed;
 }

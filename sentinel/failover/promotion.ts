@@ -13,6 +13,7 @@ import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underw
 import { healthOf } from '../state/server-health.js';
 import { probeNow } from '../detection/probe.js';
 import type { FailoverSummary } from '../model/announcement.js';
+import { neededWitnesses } from '../detection/witnesses.js';
 
 /** How often the promotion of one server is tried while it is not down. */
 const TRIES = 2;
@@ -55,7 +56,9 @@ export function onPromoted(state: State, leadership: Underway, event: { position
 export function onPromotionFailed(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
   const { task } = leadership;
   const seen = healthOf(state, masterAfter(task)).report;
-  if (seen !== null && isSeenPromoted(state, masterAfter(task))) return onPromoted(state, leadership, seen);
+  // A former master has that role without having asked any witness.
+  const isPromoted = isSeenPromoted(state, masterAfter(task)) && neededWitnesses(state) === 0;
+  if (seen !== null && isPromoted) return onPromoted(state, leadership, seen);
   if (task.kind !== 'failover') return goBack(state, leadership, event);
   const tried = [...task.tried, task.target];
   const isWorthAnother = tried.filter((server) => server === task.target).length < TRIES;

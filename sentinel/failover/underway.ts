@@ -6,6 +6,7 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, emit } from '../state/state.js';
 import type { State } from '../state/state.js';
 import type { Table } from '../model/table.js';
+import { isLossAccepted, neededWitnesses } from '../detection/witnesses.js';
 
 interface Change {
   readonly task?: Task;
@@ -31,7 +32,8 @@ export function proceedWriting(
 /** Goes on to a state that waits until `server` says that it is a master. */
 export function proceedPromoting(state: State, leadership: Underway, server: ServerId): Underway {
   announce(state, { kind: 'promotionStarted', server });
-  emitPromote(state, server);
+  const isLost = leadership.task.kind === 'failover' && !isLossAccepted(state);
+  emitPromote(state, server, isLost ? neededWitnesses(state) : 0);
   announce(state, { kind: 'promotionAwaited', server });
   return proceed(state, leadership, 'promoting');
 }
@@ -40,9 +42,10 @@ export function proceedPromoting(state: State, leadership: Underway, server: Ser
  * Asks for a promotion. With leases the promoted server stays fenced, because the command may arrive late, when another
  * server is already the master.
  */
-export function emitPromote(state: State, server: ServerId): void {
+export function emitPromote(state: State, server: ServerId, witnesses = 0): void {
   const opens = state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote');
-  emit(state, { kind: 'promote', server, opens, isReturn: server === state.record.table?.master });
+  const isReturn = server === state.record.table?.master;
+  emit(state, { kind: 'promote', server, opens, isReturn, ...(witnesses > 0 ? { witnesses } : {}) });
 }
 
 /** The action that the leadership waits for. The end of any other action does not matter to it. */

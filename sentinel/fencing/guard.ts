@@ -190,7 +190,8 @@ function isLeftAlone(state: State, server: ServerId): boolean {
   const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
   if (isRegaining(state) && (keptMaster(state) === server || state.record.table === null)) return true;
-  return state.record.table === null && !isFounded(state) && mayBeSoleMaster(state, server);
+  const isUnreplaced = health.report?.isNeverOpened === true || mayBeSoleMaster(state, server);
+  return state.record.table === null && !isFounded(state) && isUnreplaced;
 }
 
 /** Whether peers have a table. This monitor has then lost its own, and its server may have been replaced. */

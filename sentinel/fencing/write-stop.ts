@@ -71,3 +71,9 @@ export function linkedReplicas(state: State, master: ServerId): readonly ServerI
     (server) => isReachable(state, server) && isLinkedTo(healthOf(state, server).report, master),
   );
 }
+
+/** The replicas that a master lacks for synchronous replication, if it takes writes without them; else null. */
+export function lostSync(state: State, master: ServerId): Shortage | null {
+  const { report, isDown } = healthOf(state, master);
+  return !isDown && report?.shortage?.isSync === true && report.refusal === null ? report.shortage : null;
+}

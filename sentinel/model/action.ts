@@ -6,9 +6,15 @@ export type ServerAction =
   /**
    * Make the server a master, and confirm that it is one; idempotent. With `opens` (where there are no leases) it takes
    * writes at once, otherwise only after `unfence`. `isReturn`: the server is the master of the table already. It stays
-   * fenced or open, as it was.
+   * fenced or open, as it was. `witnesses`: first it must get all writes of so many other servers.
    */
-  | { readonly kind: 'promote'; readonly server: ServerId; readonly opens: boolean; readonly isReturn: boolean }
+  | {
+      readonly kind: 'promote';
+      readonly server: ServerId;
+      readonly opens: boolean;
+      readonly isReturn: boolean;
+      readonly witnesses?: number | undefined;
+    }
   /**
    * Make the server on this host refuse writes, verify that, and disconnect its clients unless `keepsClients` (a
    * replica's readers). The server is asked for `askMs` at most. If its refusal cannot be verified within `limitMs`,
@@ -27,8 +33,17 @@ export type ServerAction =
    * that number has changed.
    */
   | { readonly kind: 'unfence'; readonly server: ServerId }
-  /** Make the server a replica of `master`. Clients are disconnected unless `keepsClients`. Idempotent. */
-  | { readonly kind: 'follow'; readonly server: ServerId; readonly master: ServerId; readonly keepsClients: boolean }
+  /**
+   * Make the server a replica of `master`. Clients are disconnected unless `keepsClients`. Idempotent. `mayDiscard`: the
+   * writes that only this server has are kept, or an operator has given them up.
+   */
+  | {
+      readonly kind: 'follow';
+      readonly server: ServerId;
+      readonly master: ServerId;
+      readonly keepsClients: boolean;
+      readonly mayDiscard?: true;
+    }
   /**
    * Keep the writes that the server has and `master` (at position `reference`) lacks, so that nothing is lost when the
    * server follows. The server is made to refuse writes first.

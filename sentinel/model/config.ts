@@ -30,6 +30,10 @@ export interface CoreConfig {
   readonly hasVirtualAddress: boolean;
   /** With fewer linked replicas the master itself refuses writes; null: half of the servers, however many there are. */
   readonly minHealthyReplicas: number | null;
+  /** How many replicas must have a write before the master acknowledges it. Absent or 0: replication is asynchronous. */
+  readonly acknowledgements?: number;
+  /** How many times as often as the others the server on the own host is probed. Absent: 10. */
+  readonly ownProbes?: number;
   /** How many replicas are pointed at a new master at the same time; they may answer slowly while they copy. */
   readonly parallelSyncs: number;
   /** Drop-in mode: servers and monitors that are discovered are added automatically. */
@@ -61,7 +65,7 @@ export interface Moment {
 export interface Periods {
   /** Between two probes of a server on another host. */
   readonly probeMs: number;
-  /** Between two probes of the server on the own host: ten times as often, but at most ten a second. */
+  /** Between two probes of the server on the own host: more often than the others, but at most ten a second. */
   readonly ownProbeMs: number;
   /** Between two refusals that count as proof when seen from another host. */
   readonly refusalGapMs: number;
@@ -109,7 +113,7 @@ export function periodsOf(config: CoreConfig): Periods {
   const heartbeatMs = clamp(lengthMs / 4, 50, 2000);
   return {
     probeMs,
-    ownProbeMs: Math.max(100, probeMs / 10),
+    ownProbeMs: Math.max(100, probeMs / (config.ownProbes ?? 10)),
     refusalGapMs: 100,
     reportMs: Math.max(probeMs, Math.min(1000, config.downAfterMs)),
     heartbeatMs,

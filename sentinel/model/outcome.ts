@@ -145,7 +145,9 @@ export type Unfit =
   | 'priority-0'
   | 'never-synced'
   | 'link-down-too-long'
-  | 'too-far-behind';
+  | 'too-far-behind'
+  /** Replication is synchronous, and an acknowledged write may be only on servers that do not answer. */
+  | 'unconfirmed';
 
 /** The members cannot be changed as the request asks. */
 export type NoChange =

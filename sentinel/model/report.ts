@@ -28,9 +28,18 @@ export type WriteStopCause = WriteRefusal | 'no-lease' | 'fenced' | 'rights';
 export interface Shortage {
   readonly linked: number;
   readonly needed: number;
+  /** The replicas are needed to acknowledge writes. Absent: they only have to be there. */
+  readonly isSync?: true;
 }
 
-export type Fault = 'wrong-password' | 'no-permission' | 'other-engine' | 'too-old';
+export type Fault =
+  | 'wrong-password'
+  | 'no-permission'
+  | 'other-engine'
+  | 'too-old'
+  | 'no-agent'
+  | 'not-ready'
+  | 'other-cluster';
 
 /** What a healthy server says about itself. */
 export interface ServerReport {
@@ -54,7 +63,14 @@ export interface ServerReport {
   readonly upstream: Upstream | null;
   /** The replicas that a master reports; empty on a replica. */
   readonly replicas: readonly ServerId[];
+  /** The server knows that no monitor has ever opened it. So no other server can have replaced it. */
+  readonly isNeverOpened?: true;
+  /** More facts, by the names that the engine gives them. They are only shown. */
+  readonly details?: Details;
 }
+
+/** Facts of a server by name, such as `timeline`. */
+export type Details = Readonly<Record<string, string | number>>;
 
 /** The link of a replica to the server that it follows. */
 export interface Upstream {
@@ -65,6 +81,14 @@ export interface Upstream {
   readonly downMs: number | null;
   /** Whether a first copy of the data is on its way at this moment. */
   readonly isSyncing: boolean;
+  /** How far that copy is; absent where the engine cannot say. */
+  readonly copy?: CopyProgress;
+}
+
+/** `cloning`: all data are copied. `rewinding`: only those that differ from the master's. */
+export interface CopyProgress {
+  readonly way: 'cloning' | 'rewinding';
+  readonly percent: number;
 }
 
 /**

@@ -25,14 +25,21 @@ export function mayHoldMore(state: State, server: ServerId, master: ServerId): b
 export function mayFollow(state: State, server: ServerId, master: ServerId): boolean {
   const { report } = healthOf(state, server);
   if (report === null || !isHistoryKept(state, server)) return true;
+  if (mayDiscard(state, server)) return true;
   const known = lostHistoryOf(state, server, report);
-  if (known?.state === 'kept' || known?.state === 'givenUp') return true;
   if (known?.state === 'underway') return false;
   if (known?.state === 'failed' && state.now - known.sinceMs < HISTORY_RETRY_MS) return false;
   if (!isComparable(state, server, master)) return false;
   if (isProvenPrefix(state, server, report, master)) return true;
   begin(state, server, report, master);
   return false;
+}
+
+/** Whether the writes that only this server has are kept, or given up. */
+export function mayDiscard(state: State, server: ServerId): boolean {
+  const { report } = healthOf(state, server);
+  const known = report === null ? null : lostHistoryOf(state, server, report);
+  return known?.state === 'kept' || known?.state === 'givenUp';
 }
 
 /** How the attempt to keep a history ended. */

@@ -13,7 +13,7 @@ import {
 } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { forgetHistory, mayFollow, mayHoldMore } from './keep-history.js';
+import { forgetHistory, mayDiscard, mayFollow, mayHoldMore } from './keep-history.js';
 import { announce, emit } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { compareTables } from '../model/table.js';
@@ -109,7 +109,8 @@ function correct(state: State, server: ServerId, table: Table): void {
   if (isRuleOn(state.config, 'history-before-follow') && !mayFollow(state, server, table.master)) return;
   correction.orderedAtMs = state.now;
   announceCorrection(state, server);
-  emit(state, { kind: 'follow', server, master: table.master, keepsClients: false });
+  const follow = { kind: 'follow', server, master: table.master, keepsClients: false } as const;
+  emit(state, mayDiscard(state, server) ? { ...follow, mayDiscard: true } : follow);
 }
 
 /**

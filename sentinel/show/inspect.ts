@@ -63,6 +63,7 @@ function serverPicture(state: State, server: ServerId): ServerPicture {
     sdownForMs: health.downSinceMs === null ? null : state.now - health.downSinceMs,
     answeredAgoMs: own.answeredAgoMs,
     instance: health.report?.instance ?? null,
+    details: health.report?.details,
     views,
   };
 }

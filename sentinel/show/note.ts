@@ -25,6 +25,8 @@ export type Note =
       readonly stop: WriteStop;
       readonly successor: ServerId | null;
     }
+  /** The master acknowledges writes although it lacks replicas for synchronous replication. */
+  | { readonly kind: 'syncLost'; readonly master: ServerId; readonly linked: number; readonly needed: number }
   | { readonly kind: 'monitorAbsent'; readonly monitor: MonitorId }
   /** The monitor claims an impossible epoch, so its messages are ignored. */
   | { readonly kind: 'monitorIgnored'; readonly monitor: MonitorId; readonly epoch: Epoch }

@@ -2,7 +2,7 @@ import { isImpossible } from '../consensus/epoch-check.js';
 import type { MonitorId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
 import { currentPause } from '../state/pause.js';
-import { writeStop } from '../fencing/write-stop.js';
+import { lostSync, writeStop } from '../fencing/write-stop.js';
 import { mostLengthMs } from '../lease/lease-length.js';
 import { hasQuorum, isMember, liveVoters, mutedReason, ownRemoval, serversOf, votersOf } from '../members/members.js';
 import { removalOf } from '../members/membership.js';
@@ -24,6 +24,7 @@ export function notesOf(state: State): readonly Note[] {
     ...pauseNotes(state),
     ...quorumNotes(state),
     ...writeNotes(state),
+    ...syncNotes(state),
     ...monitorNotes(state),
     ...disputeNotes(state),
     ...discoveryNotes(state),
@@ -70,6 +71,14 @@ function writeNotes(state: State): readonly Note[] {
   const master = state.record.table?.master;
   if (stop === null || master === undefined || (stop.cause === 'no-lease' && !hasQuorum(state))) return [];
   return [{ kind: 'writesRefused', master, stop, successor: betterOff(state) }];
+}
+
+function syncNotes(state: State): readonly Note[] {
+  const master = state.record.table?.master;
+  const lost = master === undefined ? null : lostSync(state, master);
+  return master === undefined || lost === null
+    ? []
+    : [{ kind: 'syncLost', master, linked: lost.linked, needed: lost.needed }];
 }
 
 function monitorNotes(state: State): readonly Note[] {
@@ -138,7 +147,7 @@ function failoverNotes(state: State): readonly Note[] {
   if (order.length === 1) return [{ kind: 'onlyServerDown', server: master }];
   const judged = order.map((server) => ({ server, unfit: whyUnfit(state, server) }));
   const replicas = judged.filter(({ server }) => server !== master);
-  const isLossEnough = judged.some(({ unfit }) => unfit === 'too-far-behind');
+  const isLossEnough = judged.some(({ unfit }) => unfit === 'too-far-behind' || unfit === 'unconfirmed');
   return [{ kind: 'noSuccessor', master, replicas, isLossEnough }];
 }
 

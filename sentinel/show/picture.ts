@@ -1,7 +1,7 @@
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { View } from '../model/message.js';
 import type { MuteCause } from '../model/outcome.js';
-import type { Position } from '../model/report.js';
+import type { Details, Position } from '../model/report.js';
 import type { Former, Phase } from '../model/table.js';
 import type { WriteStop } from '../fencing/write-stop.js';
 import type { Note } from './note.js';
@@ -77,6 +77,8 @@ export interface ServerPicture {
   readonly sdownForMs: number | null;
   readonly answeredAgoMs: number | null;
   readonly instance: string | null;
+  /** What else its engine reports; absent where that is nothing. */
+  readonly details?: Details | undefined;
   /** What each live monitor sees. */
   readonly views: readonly { readonly monitor: MonitorId; readonly view: View }[];
 }

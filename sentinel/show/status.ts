@@ -1,11 +1,12 @@
 import { hasQuorum, isPresent, keeperOf, needed, serversOf, usableVoters, votersOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
-import type { Fault } from '../model/report.js';
+import type { CopyProgress, Fault } from '../model/report.js';
 import { isDoubtful, isLost, viewsOf } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
-import { writeStop } from '../fencing/write-stop.js';
+import { lostSync, writeStop } from '../fencing/write-stop.js';
 import type { WriteStop } from '../fencing/write-stop.js';
+import { healthOf } from '../state/server-health.js';
 
 /**
  * The status of one server, as data. Monitors that have heard the same show the same status. `src/texts/status-text.ts`
@@ -20,6 +21,8 @@ export type Status =
   | { readonly kind: 'writesRefused'; readonly stop: WriteStop }
   /** The writes that only this server has are being kept; `percent` is null while the size is unknown. */
   | { readonly kind: 'keepingHistory'; readonly percent: number | null }
+  /** It gets the data of the master, and serves no client until then. */
+  | ({ readonly kind: 'copying' } & CopyProgress)
   | { readonly kind: PlainStatus };
 
 /** The kinds that need no more fields. */
@@ -35,6 +38,8 @@ export type PlainStatus =
   | 'unguarded'
   /** The master serves, but the group may not survive one more failure. */
   | 'degraded'
+  /** The master acknowledges writes that fewer replicas have than the configuration asks for. */
+  | 'syncLost'
   | 'followsAnother'
   | 'syncing'
   | 'linkDown'
@@ -57,7 +62,9 @@ export function statusOf(state: State, server: ServerId): Status {
   const view = bestView(state, server, views);
   if (view.fault !== null) return { kind: 'faulty', fault: view.fault };
   if (view.role === null) return { kind: 'unknown' };
-  return { kind: hasQuorum(state) ? statusInTable(state, server, view) : 'noQuorum' };
+  const kind = hasQuorum(state) ? statusInTable(state, server, view) : 'noQuorum';
+  const copy = kind === 'syncing' ? healthOf(state, server).report?.upstream?.copy : undefined;
+  return copy === undefined ? { kind } : { kind: 'copying', ...copy };
 }
 
 /** The status of a server that answers, compared with the table. */
@@ -78,6 +85,7 @@ function masterStatus(state: State, master: ServerId): PlainStatus {
     const keeper = keeperOf(state, master);
     if (keeper !== null && !isPresent(state, keeper)) return 'unguarded';
   }
+  if (lostSync(state, master) !== null) return 'syncLost';
   return isLastStand(state, master) ? 'degraded' : 'ok';
 }
 

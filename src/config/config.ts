@@ -62,6 +62,8 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOffsetMs'>, EngineSettings {
   readonly name: string;
   readonly engine: EngineName;
+  readonly servers: CoreConfig['servers'];
+  readonly voters: CoreConfig['voters'];
   /** The servers elect their master themselves, or something else does. Quorate only shows the group. */
   readonly isWatched: boolean;
   /**

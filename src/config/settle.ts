@@ -79,6 +79,7 @@ function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; t
   const { voters } = around;
   const kind = engineOf(group.engine);
   const isWatched = kind.elects === 'servers' || group.watch_only;
+  const led = kind.elects === 'monitors' ? kind : null;
   const values: Readonly<Record<string, unknown>> = group;
   const engineKeys = Object.fromEntries(Object.keys(kind.keys).map((key) => [key, values[key]]));
   return {
@@ -87,14 +88,16 @@ function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; t
     isWatched,
     engineKeys,
     servers: group.servers.map(({ host, port }) => serverId(joinAddress(host, port ?? kind.defaultPort))),
-    actsFrom: kind.elects === 'servers' ? 'anywhere' : kind.actsFrom,
+    actsFrom: led?.actsFrom ?? 'anywhere',
     voters,
     quorum: group.quorum ?? null,
     downAfterMs: group.down_after,
     rebootAfterMs: group.reboot_after ?? 10 * group.down_after,
     maxLagBytes: group.max_lag,
     handoverLimitMs: group.handover_limit,
-    actionLimitMs: group.action_limit,
+    actionLimitMs: group.action_limit ?? led?.actionLimitMs ?? 1000,
+    ...(led?.acknowledgements === undefined ? {} : { acknowledgements: led.acknowledgements(engineKeys) }),
+    ...(led?.ownProbes === undefined ? {} : { ownProbes: led.ownProbes }),
     lease: isWatched ? null : settleLease(group, kind.unguardedMs(engineKeys)),
     hasVirtualAddress: group.virtual_addresses.length > 0,
     virtualAddresses: group.virtual_addresses.map(({ address, interface: interfaceName }) => ({

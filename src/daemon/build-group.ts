@@ -78,7 +78,8 @@ export async function buildGroupParts(
     }
     const mover = await moverOf(options, group);
     await mover?.start();
-    const engine = kind.open(group, caller);
+    const home = { address: config.address, directory: dirname(config.stateFile), group: group.name };
+    const engine = kind.open(group, { ...caller, home });
     const fencer = await fencerOf(options, group, { engine, portBlock, programs });
     const lostAndFound = kind.hasData ? lostAndFoundOf(options, group, store) : null;
     parts.set(group.name, { engine, fencer, mover, lostAndFound });

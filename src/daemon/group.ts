@@ -38,6 +38,7 @@ import type { Fencer } from '../fence/fencer.js';
 import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 import { actOnServer } from './actions/server-action.js';
+import { groupTeller } from './actions/group-teller.js';
 
 export interface GroupOptions {
   readonly config: Omit<CoreConfig, 'unixOffsetMs'>;
@@ -103,11 +104,13 @@ class RunningGroup implements Group {
   #isClosed = false;
   #cancelTick: Cancel = () => undefined;
   #unixOffsetMs: number;
+  readonly #noteGroup;
 
   constructor(options: GroupOptions) {
     this.#options = options;
     const { seed, record, timers } = options;
     this.#unixOffsetMs = options.unixOffsetMs();
+    this.#noteGroup = groupTeller(options.engine);
     const config = { ...options.config, unixOffsetMs: this.#unixOffsetMs };
     this.#state = create(config, { seed, now: timers.nowMs(), record });
     this.#turn();
@@ -160,6 +163,7 @@ class RunningGroup implements Group {
       step(this.#state, input, timers.nowMs());
     }
     this.#isStepping = false;
+    this.#noteGroup(this.#state);
     pushEffects(this.#pipeline, takeEffects(this.#state), this.#performer);
     this.#planTick();
   }
@@ -252,10 +256,13 @@ class RunningGroup implements Group {
   }
 
   #carryOut(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
-    const { config, fencer, lostAndFound } = this.#options;
+    const { config, fencer, lostAndFound, timers } = this.#options;
     fencer?.require(leastReplicas(this.#state));
     return actOnServer(effect, {
       server: this.#reach(effect.server),
+      others: () => [...this.#servers.values()].filter(({ server }) => server !== effect.server),
+      floor: this.#state.record.floor,
+      timers,
       limitMs: actionLimitMs(this.#state, effect.server),
       fencer,
       lostAndFound,

@@ -98,7 +98,7 @@ interface ServerFence {
 function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFence {
   const { log, onRung, openProcesses, portBlock, timers } = options;
   const { server } = engineServer;
-  const serverProcess = createServerProcess(server, openProcesses);
+  const serverProcess = createServerProcess(server, engineServer.stop === undefined ? openProcesses : null);
   engineServer.onProcess((processId) => serverProcess.learn(processId));
   const ladder = createLadder({ engineServer, serverProcess, portBlock, timers, log, onRung });
   return { engineServer, ladder, queue: createActionQueue() };

@@ -133,8 +133,11 @@ async function act(ladder: LadderOptions, rung: Step['rung'], limitMs: number): 
     }
     case 'block':
       return portBlock.block(engineServer.server, limitMs);
-    case 'stop':
-      return serverProcess.stop(limitMs);
+    case 'stop': {
+      const result = await engineServer.stop?.(limitMs);
+      if (result === undefined) return serverProcess.stop(limitMs);
+      return result.isDone ? done('all its processes are killed') : failed(result.reason);
+    }
   }
 }
 

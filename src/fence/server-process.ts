@@ -22,9 +22,9 @@ export interface ServerProcess {
 const ANSWER_MS = 20;
 
 /** Opens the program `quorate-process` for a server of this host, and remembers the PID from the latest connection. */
-export function createServerProcess(server: ServerId, open: () => AskedProgram): ServerProcess {
+export function createServerProcess(server: ServerId, open: (() => AskedProgram) | null): ServerProcess {
   const { host } = splitAddress(server);
-  const program = isOwnAddress(host, ownInterfaces()) ? open() : null;
+  const program = isOwnAddress(host, ownInterfaces()) ? (open?.() ?? null) : null;
   let known = 0;
   return {
     learn: (processId) => void (known = processId > 1 ? processId : 0),

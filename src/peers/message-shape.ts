@@ -32,6 +32,7 @@ import {
   voteRefusalShape as voteRefusal,
   writeRefusalShape as refusal,
 } from './request-shape.js';
+import { MOST_MEMBERS } from '../../sentinel/index.js';
 
 /** Longer than any lease that can be configured. Longer ones are refused, because a voter would keep such a promise. */
 const MAX_LEASE_MS = 3_600_000;
@@ -64,7 +65,15 @@ const evidence: z.ZodMiniType<Evidence> = z.enum([
   'not-opened',
   'role-mismatch',
 ]);
-const fault: z.ZodMiniType<Fault> = z.enum(['wrong-password', 'no-permission', 'other-engine', 'too-old']);
+const fault: z.ZodMiniType<Fault> = z.enum([
+  'wrong-password',
+  'no-permission',
+  'other-engine',
+  'too-old',
+  'no-agent',
+  'not-ready',
+  'other-cluster',
+]);
 const lostHistory: z.ZodMiniType<HistoryProgress> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('underway'), percent: z.nullable(count) }),
   z.object({ kind: z.literal('failed'), reason: text }),
@@ -98,7 +107,13 @@ const addressNote: z.ZodMiniType<VirtualAddressNote> = z.object({
 export const isNoteShape = (value: unknown): boolean => addressNote.safeParse(value).success;
 
 const action: z.ZodMiniType<AskedAction> = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('promote'), server, opens: z.boolean(), isReturn: z.boolean() }),
+  z.object({
+    kind: z.literal('promote'),
+    server,
+    opens: z.boolean(),
+    isReturn: z.boolean(),
+    witnesses: z.optional(z.int().check(z.gte(0), z.lte(MOST_MEMBERS))),
+  }),
   z.object({ kind: z.literal('follow'), server, master: server, keepsClients: z.boolean() }),
   z.object({ kind: z.literal('hold'), server, limitMs: timeMs }),
   z.object({ kind: z.literal('resume'), server, dismissesClients: z.boolean() }),

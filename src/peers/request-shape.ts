@@ -45,6 +45,7 @@ const unfit = z.enum([
   'never-synced',
   'link-down-too-long',
   'too-far-behind',
+  'unconfirmed',
 ]);
 const voterCount = z.object({ voters: count, needed: count, usable: count, missing: list(monitor) });
 

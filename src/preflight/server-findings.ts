@@ -16,7 +16,11 @@ export async function serverFindings(preflight: Preflight, { group, path }: Plac
     own.map(async ({ server, at }) => {
       const advice = await host.adviseOn(server, group);
       const ofServer = advice.map((each): Finding => ({ path: at, ...each, isObstacle: false }));
-      return [...ofServer, ...(group.lease === null ? [] : await endingFindings(preflight, server, at))];
+      // An engine that acts only on its own host has its own means to kill the server.
+      return [
+        ...ofServer,
+        ...(group.lease === null || group.actsFrom === 'own-host' ? [] : await endingFindings(preflight, server, at)),
+      ];
     }),
   );
   return found.flat();

@@ -20,11 +20,12 @@ export function unfitText(unfit: Exclusion['unfit']): string {
 
 const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
   unreachable: 'it does not answer',
-  'no-monitor': 'only the monitor on its host could promote it, and that one is absent',
+  'no-monitor': 'only the monitor on its host could promote it, and that one is absent or cannot',
   'priority-0': 'its priority is 0',
   'never-synced': "it has no copy of the master's data",
   'link-down-too-long': 'it lost the master too long ago',
   'too-far-behind': 'it lacks more of the writes than max_lag allows',
+  unconfirmed: 'an acknowledged write may be only on servers that do not answer',
 };
 
 /** Why each of the replicas cannot be promoted. `prospects` have the numbers; empty if they are not known. */
@@ -43,6 +44,8 @@ export function acceptLossText(prospects: readonly ServerProspect[]): string | n
   if (excluded.some(({ unfit }) => unfit === 'link-down-too-long'))
     return 'accept the loss of the writes since it lost the master with: ts failover --accept-loss 1';
   const losses = excluded.flatMap((each) => (each.unfit === 'too-far-behind' ? each.missingBytes : []));
+  const isUnconfirmed = excluded.some(({ unfit }) => unfit === 'unconfirmed');
+  if (isUnconfirmed) return 'accept that acknowledged writes may be lost with: ts failover --accept-loss 1';
   if (losses.length === 0) return null;
   const least = Math.min(...losses);
   return `accept the loss of ${sizeText(least)} with: ts failover --accept-loss ${least}`;

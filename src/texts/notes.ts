@@ -108,6 +108,7 @@ type ServerNote = NoteOf<
   | 'promotionUnderway'
   | 'onlyServerDown'
   | 'serverFaulty'
+  | 'syncLost'
   | 'historyNotKept'
 >;
 
@@ -129,6 +130,11 @@ function serverText(note: ServerNote): string {
       );
     case 'onlyServerDown':
       return `The server ${note.server} is down and there is no other: start it again.`;
+    case 'syncLost':
+      return (
+        `The master ${note.master} has ${note.linked} of ${note.needed} synchronous replicas, and acknowledges writes without them. ` +
+        'A failover could lose these writes: bring the replicas back.'
+      );
     case 'serverFaulty':
       return `${note.server}: ${note.detail} (seen by ${note.seenBy}).`;
     case 'historyNotKept':

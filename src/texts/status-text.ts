@@ -12,6 +12,8 @@ export function statusText(status: Status): string {
       return `refuses writes (${stopText(status.stop)})`;
     case 'keepingHistory':
       return status.percent === null ? 'keeping history' : `keeping history ${status.percent} %`;
+    case 'copying':
+      return `${status.way} ${status.percent} %`;
     default:
       return TEXTS[status.kind];
   }
@@ -19,7 +21,8 @@ export function statusText(status: Status): string {
 
 /** Why the master refuses writes, in few words. */
 export function stopText(stop: WriteStop): string {
-  return stop.cause === 'few-replicas' ? `${stop.linked} of ${stop.needed} replicas` : stop.cause.replace('-', ' ');
+  if (stop.cause !== 'few-replicas') return stop.cause.replace('-', ' ');
+  return `${stop.linked} of ${stop.needed} ${stop.isSync === true ? 'sync ' : ''}replicas`;
 }
 
 const TEXTS: Readonly<Record<PlainStatus, string>> = {
@@ -32,6 +35,7 @@ const TEXTS: Readonly<Record<PlainStatus, string>> = {
   notMaster: 'not master',
   unguarded: 'unguarded',
   degraded: 'degraded, no further failure allowed',
+  syncLost: 'sync lost',
   followsAnother: 'follows another',
   syncing: 'syncing',
   linkDown: 'link down',

@@ -13,6 +13,8 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
     case 'memory-full':
       return `${cause}. ${moveText(successor)} Raise the limit, or remove data.`;
     case 'few-replicas':
+      if (stop.isSync === true)
+        return `each commit waits for ${stop.needed} of its replicas, and ${stop.linked} are connected. Start the missing ones, or set when_alone: continue.`;
       return `${stop.linked} of its replicas are connected, but it needs ${stop.needed} (min_healthy_replicas, or more in its own configuration). Start the missing ones.`;
     case 'fenced':
       return `${cause}. docs/reference/fence.md says how to open it.`;

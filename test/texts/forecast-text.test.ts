@@ -10,7 +10,7 @@ const PROSPECTS: readonly (readonly [string, ServerProspect])[] = [
   ['is number 2 in line', { server: S(6), kind: 'successor', place: 2 }],
   ['cannot take over: it does not answer', { server: S(6), kind: 'excluded', unfit: 'unreachable' }],
   [
-    'cannot take over: only the monitor on its host could promote it, and that one is absent',
+    'cannot take over: only the monitor on its host could promote it, and that one is absent or cannot',
     { server: S(6), kind: 'excluded', unfit: 'no-monitor' },
   ],
   ['cannot take over: its priority is 0', { server: S(6), kind: 'excluded', unfit: 'priority-0' }],

@@ -30,6 +30,8 @@ export interface ServerDocument {
   readonly epoch: number;
   readonly is_odown: boolean;
   readonly instance: string | null;
+  /** What else its engine reports; absent where that is nothing. */
+  readonly details?: Readonly<Record<string, string | number>> | undefined;
   /** Time since the server last answered the monitor that is asked. */
   readonly answered_seconds: number | null;
   readonly evidence: readonly EvidenceDocument[];
@@ -62,6 +64,7 @@ export function serverDocument({ server, picture, shown, lastChangedSeconds }: S
     epoch: picture.epoch,
     is_odown: server.isOdown,
     instance: server.instance,
+    ...(server.details === undefined ? {} : { details: server.details }),
     answered_seconds: toSeconds(server.answeredAgoMs),
     evidence: server.views.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(evidenceDocument),
   };

@@ -134,6 +134,7 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
   return [
     ...issues,
     ...foreignKeys(data, group),
+    ...missingKeys(data, group),
     ...watchedIssues(data, group),
     ...authIssues(data, [...group, 'auth']),
     ...tlsIssues(data, [...group, 'tls']),
@@ -146,6 +147,15 @@ function foreignKeys(data: unknown, group: Path): Issue[] {
   return Object.keys(ENGINE_KEYS)
     .filter((key) => !Object.hasOwn(keys, key) && valueAt(data, [...group, key]) !== undefined)
     .map((key) => ({ path: [...group, key], problem: `has no meaning for the engine ${name}`, hint: 'remove it' }));
+}
+
+/** Keys without which the engine cannot lead a group. */
+function missingKeys(data: unknown, group: Path): Issue[] {
+  const { name, neededKeys = [] } = likelyEngine(valueAt(data, [...group, 'engine']));
+  if (valueAt(data, [...group, 'watch_only']) === true) return [];
+  return neededKeys
+    .filter((key) => valueAt(data, [...group, key]) === undefined)
+    .map((key) => ({ path: [...group, key], problem: 'is missing', hint: `the engine ${name} needs it` }));
 }
 
 /** A password and a file with it, below one key. */

@@ -12,7 +12,11 @@ import { flag, oneOf, plainName, text, wholeNumber } from '../../values/word.js'
 const path = text('a path');
 
 const auth = z.strictObject({
-  user: optional(text('a user name'), "the server's default user", 'ACL user with which monitors and replicas log in.'),
+  user: optional(
+    text('a user name'),
+    'the default user of Redis; `quorate` for postgres',
+    'User with which monitors and replicas log in.',
+  ),
   password: optional(text('a password'), 'none', 'Password of that user.'),
   password_file: optional(path, 'none', 'File with that password, instead of `password`.'),
 });
@@ -154,9 +158,9 @@ const group = z.strictObject({
     '2s',
     'How long a planned move may hold back writes. If it takes longer, it is cancelled.',
   ),
-  action_limit: withDefault(
+  action_limit: optional(
     duration('100ms', '60s'),
-    '1s',
+    '`1s`; `5s` for postgres',
     'How long one action on a server (promote, follow) may take until it counts as failed.',
   ),
   parallel_syncs: optional(

@@ -2,9 +2,11 @@ import type { Action, ActionResult, Effect } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../engines/contract/engine.js';
 import type { Fencer } from '../../fence/fencer.js';
 import type { LostAndFound } from '../../lost-and-found/lost-and-found.js';
+import { gatherWrites } from './gather-writes.js';
+import type { Gathering } from './gather-writes.js';
 
 /** With what a group acts on one of its servers. */
-export interface ActionTools {
+export interface ActionTools extends Pick<Gathering, 'others' | 'floor' | 'timers'> {
   readonly server: EngineServer;
   /** How long the action may take, in ms. */
   readonly limitMs: number;
@@ -29,7 +31,11 @@ export function actOnServer(effect: Extract<Effect, { kind: Action }>, tools: Ac
     case 'unfence':
       return fencer?.unfence(effect.server, limitMs) ?? NO_FENCER;
     case 'follow':
-      return server.follow(effect.master, { keepsClients: effect.keepsClients, limitMs });
+      return server.follow(effect.master, {
+        keepsClients: effect.keepsClients,
+        mayDiscard: effect.mayDiscard === true,
+        limitMs,
+      });
     case 'keepHistory':
       return keepHistory(effect, tools);
     case 'hold':
@@ -39,10 +45,13 @@ export function actOnServer(effect: Extract<Effect, { kind: Action }>, tools: Ac
   }
 }
 
-function promote(
-  { opens, isReturn }: Extract<Effect, { kind: 'promote' }>,
-  { server, limitMs, fencer }: ActionTools,
+async function promote(
+  { opens, isReturn, witnesses = 0 }: Extract<Effect, { kind: 'promote' }>,
+  tools: ActionTools,
 ): Promise<ActionResult> {
+  const { server, limitMs, fencer } = tools;
+  const lack = witnesses === 0 ? null : await gatherWrites({ ...tools, witnesses, limitMs: limitMs / 2 });
+  if (lack !== null) return { isDone: false, reason: lack };
   if (fencer === null) return server.promote({ limitMs, opens: true, limits: null, isReturn });
   const limits = fencer.limitsOf(server.server);
   const keepLimits = fencer.keepLimits(server.server, limitMs);

@@ -1,6 +1,7 @@
 import type * as z from 'zod/mini';
 import type { Timers } from '../../platform/timers.js';
 import type { Engine, WatchedEngine } from './engine.js';
+import type { MonitorId, ServerId } from '../../../sentinel/index.js';
 
 /** One kind of server that a group may have, such as Redis. `src/engines/engines.ts` lists them all. */
 export type EngineKind = LedKind | WatchedKind;
@@ -12,6 +13,8 @@ interface AnyKind<Name extends string, Keys extends EngineKeys> {
   readonly defaultPort: number;
   /** The keys that a group in quorate.yaml has for this engine alone. */
   readonly keys: Keys;
+  /** Keys that a group of this engine must have, unless it is only watched. Absent: none. */
+  readonly neededKeys?: readonly string[];
 }
 
 /** Servers that elect their master themselves, so that Quorate only watches them. */
@@ -33,6 +36,14 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   readonly heldWrites: 'wait' | 'fail';
   /** How long a master that nobody can fence goes on taking writes when its host is cut off, in ms. */
   unguardedMs(values: ValuesOf<Keys>): number;
+  /** How many replicas must have a write before it is acknowledged. Absent: replication is asynchronous. */
+  acknowledgements?(values: ValuesOf<Keys>): number;
+  /** The default of `action_limit` in ms, where actions may take longer than a second. */
+  readonly actionLimitMs?: number;
+  /** How many times as often as the others the server on the own host is probed, where probes are costly. */
+  readonly ownProbes?: number;
+  /** Proves with a marker that writes reach each replica, and that replicas refuse them. Absent where it cannot. */
+  verify?(this: void, settings: EngineSettings<Keys>, order: VerifyOrder): Promise<readonly VerifyStep[]>;
   /** Makes the engine of one group. Throws an AppError `E_CONFIG` when a certificate or key cannot be read. */
   open(settings: EngineSettings<Keys>, caller: Caller): Engine;
 }
@@ -50,10 +61,14 @@ export type ValuesOf<Keys extends EngineKeys> = { readonly [Key in keyof Keys]: 
 export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends ServerAccess {
   /** The values of the engine's own keys. Nobody else reads them. */
   readonly engineKeys: ValuesOf<Keys>;
+  /** The members and addresses in the configuration, for an engine that prepares its servers. */
+  readonly servers?: readonly ServerId[];
+  readonly voters?: readonly MonitorId[];
+  readonly virtualAddresses?: readonly { readonly address: string }[];
 }
 
 /** How to log in to the servers of a group, and how to encrypt the connections to them. */
-interface ServerAccess {
+export interface ServerAccess {
   /** Null when the servers ask for no password. */
   readonly auth: Auth | null;
   /** Null when the servers do not speak TLS. */
@@ -75,8 +90,35 @@ export interface Tls {
   readonly isVerified: boolean;
 }
 
+/** The servers for `verify`. */
+export interface VerifyOrder {
+  readonly master: ServerId;
+  readonly replicas: readonly ServerId[];
+  readonly timers: Timers;
+}
+
+/** One thing that `verify` has tried. */
+export interface VerifyStep {
+  readonly server: ServerId;
+  /** What must be true. */
+  readonly claim: string;
+  /** Why it is not true, and what to do; null when it is. */
+  readonly problem: string | null;
+}
+
+/** The host of a monitor that leads the group. */
+export interface Home {
+  /** The address of the monitor, and of the server that it keeps. */
+  readonly address: string;
+  /** The monitor's own `data_dir`. */
+  readonly directory: string;
+  readonly group: string;
+}
+
 /** What the monitor provides for the engine. */
-interface Caller {
+export interface Caller {
+  /** Absent where the group is only watched. */
+  readonly home?: Home;
   /** The name that the servers show for the connections. */
   readonly clientName: string;
   readonly timers: Timers;

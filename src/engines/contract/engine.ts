@@ -1,4 +1,4 @@
-import type { ActionResult, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import type { ActionResult, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { CopyOrder, CopyResult } from './history-copy.js';
 
 /** What a group that is only watched needs of its engine. The rules for the methods are those of `Engine`. */
@@ -37,6 +37,16 @@ export interface Engine extends WatchedEngine {
    * than the operator's `own`.
    */
   limitsWith(leastReplicas: number, own: WriteLimits | null): WriteLimits;
+  /** Called at the start, and whenever the table changes. Absent where the servers need not know their group. */
+  noteGroup?(group: GroupNote): void;
+}
+
+/** The members of a group, as this monitor knows them. */
+export interface GroupNote {
+  readonly servers: readonly ServerId[];
+  readonly voters: readonly MonitorId[];
+  /** Null before the first table, and while the master is being changed. */
+  readonly master: ServerId | null;
 }
 
 /** One server of a group, seen through connections of its own. */
@@ -71,6 +81,8 @@ export interface EngineServer extends WatchedServer {
   resume(options: ResumeOptions): Promise<ActionResult>;
   /** Calls back with the server's PID on its own host, each time that a connection is made. */
   onProcess(listener: (processId: number) => void): void;
+  /** Kills all processes of the server. Absent where it has only one: then its PID is enough. */
+  stop?(limitMs: number): Promise<ActionResult>;
 }
 
 /** A problem that costs time or safety, and its solution: the line to copy, where there is one. */
@@ -81,6 +93,8 @@ export interface Advice {
 
 export interface FollowOptions {
   readonly keepsClients: boolean;
+  /** The writes that only this server has are kept, or given up. An engine that can tell destroys none without this. */
+  readonly mayDiscard?: boolean;
   readonly limitMs: number;
 }
 

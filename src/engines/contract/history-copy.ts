@@ -1,7 +1,9 @@
-import type { Fork, Position } from '../../../sentinel/index.js';
+import type { Fork, Position, ServerId } from '../../../sentinel/index.js';
 
 /** What to copy from a server, and where the copy goes. */
 export interface CopyOrder {
+  /** The master that the server will follow. */
+  readonly master: ServerId;
   /** Where a position leaves the history of the new master; null when nobody can tell. */
   readonly forkOf: (position: Position) => Fork | null;
   /** False: copy only the stream after the fork. If the server cannot send that alone, the answer is `large`. */
@@ -41,4 +43,20 @@ export interface CopiedHistory {
   readonly writes: number | null;
   /** What else could not be copied, in words; empty when nothing is missing. */
   readonly remarks: readonly string[];
+  /** Absent where the engine has no tables. */
+  readonly tables?: readonly LostTable[] | undefined;
+}
+
+/** What only this server has of one table. */
+export interface LostTable {
+  readonly database: string;
+  /** With its schema. */
+  readonly table: string;
+  /** Rows that were inserted or updated. They are in the files. */
+  readonly rows: number;
+  /** Rows that were deleted. The master still has them. */
+  readonly deleted: number;
+  /** The names of the files with the rows. */
+  readonly csv: string;
+  readonly sql: string;
 }

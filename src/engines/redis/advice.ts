@@ -51,17 +51,15 @@ function adviceOnReplication(read: (name: (typeof ASKED)[number]) => string | nu
 
 /** A server that could not even be asked. */
 export function adviceFor({ result, why }: Failure): readonly Advice[] {
-  return [{ problem: why, hint: HINTS[result.kind === 'faulty' ? result.fault : result.kind] }];
+  return [{ problem: why, hint: HINTS[result.kind === 'faulty' ? result.fault : result.kind] ?? SEE_GUIDE }];
 }
 
 const SEE_GUIDE = 'see docs/guide/install.md#redis';
-const HINTS: Readonly<Record<Exclude<Failure['result']['kind'], 'faulty'> | Fault, string>> = {
-  alive: SEE_GUIDE,
+const HINTS: Readonly<Partial<Record<Exclude<Failure['result']['kind'], 'faulty'> | Fault, string>>> = {
   refused: 'start it; Debian lets it listen at 127.0.0.1 only: put bind * -::* into its redis.conf',
   silent: 'see whether it hangs, or a packet filter is in between',
   loading: 'wait until it has read its data',
   'wrong-password': 'name its password in auth here',
   'no-permission': 'see docs/reference/redis-acl.md',
-  'other-engine': SEE_GUIDE,
   'too-old': 'install Redis 6.2.7 or newer',
 };

@@ -1,4 +1,4 @@
-import { completed, forkOf } from '../../../sentinel/index.js';
+import { completed, forkOf, serverId } from '../../../sentinel/index.js';
 import type { Position } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import type { CopyResult } from '../../../src/engines/contract/history-copy.js';
@@ -27,6 +27,7 @@ export async function copyInto(
   const { reference = null, refusal = null, isLocal = true, mayCopyAll = true, onProgress = () => undefined } = given;
   const { known } = given;
   const result = await server.copyHistory?.({
+    master: serverId('127.0.0.1:1'),
     forkOf: (position) => reference && forkOf(reference, known ? completed(position, known) : position),
     isOnThisHost: isLocal,
     mayCopyAll,

@@ -17,6 +17,7 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   votersChange: { voters: [monitor] },
   noQuorum: { counts: [{ voters: 3, needed: 2, usable: 1, missing: [monitor] }], firstStart: null },
   writesRefused: { master: server, stop: { cause: 'no-lease' }, successor: null },
+  syncLost: { master: server, linked: 0, needed: 1 },
   monitorAbsent: { monitor },
   monitorIgnored: { monitor, epoch: epoch(900_000_000) },
   monitorMuted: { monitor, cause: { kind: 'diskStuck' } },

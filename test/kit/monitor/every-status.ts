@@ -11,12 +11,21 @@ const PLAIN = namesOf<PlainStatus>({
   notMaster: 1,
   unguarded: 1,
   degraded: 1,
+  syncLost: 1,
   followsAnother: 1,
   syncing: 1,
   linkDown: 1,
   historyNotKept: 1,
 });
-const FAULTS = namesOf<Fault>({ 'wrong-password': 1, 'no-permission': 1, 'other-engine': 1, 'too-old': 1 });
+const FAULTS = namesOf<Fault>({
+  'wrong-password': 1,
+  'no-permission': 1,
+  'other-engine': 1,
+  'too-old': 1,
+  'no-agent': 1,
+  'not-ready': 1,
+  'other-cluster': 1,
+});
 /** A server that is only fenced is neither down nor suspect. */
 const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'not-opened'>>({
   refused: 1,
@@ -40,6 +49,8 @@ export const EVERY_STATUS: readonly Status[] = [
   ...DOUBTS.flatMap((evidence) => [{ kind: 'down', evidence } as const, { kind: 'suspect', evidence } as const]),
   ...Object.values(STOPS).map((stop) => ({ kind: 'writesRefused', stop }) as const),
   { kind: 'keepingHistory', percent: null },
+  { kind: 'copying', way: 'cloning', percent: 40 },
+  { kind: 'copying', way: 'rewinding', percent: 40 },
 ];
 
 function namesOf<T extends string>(all: Readonly<Record<T, 1>>): readonly T[] {

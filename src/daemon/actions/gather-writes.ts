@@ -1,0 +1,80 @@
+import { forkOf } from '../../../sentinel/index.js';
+import type { Position } from '../../../sentinel/index.js';
+import type { EngineServer } from '../../engines/contract/engine.js';
+import { oneByOne } from '../../platform/one-by-one.js';
+import { pause } from '../../platform/timers.js';
+import type { Timers } from '../../platform/timers.js';
+
+/** A successor, and the servers that may have acknowledged writes which it lacks. */
+export interface Gathering {
+  readonly server: EngineServer;
+  readonly others: () => readonly EngineServer[];
+  /** How many of them it must be compared with. */
+  readonly witnesses: number;
+  /** The highest known position of the lost master. */
+  readonly floor: Position | null;
+  readonly limitMs: number;
+  readonly timers: Timers;
+}
+
+/**
+ * Makes sure that a successor has all writes of enough other servers. If one of them is ahead, the successor follows it
+ * for a moment. The lost master is fenced by now, so these positions are final.
+ * @returns why that is not sure; null when it is
+ */
+export function gatherWrites(gathering: Gathering): Promise<string | null> {
+  const { server, others, witnesses, limitMs, timers } = gathering;
+  const untilMs = timers.nowMs() + limitMs;
+  const inTurn = oneByOne();
+  let covered = 0;
+  return new Promise((resolve) => {
+    const asked = others().map(async (other) => {
+      const position = await positionOf(other, limitMs);
+      await inTurn(async () => {
+        if (position === null || covered >= witnesses) return;
+        if (await cover(gathering, { other, position, untilMs })) covered += 1;
+        if (covered >= witnesses) resolve(null);
+      });
+    });
+    const lack = () =>
+      `${server.server} may lack acknowledged writes: it has those of ${covered} other servers, not of ${witnesses}`;
+    void Promise.all(asked).then(() => resolve(lack()));
+  });
+}
+
+interface Witness {
+  readonly other: EngineServer;
+  readonly position: Position;
+  readonly untilMs: number;
+}
+
+const LOOK_MS = 5;
+
+/** Whether the successor has all writes of the witness, or gets them in time. */
+async function cover({ server, floor, timers }: Gathering, { other, position, untilMs }: Witness): Promise<boolean> {
+  const leftMs = (): number => Math.ceil(untilMs - timers.nowMs());
+  for (let isFollowing = false; leftMs() > 0; isFollowing = true) {
+    const own = await positionOf(server, leftMs());
+    const standing = own === null ? 'apart' : standingOf(own, position, floor);
+    if (standing !== 'behind') return standing === 'covers';
+    if (isFollowing) await pause(timers, LOOK_MS);
+    else await server.follow(other.server, { keepsClients: true, limitMs: leftMs() });
+  }
+  return false;
+}
+
+/** Writes of `other` after it left the line of the lost master do not count: that master has acknowledged none of them. */
+export function standingOf(own: Position, other: Position, floor: Position | null): 'covers' | 'behind' | 'apart' {
+  if (own.history === other.history) return own.offset >= other.offset ? 'covers' : 'behind';
+  const fork = forkOf(own, other);
+  if (fork === null) return 'apart';
+  const left = floor === null || forkOf(other, floor)?.bytes === 0 ? null : forkOf(floor, other);
+  if (left !== null && left.bytes > 0) return fork.offset >= left.offset ? 'covers' : 'apart';
+  if (fork.bytes === 0) return 'covers';
+  return forkOf(other, own)?.bytes === 0 ? 'behind' : 'apart';
+}
+
+async function positionOf(server: EngineServer, limitMs: number): Promise<Position | null> {
+  const result = await server.probe(limitMs);
+  return result.kind === 'answered' ? result.position : null;
+}
