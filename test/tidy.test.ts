@@ -12,7 +12,7 @@ const SHELL = [...readSources('src'), ...readSources('packages')];
 const TESTS = readSources('test');
 const PRODUCT = [...CORE, ...SHELL];
 const EVERYTHING = [...PRODUCT, ...TESTS];
-const ENTRIES = ['src/main.ts', 'src/cli/main.ts', 'src/demo/main.ts'];
+const ENTRIES = ['src/main.ts', 'src/cli/main.ts', 'src/demo/main.ts', 'src/postgres-agent/main.ts'];
 
 describe('the source', () => {
   for (const [layer, files] of [
@@ -162,6 +162,7 @@ describe('the tests', () => {
     'lab',
     'mutants',
     'packages',
+    'postgres',
     'scenarios',
     'sentinel',
   ];
@@ -180,7 +181,7 @@ describe('the tests', () => {
 
   it('never sleep', () => {
     const unit = TESTS.filter(
-      ({ path }) => !/^test\/(?:docker|install|integration|contract|lab|browser|bench|kit)\//.test(path),
+      ({ path }) => !/^test\/(?:docker|install|integration|contract|lab|browser|postgres|bench|kit)\//.test(path),
     );
     expect(placesOf(/\bsleep\(|\bawait\s+setTimeout\(/, 'code', unit)).to.deep.equal([]);
   });

@@ -48,10 +48,12 @@ export function createGrowth(nowUnixMs: () => number): Growth {
     },
     pastFork: (server, reference) => {
       const behind = (known.get(server) ?? []).flatMap((step) => {
-        const bytes = forkOf(reference, step.position)?.bytes ?? 0;
-        return bytes > 0 ? [{ step, bytes }] : [];
+        const fork = forkOf(reference, step.position);
+        return fork !== null && fork.bytes > 0 ? [{ step, ...fork }] : [];
       });
-      const [first, last] = [behind[0], behind.at(-1)];
+      const last = behind.at(-1);
+      // The server may have passed other forks before.
+      const first = behind.find(({ history }) => history === last?.history);
       if (first === undefined || last === undefined) return null;
       return { bytes: last.bytes, seconds: Math.max(0, Math.round((last.step.toMs - first.step.fromMs) / 1000)) };
     },

@@ -71,10 +71,11 @@ export async function keepHistory(means: KeepMeans, order: KeepOrder, attempt: A
 
 async function copyInto(
   { store, group, log, watchWrite }: KeepMeans,
-  { server, reference, onProgress }: KeepOrder,
+  { server, master, reference, onProgress }: KeepOrder,
   { draft, extent, fencedAt }: Attempt,
 ): Promise<CopyResult> {
   const copied = await server.copyHistory?.({
+    master,
     forkOf: (position) => reference && forkOf(reference, fencedAt === null ? position : completed(position, fencedAt)),
     mayCopyAll: extent.mayCopyAll,
     isOnThisHost: extent.isOwn,
@@ -115,6 +116,7 @@ function manifestOf(
     lost: { bytes: found.fork?.bytes ?? seen?.bytes ?? null, writes: found.writes, seconds: seen?.seconds ?? null },
     files: draft.files(),
     remarks: found.remarks,
+    ...(found.tables === undefined ? {} : { tables: found.tables }),
   };
 }
 

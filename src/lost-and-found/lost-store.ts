@@ -44,7 +44,7 @@ export class NoRoom extends Error {}
 
 /** If the clock was set forward by more than this between two sweeps, the expiry times move with it. */
 const LEAP_MS = 60_000;
-const MAX_MANIFEST_BYTES = 64 * 1024;
+const MAX_MANIFEST_BYTES = 1024 * 1024;
 const UNFINISHED = '.unfinished-';
 /** Free space is checked again after this many bytes. */
 const LOOK_EVERY_BYTES = 8 * 1024 * 1024;

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini';
+import type { LostTable } from '../engines/contract/history-copy.js';
 
 /** Everything that is known of a kept history; the file `manifest.json` beside it. */
 export interface Manifest {
@@ -23,6 +24,8 @@ export interface Manifest {
   readonly files: readonly ManifestFile[];
   /** What else could not be kept. */
   readonly remarks: readonly string[];
+  /** The lost rows by table; absent where the engine has no tables. */
+  readonly tables?: readonly LostTable[] | undefined;
 }
 
 /** One file of the copy. */
@@ -45,6 +48,15 @@ const position = z.object({
   offset: count,
   parent: z.nullable(z.object({ history: z.string(), fork_offset: count })),
 });
+const table = z.object({
+  database: z.string(),
+  table: z.string(),
+  rows: count,
+  deleted: count,
+  csv: z.string(),
+  sql: z.string(),
+});
+
 const shape: z.ZodMiniType<Manifest> = z.object({
   format: z.literal(1),
   id: z.string(),
@@ -59,6 +71,7 @@ const shape: z.ZodMiniType<Manifest> = z.object({
   lost: z.object({ bytes: z.nullable(count), writes: z.nullable(count), seconds: z.nullable(count) }),
   files: z.array(z.object({ name: z.string(), bytes: count, sha256: z.string() })),
   remarks: z.array(z.string()),
+  tables: z.optional(z.array(table)),
 });
 
 /** For people, too: one field a line. */

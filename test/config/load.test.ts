@@ -242,7 +242,7 @@ describe('loadConfig', () => {
   adress: 10.0.0.5
 groups:
   - name: a
-    engine: postgres
+    engine: informix
     servers: [10.0.0.5, 10.0.0.5]
   - name: a
     engine: redis

@@ -7,6 +7,11 @@ const SURROUNDINGS = {
   readSideFile: () => ({ text: '', isOpenToOthers: false }),
 };
 
+/** What a group of an engine must have. */
+const NEEDED: Readonly<Record<string, string>> = {
+  postgres: '    auth: { password: x }\n    postgres: { data_dir: /srv/data, bin_dir: /srv/bin }\n',
+};
+
 function load(engine: string, more = '') {
   const group = `  - name: telemetry\n    engine: ${engine}\n    servers: [10.0.0.5, 10.0.0.6]\n${more}`;
   return loadConfig(`monitor:\n  address: 10.0.0.5\ngroups:\n${group}`, 'q.yaml', SURROUNDINGS).groups[0];
@@ -15,7 +20,7 @@ function load(engine: string, more = '') {
 describe('the engines', () => {
   for (const { name, defaultPort, keys } of Object.values(ENGINES)) {
     it(`give a group of ${name} its port and its own keys, with their defaults`, () => {
-      const group = load(name);
+      const group = load(name, NEEDED[name]);
       expect(group?.servers).to.deep.equal([`10.0.0.5:${defaultPort}`, `10.0.0.6:${defaultPort}`]);
       expect(Object.keys(group?.engineKeys ?? {})).to.deep.equal(Object.keys(keys));
     });

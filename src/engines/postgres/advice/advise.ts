@@ -1,0 +1,119 @@
+import { dirname } from 'node:path';
+import { statSync } from 'node:fs';
+import type { ServerId } from '../../../../sentinel/index.js';
+import { AppError } from '../../../platform/errors.js';
+import { within } from '../../../platform/limit.js';
+import { isExecutable } from '../../../platform/processes/executable.js';
+import type { Timers } from '../../../platform/timers.js';
+import type { Advice } from '../../contract/engine.js';
+import { contentOf, isDiskFull, readPidFile, systemIdOf } from '../host/data-directory.js';
+import { openLocal, using } from '../host/local-session.js';
+import { systemIdsOf } from '../host/other-server.js';
+import { asUser, ownerOf } from '../host/owner.js';
+import { programOf, siteOf } from '../host/site.js';
+import type { Site } from '../host/site.js';
+import type { PostgresGroup } from '../settings/keys.js';
+import { reasonOf } from '../sql/session.js';
+import { planOf } from './plan.js';
+import { risksOf } from './risks.js';
+
+/** A server on this host. */
+export interface AdviceOrder {
+  readonly settings: PostgresGroup;
+  readonly server: ServerId;
+  readonly limitMs: number;
+  readonly timers: Timers;
+}
+
+/** It asks the other servers, too, and each of its databases. */
+const LEAST_LIMIT_MS = 15_000;
+
+/** What the agent will change, and what stands in its way. Changes nothing. It needs the rights of root or of the owner. */
+export async function adviseOn({ settings: group, server, limitMs, timers }: AdviceOrder): Promise<readonly Advice[]> {
+  const { postgres } = group.engineKeys;
+  if (postgres === undefined) return [];
+  try {
+    const owner = ownerOf(postgres);
+    if (![0, owner.uid].includes(process.geteuid?.() ?? 0)) return [];
+    const site = {
+      ...siteOf(group, postgres, { server, owner: owner.name, timers }),
+      asOwner: (run: () => void) => asUser(owner.uid, run),
+    };
+    const onLimit = (): readonly Advice[] => [{ problem: 'does not answer', hint: 'see its log' }];
+    const work = ofDatabase(site, group);
+    return [
+      ...ofFiles(site, owner.uid),
+      ...(await within({ timers, limitMs: Math.max(limitMs, LEAST_LIMIT_MS), work, onLimit })),
+    ];
+  } catch (error) {
+    return [
+      {
+        problem: `cannot be checked: ${reasonOf(error)}`,
+        hint:
+          error instanceof AppError
+            ? error.hint
+            : 'it must run, and pg_hba.conf must have the line: local all postgres peer',
+      },
+    ];
+  }
+}
+
+const PROGRAMS = ['postgres', 'pg_ctl', 'pg_basebackup', 'pg_rewind', 'pg_controldata', 'pg_waldump'];
+
+function ofFiles(site: Site, uid: number): readonly Advice[] {
+  const { dataDir, owner, settings } = site;
+  const missing = PROGRAMS.filter((name) => !isExecutable(programOf(site, name)));
+  const parent = statSync(dirname(dataDir));
+  const isMounted = statSync(dataDir, { throwIfNoEntry: false })?.dev !== parent.dev;
+  return [
+    ...(missing.length === 0
+      ? []
+      : [{ problem: `lacks ${missing.join(', ')} in ${settings.bin_dir}`, hint: 'correct postgres.bin_dir' }]),
+    ...(parent.uid === uid
+      ? []
+      : [{ problem: `needs a directory beside ${dataDir}`, hint: `chown ${owner} ${dirname(dataDir)}` }]),
+    ...(isMounted
+      ? [
+          {
+            problem: `cannot be cloned, because ${dataDir} is a mount point`,
+            hint: 'put the data into a directory below it',
+          },
+        ]
+      : []),
+  ];
+}
+
+async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGroup): Promise<readonly Advice[]> {
+  const { dataDir } = site;
+  const empty = `if you do not need it, stop the server and empty ${dataDir}: then it is cloned`;
+  if (contentOf(site) === 'nothing')
+    return [{ problem: `will be cloned from the master, because ${dataDir} is empty`, hint: 'nothing to do' }];
+  if (contentOf(site) === 'other')
+    return [{ problem: `cannot be cloned: ${dataDir} holds no database, but is not empty`, hint: 'empty it' }];
+  const others = await systemIdsOf(site, servers);
+  const [peer] = [...others].filter(([, systemId]) => systemId === systemIdOf(site)).map(([server]) => server);
+  if (peer === undefined && others.size > 0)
+    return [{ problem: `has another database than ${[...others.keys()].join(' and ')}`, hint: empty }];
+  if (readPidFile(site) === null) return [{ problem: 'does not run', hint: `start it; or, ${empty}` }];
+  const full = isDiskFull(site)
+    ? [{ problem: 'has a disk that is nearly full', hint: `make room for ${dataDir}` }]
+    : [];
+  return using(openLocal(site), async (session) => {
+    const [own] = await session.query(
+      'select pg_is_in_recovery() or exists (select from pg_stat_replication) as is_known',
+    );
+    const isLeftAlone = peer === undefined && servers[0] !== site.server && own?.['is_known'] === 'f';
+    if (isLeftAlone)
+      return [
+        {
+          problem: 'has a database of its own, so it is left alone',
+          hint: `if that is the data of the group, name this server first; ${empty}`,
+        },
+      ];
+    return [
+      ...full,
+      ...(await planOf(site, session, { servers, voters })),
+      ...(await risksOf(site, session, peer ?? null)),
+    ];
+  });
+}

@@ -1,0 +1,48 @@
+import type { ServerId } from '../../../../sentinel/index.js';
+import type { Advice, GroupNote } from '../../contract/engine.js';
+import { hasRules, rulesOf } from '../host/hba.js';
+import { missingRole } from '../host/role.js';
+import { slotOf } from '../host/site.js';
+import type { Site } from '../host/site.js';
+import { missingSettings } from '../host/wanted-settings.js';
+import { readerOf } from '../sql/facts.js';
+import { firstValue } from '../sql/session.js';
+import type { Session } from '../sql/session.js';
+
+const BY_AGENT = 'quorate-postgres does that';
+
+/** What the agent will change on a server that runs. */
+export async function planOf(
+  site: Site,
+  session: Session,
+  { servers, voters }: Omit<GroupNote, 'master'>,
+): Promise<readonly Advice[]> {
+  const facts = await readerOf(session).facts();
+  const hbaFile = firstValue(await session.query('show hba_file')) ?? '';
+  const rules = rulesOf(site, [...servers, ...voters]);
+  const isMissing = (server: ServerId): boolean =>
+    server !== site.server && !facts.slots.some(({ name }) => name === slotOf(server));
+  const slots = servers.filter(isMissing).map(slotOf);
+  const lacksRole = !facts.is_standby && (await missingRole(session, site.login)).length > 0;
+  const problems = [
+    ...(lacksRole
+      ? [
+          `will get the role ${site.login.user}, with REPLICATION, pg_monitor, the functions of pg_rewind and the schema quorate in the database postgres`,
+        ]
+      : []),
+    ...(hasRules(hbaFile, rules)
+      ? []
+      : [`will get these first lines in ${hbaFile}: ${rules.filter((rule) => !rule.startsWith('#')).join(' | ')}`]),
+    ...(slots.length === 0 ? [] : [`will get the replication slots ${slots.join(', ')}`]),
+  ];
+  const restart = site.settings.allow_restart
+    ? `${BY_AGENT}, and restarts the server unless it is the master of a table`
+    : 'quorate-postgres writes it; restart the server then, or set postgres.allow_restart';
+  const settings = (await missingSettings(site, session, Math.max(servers.length, voters.length))).map(
+    ({ name, value, why, needsRestart }) => ({
+      problem: `will get ${name} = ${value} (${why})`,
+      hint: needsRestart ? restart : BY_AGENT,
+    }),
+  );
+  return [...problems.map((problem) => ({ problem, hint: BY_AGENT })), ...settings];
+}

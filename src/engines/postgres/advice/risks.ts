@@ -1,0 +1,104 @@
+import { X509Certificate } from 'node:crypto';
+import { resolve } from 'node:path';
+import type { ServerId } from '../../../../sentinel/index.js';
+import type { Advice } from '../../contract/engine.js';
+import { readOrEmpty } from '../host/data-directory.js';
+import { openLocal, using } from '../host/local-session.js';
+import { askServer } from '../host/other-server.js';
+import type { Site } from '../host/site.js';
+import { firstValue, literal } from '../sql/session.js';
+import type { Session } from '../sql/session.js';
+
+/** What would go wrong at or after a failover. `peer` is another server with the same database; null if none answers. */
+export async function risksOf(site: Site, session: Session, peer: ServerId | null): Promise<readonly Advice[]> {
+  const found: Advice[] = [];
+  for (const [query, problem, hint] of RISKS) {
+    const names = await listOf(session, query);
+    if (names.length > 0) found.push({ problem: `${problem}: ${names.join(', ')}`, hint });
+  }
+  const ofPeer = peer === null ? [] : await missingRules(site, session, peer);
+  return [...found, ...(await missingExtensions(site, session)), ...ofPeer, ...(await ofCertificate(site, session))];
+}
+
+const RISKS: readonly (readonly [query: string, problem: string, hint: string])[] = [
+  [
+    "select slot_name from pg_replication_slots s where slot_type = 'logical' and to_jsonb(s) ->> 'failover' is distinct from 'true'",
+    'has logical slots that a failover would lose',
+    'their consumers must then make new ones, and miss the changes in between',
+  ],
+  [
+    "select spcname from pg_tablespace where pg_tablespace_location(oid) <> ''",
+    'has tablespaces, which a clone needs empty at the same paths',
+    'make these directories on each host; if a rewind fails, empty them by hand',
+  ],
+  [
+    "select 'line ' || line_number || ' (' || error || ')' from pg_hba_file_rules where error is not null",
+    'cannot be fenced without being killed, because pg_hba.conf has mistakes',
+    'correct them',
+  ],
+  [
+    `select setting from pg_settings where name = 'synchronous_standby_names' and setting <> '' and setting !~ '^ANY \\d+ \\(".+:\\d+"\\)$'`,
+    'waits for standbys by names that Quorate does not give them',
+    'remove synchronous_standby_names, and set postgres.acknowledgements',
+  ],
+  [
+    "select setting from pg_settings where name = 'synchronous_commit' and reset_val in ('off', 'local') and source <> 'client'",
+    'acknowledges commits that no standby has, whatever postgres.acknowledgements says; synchronous_commit is',
+    'set it to on',
+  ],
+];
+
+/** The catalog of a standby is that of its master, but the files of an extension are not copied. */
+async function missingExtensions(site: Site, session: Session): Promise<readonly Advice[]> {
+  const missing = new Set<string>();
+  for (const database of await listOf(session, 'select datname from pg_database where datallowconn limit 100')) {
+    const query = 'select extname from pg_extension except select name from pg_available_extensions';
+    for (const name of await using(openLocal(site, { database }), (each) => listOf(each, query))) missing.add(name);
+  }
+  return missing.size === 0
+    ? []
+    : [
+        {
+          problem: `lacks the files of extensions that its databases use: ${[...missing].join(', ')}`,
+          hint: 'install their packages on this host',
+        },
+      ];
+}
+
+/** A clone does not bring `pg_hba.conf` along if that is outside the data directory. */
+async function missingRules(site: Site, session: Session, peer: ServerId): Promise<readonly Advice[]> {
+  const query = `select concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), address, netmask, auth_method)
+    from pg_hba_file_rules() where auth_method <> 'reject' and user_name <> array[${literal(site.login.user)}] and user_name <> array[${literal(site.owner)}]`;
+  const own = await listOf(session, query);
+  const missing = (await askServer(site, peer, (other) => listOf(other, query))).filter((rule) => !own.includes(rule));
+  return missing.length === 0
+    ? []
+    : [
+        {
+          problem: `would refuse clients that ${peer} lets in: ${missing.join(' | ')}`,
+          hint: 'add these rules to pg_hba.conf here',
+        },
+      ];
+}
+
+/** Debian's own certificate is for no address at all. Nobody verifies that one. */
+async function ofCertificate({ dataDir, virtualAddresses }: Site, session: Session): Promise<readonly Advice[]> {
+  const file = firstValue(
+    await session.query("select current_setting('ssl_cert_file') where current_setting('ssl')::bool"),
+  );
+  const pem = file === null || file.includes('snakeoil') ? '' : readOrEmpty(resolve(dataDir, file));
+  if (pem === '') return [];
+  const certificate = new X509Certificate(pem);
+  const uncovered = virtualAddresses.filter(
+    (address) =>
+      certificate.checkIP(address) === undefined && !certificate.subject.split('\n').includes(`CN=${address}`),
+  );
+  return uncovered.map((address) => ({
+    problem: `has a certificate that is not valid for the virtual address ${address}`,
+    hint: `add it to ${file} on each host, unless clients use a name`,
+  }));
+}
+
+async function listOf(session: Session, query: string): Promise<readonly string[]> {
+  return (await session.query(query)).map((row) => firstValue([row]) ?? '');
+}

@@ -1,0 +1,65 @@
+import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import { splitAddress } from '../../endpoint/host-port.js';
+import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
+import type { Caller } from '../contract/engine-kind.js';
+import { agentSocket } from './agent-link/messages.js';
+import type { PostgresGroup } from './settings/keys.js';
+import { OwnServer } from './own-server.js';
+import { Prober } from './sql/prober.js';
+import { loginOf } from './sql/session.js';
+
+/** The engine for PostgreSQL 13 and later. It probes all servers, and changes the one on its host through the agent there. */
+export function createPostgresEngine(settings: PostgresGroup, caller: Caller): Engine {
+  const { clientName, home, timers } = caller;
+  const { postgres } = settings.engineKeys;
+  const acknowledgements = postgres?.acknowledgements ?? 0;
+  let group: GroupNote | null = null;
+  let own: OwnServer | null = null;
+  const attach = (server: ServerId): EngineServer => {
+    const listeners = new Set<() => void>();
+    const onLost = (): void => listeners.forEach((listener) => listener());
+    const prober = new Prober({ server, login: loginOf(settings), clientName, acknowledgements, timers, onLost });
+    const onConnectionLost = (listener: () => void): void => void listeners.add(listener);
+    if (home?.address !== splitAddress(server).host) {
+      const advise = async (limitMs: number) =>
+        (await import('./advice/advise.js')).adviseOn({ settings, server, limitMs, timers });
+      return { ...farServer(server, prober, home !== undefined), onConnectionLost, advise };
+    }
+    const agent = { socket: agentSocket(home), timers };
+    return (own = new OwnServer({ server, prober, agent, group: () => group, onConnectionLost }));
+  };
+  return {
+    attach,
+    limitsWith: () => ({}),
+    noteGroup: (note) => {
+      group = note;
+      own?.tellAgent();
+    },
+  };
+}
+
+/**
+ * A server on another host. If its postmaster is killed, its port refuses while old sessions still commit. Only its own
+ * monitor can prove that they have ended, so in a group that is led a refusal counts as silence here.
+ */
+function farServer(server: ServerId, prober: Prober, isLed: boolean): Omit<EngineServer, 'onConnectionLost'> {
+  const doubt = (result: ProbeResult): ProbeResult =>
+    isLed && result.kind === 'refused' ? { kind: 'silent' } : result;
+  const failure = { isDone: false, reason: `${server} can be changed only by the monitor on its host` } as const;
+  const refuse = (): Promise<ActionResult> => Promise.resolve(failure);
+  return {
+    server,
+    probe: (limitMs) => prober.probe('report', limitMs).then(doubt),
+    pulse: (limitMs) => prober.probe('pulse', limitMs).then(doubt),
+    promote: refuse,
+    fence: () => Promise.resolve({ ...failure, server: 'answers' }),
+    dismiss: refuse,
+    unfence: refuse,
+    follow: refuse,
+    hold: refuse,
+    resume: refuse,
+    stop: refuse,
+    onProcess: () => undefined,
+    close: () => Promise.resolve(prober.close()),
+  };
+}

@@ -1,0 +1,86 @@
+import {
+  closeSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
+import { isIP } from 'node:net';
+import { isLoopback, splitAddress } from '../../../endpoint/host-port.js';
+import { identifier } from '../sql/session.js';
+import type { Site } from './site.js';
+
+const BEGIN = '# BEGIN Quorate. It rewrites these lines; put your own below them.';
+const END = '# END Quorate';
+const FENCE = ['local all all reject', 'host all all all reject'];
+const BLOCK = /^# BEGIN Quorate.*?^# END Quorate\n/ms;
+
+/** The rules that let the agent, the monitors and the standbys in. `members` have the form `host:port`. */
+export function rulesOf({ owner, login, settings }: Site, members: readonly string[]): readonly string[] {
+  const hosts = members.map((member) => splitAddress(member).host).filter((host) => isIP(host) !== 0);
+  // On one machine all connections come from its first loopback address.
+  const sources = new Set(hosts.some(isLoopback) ? [...hosts, '127.0.0.1'] : hosts);
+  const networks = [
+    ...[...sources].toSorted().map((host) => `${host}/${isIP(host) === 4 ? 32 : 128}`),
+    ...settings.allow_from,
+  ];
+  const type = login.tls === null ? 'host' : 'hostssl';
+  return [
+    `local postgres ${identifier(owner)} peer`,
+    ...networks.map((network) => `${type} postgres,replication ${identifier(login.user)} ${network} scram-sha-256`),
+    ...FENCE.map((rule) => `#${rule}`),
+    `local all ${identifier(owner)} peer`,
+  ];
+}
+
+/** Whether the file refuses all clients. */
+export function isHbaClosed(file: string): boolean {
+  return blockIn(file).includes(`\n ${FENCE[0]}`);
+}
+
+/** Whether the file begins with these rules. */
+export function hasRules(file: string, rules: readonly string[]): boolean {
+  return [true, false].some((isClosed) => readFileSync(file, 'latin1').startsWith(blockOf(rules, isClosed)));
+}
+
+/**
+ * Makes the file begin with the rules. If `isClosed`, two of them refuse all clients. To open or close, only
+ * two characters are changed in place: that works on a full disk, waits for no disk, and can never leave half a file.
+ * @returns whether the file was changed
+ */
+export function writeHba(file: string, rules: readonly string[], isClosed: boolean): boolean {
+  const [text, block] = [readFileSync(file, 'latin1'), blockOf(rules, isClosed)];
+  if (text.startsWith(block)) return false;
+  if (text.startsWith(blockOf(rules, !isClosed)))
+    withFile(file, 'r+', (handle) => writeSync(handle, block, 0, 'latin1'));
+  else replace(realpathSync(file), `${block}${text.replace(BLOCK, '')}`);
+  return true;
+}
+
+function blockOf(rules: readonly string[], isClosed: boolean): string {
+  return [BEGIN, ...rules.map((rule) => (isClosed ? rule.replace(/^#/, ' ') : rule)), END, ''].join('\n');
+}
+
+function blockIn(file: string): string {
+  return BLOCK.exec(readFileSync(file, 'latin1'))?.[0] ?? '';
+}
+
+function replace(file: string, text: string): void {
+  const temporary = `${file}.quorate`;
+  writeFileSync(temporary, text, { encoding: 'latin1', mode: statSync(file).mode });
+  withFile(temporary, 'r', fsyncSync);
+  renameSync(temporary, file);
+}
+
+function withFile(file: string, flags: string, use: (handle: number) => unknown): void {
+  const handle = openSync(file, flags);
+  try {
+    use(handle);
+  } finally {
+    closeSync(handle);
+  }
+}

@@ -1,0 +1,32 @@
+import type { ServerId } from '../../../../sentinel/index.js';
+import { splitAddress } from '../../../endpoint/host-port.js';
+import { within } from '../../../platform/limit.js';
+import { AGENT_NAME } from '../sql/facts.js';
+import { openSession } from '../sql/session.js';
+import type { Session } from '../sql/session.js';
+import { using } from './local-session.js';
+import type { Site } from './site.js';
+
+const LIMIT_MS = 3000;
+
+/** Asks a server over the network, with the role of the group. Rejects if that fails or takes too long. */
+export function askServer<T>(
+  { login, timers }: Site,
+  server: ServerId,
+  ask: (session: Session) => Promise<T>,
+): Promise<T> {
+  const session = openSession({ ...splitAddress(server), ...login, name: AGENT_NAME, isReplication: true });
+  const onLimit = (): Promise<T> => Promise.reject(new Error(`${server} does not answer`));
+  return using(session, () => within({ timers, limitMs: LIMIT_MS, work: ask(session), onLimit }));
+}
+
+/** The system identifier of each of these servers that lets the role of the group in. */
+export async function systemIdsOf(site: Site, servers: readonly ServerId[]): Promise<ReadonlyMap<ServerId, string>> {
+  const asked = servers
+    .filter((server) => server !== site.server)
+    .map(async (server) => {
+      const [row] = await askServer(site, server, (session) => session.query('IDENTIFY_SYSTEM')).catch(() => []);
+      return row === undefined ? [] : [[server, row['systemid'] ?? ''] as const];
+    });
+  return new Map((await Promise.all(asked)).flat());
+}

@@ -1,0 +1,62 @@
+import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
+import * as z from 'zod/mini';
+import { identifier, literal } from '../sql/session.js';
+import type { Login, Session } from '../sql/session.js';
+
+/** What `pg_rewind` reads with, and what `ts check config` compares. */
+const FUNCTIONS = [
+  'pg_ls_dir(text, boolean, boolean)',
+  'pg_stat_file(text, boolean)',
+  'pg_read_binary_file(text)',
+  'pg_read_binary_file(text, bigint, bigint, boolean)',
+  'pg_hba_file_rules()',
+];
+/** The password of a role without this comment is the operator's business. */
+const COMMENT = 'made by Quorate';
+
+const shape = z.nullable(z.object({ is_ours: z.boolean(), has_rights: z.boolean(), verifier: z.string() }));
+
+/** The statements that the role of the group still needs; empty when it is complete. It is no superuser. */
+export async function missingRole(session: Session, { user, password }: Login): Promise<readonly string[]> {
+  const rights = FUNCTIONS.map((name) => `has_function_privilege(oid, '${name}', 'execute')`).join(' and ');
+  const found = await session.json(
+    `select json_build_object('verifier', coalesce(rolpassword, ''),
+       'is_ours', coalesce(shobj_description(oid, 'pg_authid') = '${COMMENT}', false),
+       'has_rights', rolcanlogin and rolreplication and pg_has_role(oid, 'pg_monitor', 'usage') and ${rights}
+          and has_database_privilege(oid, 'postgres', 'connect') and to_regnamespace('quorate') is not null)
+     from pg_authid where rolname = ${literal(user)}`,
+    shape,
+  );
+  const role = identifier(user);
+  const hasPassword = found !== null && (!found.is_ours || isVerifierOf(found.verifier, password));
+  return [
+    ...(found === null ? [`create role ${role}`, `comment on role ${role} is '${COMMENT}'`] : []),
+    ...(hasPassword ? [] : [`alter role ${role} password '${verifierOf(password, randomBytes(16))}'`]),
+    ...(found?.has_rights === true ? [] : grantsFor(role)),
+  ];
+}
+
+function grantsFor(role: string): readonly string[] {
+  return [
+    `alter role ${role} login replication`,
+    `grant pg_monitor to ${role}`,
+    `grant connect on database postgres to ${role}`,
+    `grant execute on function ${FUNCTIONS.join(', ')} to ${role}`,
+    `create schema if not exists quorate authorization ${role}`,
+  ];
+}
+
+const ITERATIONS = 4096;
+
+/** What the server stores for SCRAM (RFC 5803). It is computed here, so that the password is in no log of statements. */
+function verifierOf(password: string, salt: Buffer): string {
+  const salted = pbkdf2Sync(password.normalize('NFKC'), salt, ITERATIONS, 32, 'sha256');
+  const keyOf = (name: string): Buffer => createHmac('sha256', salted).update(name).digest();
+  const stored = createHash('sha256').update(keyOf('Client Key')).digest('base64');
+  return `SCRAM-SHA-256$${ITERATIONS}:${salt.toString('base64')}$${stored}:${keyOf('Server Key').toString('base64')}`;
+}
+
+function isVerifierOf(verifier: string, password: string): boolean {
+  const salt = /:([^$]+)\$/.exec(verifier)?.[1] ?? '';
+  return verifier === verifierOf(password, Buffer.from(salt, 'base64'));
+}

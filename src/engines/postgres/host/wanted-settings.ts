@@ -1,0 +1,85 @@
+import * as z from 'zod/mini';
+import { splitAddress } from '../../../endpoint/host-port.js';
+import type { Session } from '../sql/session.js';
+import { SLOT_PREFIX } from './site.js';
+import type { Site } from './site.js';
+
+/** A setting that must change. */
+export interface Change {
+  readonly name: string;
+  readonly value: string;
+  readonly needsRestart: boolean;
+  /** What it is good for. */
+  readonly why: string;
+}
+
+const shape = z.object({
+  has_other_slots: z.boolean(),
+  settings: z.record(z.string(), z.object({ value: z.string(), context: z.string(), source: z.string() })),
+});
+
+const QUERY = `select json_build_object(
+  'has_other_slots', exists (select from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')),
+  'settings', (select json_object_agg(name, json_build_object('value', setting, 'context', context, 'source', source))
+               from pg_settings where name ~ '^(wal_|max_|hot_standby$|listen_addresses|data_checksums|full_page|restart_after)'))`;
+
+/** The settings that the server lacks for a group of so many hosts. Values that are already good enough stay. */
+export async function missingSettings(site: Site, session: Session, hosts: number): Promise<readonly Change[]> {
+  const { settings, has_other_slots: hasOtherSlots } = await session.json(QUERY, shape);
+  const now = (name: string): string => settings[name]?.value ?? '';
+  return rulesOf({ site, hosts, hasOtherSlots, now })
+    .filter(([name, isMissing]) => isMissing && settings[name]?.source !== 'command line')
+    .map(([name, , value, why]) => ({
+      name,
+      value: String(value),
+      why,
+      needsRestart: settings[name]?.context === 'postmaster',
+    }));
+}
+
+interface Situation {
+  readonly site: Site;
+  readonly hosts: number;
+  readonly hasOtherSlots: boolean;
+  readonly now: (name: string) => string;
+}
+
+type Rule = readonly [name: string, isMissing: boolean, value: string | number, why: string];
+
+function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[] {
+  const atLeast = (name: string, least: number, why: string): Rule => [name, Number(now(name)) < least, least, why];
+  const atMost = (name: string, most: number, why: string): Rule => [
+    name,
+    !(Number(now(name)) > 0 && Number(now(name)) <= most),
+    most,
+    why,
+  ];
+  const exactly = (name: string, value: string, why: string): Rule => [name, now(name) !== value, value, why];
+  const walMegabytes = Number(now('max_wal_size'));
+  const hasHints = now('wal_log_hints') === 'on' || now('data_checksums') === 'on';
+  const isUnbounded = now('max_slot_wal_keep_size') === '-1' && !hasOtherSlots;
+  return [
+    ['listen_addresses', !listensWell(site, now('listen_addresses')), '*', 'the other hosts must reach it'],
+    ['wal_level', now('wal_level') === 'minimal', 'replica', 'standbys need it'],
+    exactly('hot_standby', 'on', 'a standby must answer'),
+    ['wal_log_hints', !hasHints, 'on', 'without it an old master cannot be rewound, only cloned'],
+    exactly('full_page_writes', 'on', 'without it an old master cannot be rewound, only cloned'),
+    atLeast('max_wal_senders', 5 * hosts, 'standbys, clones and monitors each take one'),
+    atLeast('max_replication_slots', 2 * hosts, 'each other server has a slot'),
+    atLeast('wal_keep_size', walMegabytes, 'a rewind reads the WAL since the last common checkpoint'),
+    ['max_slot_wal_keep_size', isUnbounded, 4 * walMegabytes, 'a standby that is down must not fill the disk'],
+    exactly('restart_after_crash', 'off', 'a standby takes over faster than the server recovers'),
+    atMost('wal_receiver_status_interval', 1, 'the master must notice a lost standby'),
+    atMost('wal_receiver_timeout', 10_000, 'a standby must notice a lost master'),
+    atMost('wal_retrieve_retry_interval', 1000, 'a standby must find a new master soon'),
+  ];
+}
+
+/** Whether the server listens at its own address. A virtual address is not there at its start, so that needs all addresses. */
+export function listensWell({ server, virtualAddresses }: Site, listenAddresses: string): boolean {
+  const listed = listenAddresses.split(',').map((each) => each.trim());
+  const hasAll = (host: string): boolean =>
+    listed.includes('*') || listed.includes(host.includes(':') ? '::' : '0.0.0.0');
+  const { host } = splitAddress(server);
+  return (hasAll(host) || listed.includes(host)) && virtualAddresses.every(hasAll);
+}

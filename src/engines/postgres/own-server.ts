@@ -1,0 +1,174 @@
+import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import type {
+  EngineServer,
+  FenceOptions,
+  FenceResult,
+  FollowOptions,
+  GroupNote,
+  PromoteOptions,
+  ResumeOptions,
+  UnfenceOptions,
+} from '../contract/engine.js';
+import type { CopyOrder, CopyResult } from '../contract/history-copy.js';
+import { askAgent, copyThroughAgent } from './agent-link/ask-agent.js';
+import type { AgentPlace, NoAnswer } from './agent-link/ask-agent.js';
+import type { Answer, Order } from './agent-link/messages.js';
+import { faulty } from './sql/prober.js';
+import type { Prober } from './sql/prober.js';
+
+export interface OwnServerOptions {
+  readonly server: ServerId;
+  readonly prober: Prober;
+  readonly agent: AgentPlace;
+  readonly group: () => GroupNote | null;
+  readonly onConnectionLost: (listener: () => void) => void;
+}
+
+/** How long the agent may take to tell its status, in ms. No probe waits for that. */
+const STATUS_LIMIT_MS = 3000;
+
+/** The server on the monitor's own host. It is probed like the others, and changed by its agent. */
+export class OwnServer implements EngineServer {
+  readonly server: ServerId;
+  readonly onConnectionLost: OwnServerOptions['onConnectionLost'];
+  readonly #options: OwnServerOptions;
+  /** What the agent said last, if that makes the server unfit. */
+  #fault: ProbeResult | null = null;
+  #isAsking = false;
+  #hasAnswered = false;
+
+  constructor(options: OwnServerOptions) {
+    this.#options = options;
+    this.server = options.server;
+    this.onConnectionLost = options.onConnectionLost;
+  }
+
+  /** Tells the agent of the group, and hears its status. This also shows the agent that its monitor lives. */
+  tellAgent(): void {
+    const { agent, group } = this.#options;
+    this.#isAsking = true;
+    void askAgent(agent, { kind: 'status', group: group() }, STATUS_LIMIT_MS).then((answer) => {
+      this.#isAsking = false;
+      this.#fault = faultIn(answer);
+    });
+  }
+
+  probe(limitMs: number): Promise<ProbeResult> {
+    if (!this.#isAsking) this.tellAgent();
+    return this.#probe('report', limitMs);
+  }
+
+  pulse(limitMs: number): Promise<ProbeResult> {
+    return this.#probe('pulse', limitMs);
+  }
+
+  async promote({ limitMs, opens }: PromoteOptions): Promise<ActionResult> {
+    const promoted = await this.#act({ kind: 'promote' }, limitMs);
+    return this.#withPosition(
+      promoted.isDone && opens ? await this.#act({ kind: 'unfence' }, limitMs) : promoted,
+      limitMs,
+    );
+  }
+
+  async fence({ limitMs }: FenceOptions): Promise<FenceResult> {
+    const answer = await askAgent(this.#options.agent, { kind: 'fence' }, limitMs);
+    if (answer.kind === 'status') return { isDone: false, reason: `${this.server} does not run`, server: 'gone' };
+    const result = this.#resultOf(answer);
+    return result.isDone
+      ? { ...result, doubt: null }
+      : { ...result, server: answer.kind === 'late' ? 'silent' : 'answers' };
+  }
+
+  dismiss(limitMs: number): Promise<ActionResult> {
+    return this.#act({ kind: 'dismiss' }, limitMs);
+  }
+
+  async unfence({ limitMs, isWanted }: UnfenceOptions): Promise<ActionResult> {
+    if (isWanted?.() === false)
+      return { isDone: false, reason: `${this.server} stays fenced: opening it is no longer wanted` };
+    return this.#act({ kind: 'unfence' }, limitMs);
+  }
+
+  follow(master: ServerId, { limitMs, mayDiscard = false }: FollowOptions): Promise<ActionResult> {
+    return this.#act({ kind: 'follow', master, mayDiscard }, limitMs);
+  }
+
+  copyHistory(order: CopyOrder): Promise<CopyResult> {
+    return copyThroughAgent(this.#options.agent, order);
+  }
+
+  async hold(forMs: number, limitMs: number): Promise<ActionResult> {
+    return this.#withPosition(await this.#act({ kind: 'hold', forMs }, limitMs), limitMs);
+  }
+
+  /** No client is left to disconnect: the hold has ended all sessions. */
+  resume({ limitMs }: ResumeOptions): Promise<ActionResult> {
+    return this.#act({ kind: 'resume' }, limitMs);
+  }
+
+  stop(limitMs: number): Promise<ActionResult> {
+    return this.#act({ kind: 'stop' }, limitMs);
+  }
+
+  /** One PID is of no use: the agent finds all processes. */
+  onProcess(): void {}
+
+  close(): Promise<void> {
+    return Promise.resolve(this.#options.prober.close());
+  }
+
+  async #probe(depth: 'pulse' | 'report', limitMs: number): Promise<ProbeResult> {
+    const { agent, prober } = this.#options;
+    const untilMs = agent.timers.nowMs() + limitMs;
+    const problem = this.#fault?.kind === 'faulty' && this.#fault.fault !== 'no-agent' ? this.#fault : null;
+    // Silence would count against a server that is not prepared yet, and could get it killed.
+    const result = await prober.probe(depth, problem === null ? limitMs : limitMs / 2);
+    this.#hasAnswered ||= result.kind === 'answered';
+    if (result.kind === 'answered' && result.isNeverOpened === true && problem?.fault !== 'other-cluster')
+      return result;
+    if (problem !== null) return problem;
+    if (result.kind === 'refused') return this.#proveEnd(Math.max(1, untilMs - agent.timers.nowMs()));
+    if (result.kind === 'answered' && this.#isAboutToRestart(result)) return { kind: 'loading' };
+    // A server that hangs must count as down, even if it has no agent.
+    return result.kind === 'silent' ? result : (this.#fault ?? result);
+  }
+
+  async #proveEnd(limitMs: number): Promise<ProbeResult> {
+    const answer = await askAgent(this.#options.agent, { kind: 'ended' }, limitMs);
+    // Without the agent there is no proof. A server that has never answered may only not be prepared yet.
+    if (answer.kind !== 'status') return (this.#hasAnswered ? null : faultIn(answer)) ?? { kind: 'silent' };
+    if (answer.process === 'none') return faultIn(answer) ?? { kind: 'refused' };
+    return faultIn(answer) ?? { kind: 'loading' };
+  }
+
+  /** The agent restarts a fenced primary as a standby when another server is master. Only then are its data compared. */
+  #isAboutToRestart({ isFenced, details }: Extract<ProbeResult, { kind: 'answered' }>): boolean {
+    const master = this.#options.group()?.master ?? this.server;
+    return master !== this.server && isFenced === true && details?.['flushed'] !== undefined && this.#fault === null;
+  }
+
+  async #act(order: Order, limitMs: number): Promise<ActionResult> {
+    return this.#resultOf(await askAgent(this.#options.agent, order, limitMs));
+  }
+
+  /** Confirms the role of a master as clients see it. */
+  async #withPosition(result: ActionResult, limitMs: number): Promise<ActionResult> {
+    if (!result.isDone) return result;
+    const seen = await this.#options.prober.probe('report', limitMs);
+    if (seen.kind === 'answered' && seen.role === 'master') return { isDone: true, position: seen.position };
+    return { isDone: false, reason: `${this.server} does not report that it is master` };
+  }
+
+  #resultOf(answer: Answer | NoAnswer): ActionResult {
+    if (answer.kind === 'done') return { isDone: true, position: null };
+    return { isDone: false, reason: `${this.server} ${'reason' in answer ? answer.reason : 'does not run'}` };
+  }
+}
+
+function faultIn(answer: Answer | NoAnswer): ProbeResult | null {
+  if (answer.kind === 'absent') return faulty('no-agent', `it ${answer.reason}`);
+  if (answer.kind === 'late') return faulty('no-agent', `its agent quorate-postgres ${answer.reason}`);
+  return answer.kind === 'status' && answer.problem !== null
+    ? faulty(answer.problem.fault, answer.problem.detail)
+    : null;
+}

@@ -1,0 +1,24 @@
+import type { LedKind } from '../contract/engine-kind.js';
+import { createPostgresEngine } from './engine.js';
+import { POSTGRES_KEYS, STANDBY_SILENCE_MS } from './settings/keys.js';
+
+/** The agent looks twice a second, a standby answers once a second, and the fence takes time, too. */
+const FENCE_MARGIN_MS = 2000;
+
+/** What the rest of Quorate knows about PostgreSQL before it talks to a server. */
+export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
+  name: 'postgres',
+  defaultPort: 5432,
+  elects: 'monitors',
+  actsFrom: 'own-host',
+  hasData: true,
+  heldWrites: 'fail',
+  keys: POSTGRES_KEYS,
+  neededKeys: ['postgres', 'auth'],
+  actionLimitMs: 5000,
+  ownProbes: 3,
+  unguardedMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,
+  acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
+  open: createPostgresEngine,
+  verify: async (settings, order) => (await import('./verify.js')).verify(settings, order),
+};

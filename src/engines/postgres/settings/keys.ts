@@ -1,0 +1,85 @@
+import * as z from 'zod/mini';
+import { optional, optionalList, required, withDefault } from '../../../values/key.js';
+import type { Kind } from '../../../values/reading.js';
+import { endpoint } from '../../../values/address.js';
+import { flag, oneOf, text, wholeNumber } from '../../../values/word.js';
+import type { EngineSettings } from '../../contract/engine-kind.js';
+
+const absolutePath: Kind<string> = {
+  form: 'an absolute path',
+  read: (input) => {
+    const reading = text('a path').read(input);
+    if (!('value' in reading)) return reading;
+    const value = reading.value.replace(/\/+$/, '');
+    return value.startsWith('/')
+      ? { value }
+      : { problem: 'is not an absolute path', hint: 'a path that begins with /' };
+  },
+};
+
+const network: Kind<string> = {
+  form: 'a network with its prefix length',
+  read: (input) =>
+    typeof input === 'string' && /^[\da-fA-F:.]+\/\d{1,3}$/.test(input)
+      ? { value: input }
+      : { problem: 'is not a network', hint: 'an address and a prefix length, as in 10.0.0.0/24' },
+};
+
+const postgres = z.strictObject({
+  data_dir: required(
+    absolutePath,
+    'The data directory of PostgreSQL. If it is empty, the server is cloned from the master.',
+  ),
+  bin_dir: required(absolutePath, 'The directory with `postgres`, `pg_ctl`, `pg_basebackup` and `pg_rewind`.'),
+  config_file: optional(
+    absolutePath,
+    '`postgresql.conf` in `data_dir`',
+    'The main configuration file. Debian has it below `/etc/postgresql`.',
+  ),
+  start: optionalList(
+    text('an argument'),
+    'Command and arguments that start the server, such as `[systemctl, start, postgresql@15-main]`. It runs as the user that has started `quorate-postgres`. Without it `pg_ctl` starts the server, as the owner of `data_dir`.',
+  ),
+  allow_restart: withDefault(
+    flag,
+    false,
+    'Whether a running server may be restarted for settings that replication needs. A master that Quorate leads is never restarted for them.',
+  ),
+  acknowledgements: withDefault(
+    wholeNumber(0, 63),
+    0,
+    'How many standbys must have a commit on disk before the client hears of it. With 1 or more a failover loses no acknowledged write.',
+  ),
+  when_alone: withDefault(
+    oneOf('wait', 'continue'),
+    'wait',
+    'What commits do while too few standbys are connected for `acknowledgements`: they wait, or they go on asynchronously.',
+  ),
+  allow_from: optionalList(
+    network,
+    'More networks from which the role of Quorate may log in, besides the addresses of the members.',
+  ),
+  pgbouncer: optionalList(
+    endpoint,
+    'PgBouncers that are paused during a planned move, so that their clients see no error. Default port: 6432.',
+  ),
+});
+
+/** The keys of a group with `engine: postgres`. */
+export const POSTGRES_KEYS = { postgres: z.optional(postgres) };
+
+/** A group of PostgreSQL, as its engine gets it. */
+export type PostgresGroup = EngineSettings<typeof POSTGRES_KEYS>;
+
+/** The values below `postgres:`. */
+export type PostgresSettings = z.output<typeof postgres>;
+
+/** A master without a monitor is fenced by its agent when too few standbys have answered for this long, in ms. */
+export const STANDBY_SILENCE_MS = 5000;
+
+/** Whether a group of any engine is one of PostgreSQL. */
+export function isPostgresGroup<T extends EngineSettings & { readonly engine: string }>(
+  group: T,
+): group is T & PostgresGroup {
+  return group.engine === 'postgres';
+}

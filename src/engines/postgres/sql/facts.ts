@@ -1,0 +1,116 @@
+import * as z from 'zod/mini';
+import { serverId } from '../../../../sentinel/index.js';
+import type { ServerId } from '../../../../sentinel/index.js';
+import { joinAddress, readAddress } from '../../../endpoint/host-port.js';
+import type { Session } from './session.js';
+import { lineOf, offsetOf } from './timeline.js';
+import type { WalPlace } from './timeline.js';
+
+/** How the name of the agent's session begins. The words after it tell every monitor what SQL cannot: see `agentName`. */
+export const AGENT_NAME = 'quorate-postgres';
+
+/** What the agent says of its server. */
+export type AgentWord = 'open' | 'opening' | 'closed' | 'never-opened' | 'disk-full';
+
+/** The `application_name` of the agent's session. It needs no disk, and it ends with the agent. */
+export function agentName(words: readonly AgentWord[]): string {
+  return [AGENT_NAME, ...words].join(' ');
+}
+
+/** Whether the agent of the server says this word. */
+export function agentSays({ agent }: Facts, word: AgentWord): boolean {
+  return agent?.split(' ').includes(word) === true;
+}
+
+const text = z.nullable(z.string());
+const number = z.nullable(z.number());
+
+const factsShape = z.object({
+  version: z.number(),
+  started: z.string(),
+  is_standby: z.boolean(),
+  conninfo: z.string(),
+  sync_names: z.string(),
+  received: text,
+  replayed: text,
+  replay_age: number,
+  startup_wait: text,
+  agent: text,
+  sender: z.nullable(z.object({ host: z.string(), port: z.number() })),
+  standbys: z.array(z.object({ name: z.string(), state: z.string(), sync_state: z.string(), reply_time: text })),
+  slots: z.array(z.object({ name: z.string(), type: z.string(), active: z.boolean(), restart: text, status: text })),
+});
+
+/** What a server says of its role and its replication. */
+export type Facts = z.output<typeof factsShape>;
+
+/** Only a superuser on the server's own host counts as the agent. Connections of monitors are senders that never start. */
+const FACTS_QUERY = `select json_build_object(
+  'version', current_setting('server_version_num')::int,
+  'started', extract(epoch from pg_postmaster_start_time())::text,
+  'is_standby', pg_is_in_recovery(),
+  'conninfo', coalesce(current_setting('primary_conninfo', true), ''),
+  'sync_names', current_setting('synchronous_standby_names'),
+  'received', pg_last_wal_receive_lsn(),
+  'replayed', pg_last_wal_replay_lsn(),
+  'replay_age', extract(epoch from now() - pg_last_xact_replay_timestamp()),
+  'startup_wait', (select min(wait_event) from pg_stat_get_activity(null) where backend_type = 'startup'),
+  'agent', (select min(application_name) from pg_stat_get_activity(null) a join pg_roles r on r.oid = a.usesysid
+            where application_name like '${AGENT_NAME} %' and client_port = -1 and rolsuper),
+  'sender', (select json_build_object('host', sender_host, 'port', sender_port) from pg_stat_wal_receiver
+             where status = 'streaming' and sender_host is not null),
+  'standbys', (select coalesce(json_agg(json_build_object('name', application_name, 'state', state,
+                 'sync_state', sync_state, 'reply_time', reply_time) order by application_name), '[]')
+               from pg_stat_replication where state in ('catchup', 'streaming')),
+  'slots', (select coalesce(json_agg(json_build_object('name', slot_name, 'type', slot_type, 'active', active,
+              'restart', restart_lsn, 'status', to_jsonb(s) ->> 'wal_status') order by slot_name), '[]')
+            from pg_replication_slots s where not temporary))`;
+
+/** The functions that read one server through one session. */
+export interface Reader {
+  facts(): Promise<Facts>;
+  /** Needs a connection for replication. On a standby the offset includes WAL that is not replayed yet. */
+  place(): Promise<WalPlace>;
+}
+
+/** Prepares the query at its first use, because planning it costs the server more than running it. */
+export function readerOf(session: Session): Reader {
+  let prepared: Promise<unknown> | null = null;
+  let known: WalPlace['line'] = lineOf(1, '');
+  return {
+    facts: async () => {
+      await (prepared ??= session.query(`prepare quorate_facts as ${FACTS_QUERY}`));
+      return session.json('execute quorate_facts', factsShape);
+    },
+    place: async () => {
+      const [row] = await session.query('IDENTIFY_SYSTEM');
+      const [timeline, offset] = [Number(row?.['timeline']), offsetOf(row?.['xlogpos'] ?? '')];
+      if (!(timeline >= 1 && Number.isSafeInteger(offset))) throw new Error('it does not tell its position');
+      if (timeline !== known[0].number) known = lineOf(timeline, await historyOf(session, timeline));
+      return { systemId: String(row?.['systemid']).slice(0, 20), line: known, offset };
+    },
+  };
+}
+
+/** The text of a history file of the server. */
+export async function historyOf(session: Session, timeline: number): Promise<string> {
+  return (await session.query(`TIMELINE_HISTORY ${timeline}`))[0]?.['content'] ?? '';
+}
+
+/** The server that a standby is told to follow; null on a primary, and on a standby that follows nobody. */
+export function followedBy({ is_standby, conninfo }: Facts): ServerId | null {
+  if (!is_standby || conninfo === '') return null;
+  const valueOf = (key: string) => new RegExp(`(?:^|\\s)${key}\\s*=\\s*'?([^\\s']+)`).exec(conninfo)?.[1];
+  const id = joinAddress(valueOf('host') ?? '', valueOf('port') ?? 5432);
+  return serverId(readAddress(id) === null ? 'unknown:5432' : id);
+}
+
+/** Whether a standby receives WAL from the server that it is told to follow. */
+export function isStreaming(facts: Facts): boolean {
+  return facts.sender !== null && joinAddress(facts.sender.host, facts.sender.port) === followedBy(facts);
+}
+
+/** Whether a standby has replayed all WAL that it found at its start. Until then it has more than it reports. */
+export function hasReadOwnWal({ is_standby, received, startup_wait }: Facts): boolean {
+  return !is_standby || received !== null || startup_wait === 'RecoveryRetrieveRetryInterval';
+}

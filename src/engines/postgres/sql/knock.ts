@@ -1,0 +1,49 @@
+import { connect } from 'node:net';
+import { healthyReport, serverId } from '../../../../sentinel/index.js';
+import type { CopyProgress, ServerId, ServerReport } from '../../../../sentinel/index.js';
+import { readAddress } from '../../../endpoint/host-port.js';
+import type { Address } from '../../../endpoint/host-port.js';
+
+/**
+ * Opens a connection and ends it at once. A postmaster that works closes it without a word, and logs nothing. This finds a
+ * postmaster that hangs, and a port that is closed, while old sessions still answer.
+ * @returns what the other side has said
+ */
+export function knock(address: Address, signal: AbortSignal): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let said = '';
+    const socket = connect({ ...address, signal }, () => socket.end());
+    socket.on('data', (piece: Buffer) => {
+      said += piece.toString('latin1');
+      if (said.length > 1000) socket.destroy();
+    });
+    socket.on('error', reject);
+    socket.on('close', () => resolve(said));
+  });
+}
+
+/** A copy that is under way. */
+export interface Copy extends CopyProgress {
+  readonly master: ServerId;
+}
+
+const NO_DATA = 'this server has no data yet';
+
+/** What the agent says at the port of a server that has no usable data: the error that clients know from a start. */
+export function noDataNotice(copy: Copy | null): Buffer {
+  const text = copy === null ? NO_DATA : `${NO_DATA}: ${copy.way} from ${copy.master}, ${copy.percent} %`;
+  const fields = Buffer.from(`SFATAL\0VFATAL\0C57P03\0M${text}\0\0`);
+  const head = Buffer.from('E\0\0\0\0');
+  head.writeInt32BE(fields.length + 4, 1);
+  return Buffer.concat([head, fields]);
+}
+
+/** The report of a server that has said this; null for other words. Before its copy begins it follows nobody else. */
+export function noDataReport(server: ServerId, said: string): ServerReport | null {
+  if (!said.includes(NO_DATA)) return null;
+  const [, way, from = '', percent = '0'] = /: (cloning|rewinding) from (\S+), (\d{1,3}) %/.exec(said) ?? [];
+  const master = readAddress(from) === null ? server : serverId(from);
+  const copy = { way: way === 'rewinding' ? way : 'cloning', percent: Number(percent) } as const;
+  const upstream = { master, isLinked: false, downMs: null, isSyncing: true, ...(way === undefined ? {} : { copy }) };
+  return { ...healthyReport('no data', master), hasData: false, upstream };
+}

@@ -1,0 +1,159 @@
+import type { Fault, ProbeResult, ServerId } from '../../../../sentinel/index.js';
+import { splitAddress } from '../../../endpoint/host-port.js';
+import { within } from '../../../platform/limit.js';
+import type { Timers } from '../../../platform/timers.js';
+import { agentSays, hasReadOwnWal, isStreaming, readerOf } from './facts.js';
+import type { Reader } from './facts.js';
+import { knock, noDataReport } from './knock.js';
+import { reportOf } from './report.js';
+import { codeOf, openSession, reasonOf } from './session.js';
+import type { Login, Session } from './session.js';
+
+export interface ProberOptions {
+  readonly server: ServerId;
+  readonly login: Login;
+  readonly clientName: string;
+  readonly acknowledgements: number;
+  readonly timers: Timers;
+  readonly onLost: () => void;
+}
+
+interface Link {
+  readonly session: Session;
+  readonly reader: Reader;
+  /** Whether a report has come through it. */
+  hasReported: boolean;
+}
+
+/** The shortest time between two knocks at a server that is well, in ms. Each costs it a process. */
+const KNOCK_MS = 1000;
+const OLDEST_VERSION = 130_000;
+/** A server that ends closes its connections before its port. So only the second or third try is refused. */
+const TRIES = 3;
+
+/** Probes one server over the network. Here `refused` only says that its port refuses: its processes may still commit. */
+export class Prober {
+  readonly #options: ProberOptions;
+  readonly #closing = new AbortController();
+  #link: Link | null = null;
+  #knockedAtMs = Number.NEGATIVE_INFINITY;
+  #linkedAtMs: number | null = null;
+
+  constructor(options: ProberOptions) {
+    this.#options = options;
+  }
+
+  /** Never rejects. */
+  probe(depth: 'pulse' | 'report', limitMs: number): Promise<ProbeResult> {
+    const { timers } = this.#options;
+    const attempt = { isOver: false, limitMs, knocking: null };
+    const onLimit = (): ProbeResult => {
+      this.#giveUp(attempt);
+      return { kind: 'silent' };
+    };
+    return within({ timers, limitMs, work: this.#try(depth, attempt), onLimit });
+  }
+
+  close(): void {
+    this.#closing.abort();
+    this.#drop();
+  }
+
+  async #try(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
+    for (let tries = 0; tries < TRIES && !attempt.isOver && !this.#closing.signal.aborted; tries += 1) {
+      try {
+        return await this.#ask(depth, attempt);
+      } catch (error) {
+        if (attempt.isOver) break;
+        this.#drop();
+        const result = resultOf(error);
+        if (result !== null) return result;
+      }
+    }
+    return { kind: 'silent' };
+  }
+
+  async #ask(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
+    const { server, timers } = this.#options;
+    if (this.#link?.session.isOpen() === false) this.#drop();
+    if (timers.nowMs() - this.#knockedAtMs >= Math.max(KNOCK_MS, attempt.limitMs)) {
+      const said = await this.#knock(attempt);
+      if (said !== '')
+        return noDataReport(server, said) ?? faulty('other-engine', 'it does not speak as PostgreSQL does');
+      this.#knockedAtMs = timers.nowMs();
+    }
+    const link = (this.#link ??= this.#connect());
+    if (depth === 'report' || !link.hasReported) return this.#report(link);
+    await link.session.query('select');
+    return { kind: 'alive' };
+  }
+
+  async #knock(attempt: Attempt): Promise<string> {
+    const knocking = new AbortController();
+    const abort = (): void => knocking.abort();
+    attempt.knocking = knocking;
+    this.#closing.signal.addEventListener('abort', abort);
+    try {
+      return await knock(splitAddress(this.#options.server), knocking.signal);
+    } finally {
+      this.#closing.signal.removeEventListener('abort', abort);
+    }
+  }
+
+  #connect(): Link {
+    const { server, login, clientName: name, onLost } = this.#options;
+    const session = openSession({ ...splitAddress(server), ...login, name, isReplication: true, onLost });
+    return { session, reader: readerOf(session), hasReported: false };
+  }
+
+  async #report(link: Link): Promise<ProbeResult> {
+    const { acknowledgements, timers } = this.#options;
+    const facts = await link.reader.facts();
+    if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
+    if ((!link.hasReported && !hasReadOwnWal(facts)) || agentSays(facts, 'opening')) return { kind: 'loading' };
+    const place = await link.reader.place();
+    link.hasReported = true;
+    const nowMs = timers.nowMs();
+    if (isStreaming(facts) || !facts.is_standby || this.#linkedAtMs === null) this.#linkedAtMs = nowMs;
+    return reportOf({ facts, place, acknowledgements, downMs: Math.round(nowMs - this.#linkedAtMs) });
+  }
+
+  #giveUp(attempt: Attempt): void {
+    attempt.isOver = true;
+    attempt.knocking?.abort();
+    this.#drop();
+  }
+
+  #drop(): void {
+    this.#link?.session.close();
+    this.#link = null;
+    this.#knockedAtMs = Number.NEGATIVE_INFINITY;
+  }
+}
+
+interface Attempt {
+  readonly limitMs: number;
+  isOver: boolean;
+  knocking: AbortController | null;
+}
+
+/** Null when the connection has ended: another try shows why. */
+function resultOf(error: unknown): ProbeResult | null {
+  const code = codeOf(error);
+  if (code === 'ECONNREFUSED') return { kind: 'refused' };
+  if (code === '57P03') return { kind: 'loading' };
+  if (code === '28P01') return faulty('wrong-password', reasonOf(error));
+  if (['', 'ECONNRESET', 'EPIPE', 'ABORT_ERR', '57P01', '57P02'].includes(code)) return isWrongTls(error);
+  if (error instanceof Error && 'syscall' in error) return { kind: 'silent' };
+  return faulty(['28000', '42501'].includes(code) ? 'no-permission' : 'not-ready', reasonOf(error));
+}
+
+/** The driver gives no code to this error. */
+function isWrongTls(error: unknown): ProbeResult | null {
+  return reasonOf(error).includes('SSL') ? faulty('not-ready', reasonOf(error)) : null;
+}
+
+/** The server answers, but cannot be supervised. */
+export function faulty(fault: Fault, detail: string): ProbeResult {
+  return { kind: 'faulty', fault, detail: detail.slice(0, 500) };
+}

@@ -1,0 +1,71 @@
+import { healthyReport, serverId } from '../../../../sentinel/index.js';
+import type { Details, ServerReport, Shortage } from '../../../../sentinel/index.js';
+import { readAddress } from '../../../endpoint/host-port.js';
+import { sizeText } from '../../../values/measure-text.js';
+import { agentSays, followedBy, isStreaming } from './facts.js';
+import type { AgentWord, Facts } from './facts.js';
+import { lsnOf, offsetOf, positionOf } from './timeline.js';
+import type { WalPlace } from './timeline.js';
+
+/** What a report is made of. */
+export interface Reading {
+  readonly facts: Facts;
+  readonly place: WalPlace;
+  readonly acknowledgements: number;
+  /** For how long the server has not been seen to receive WAL, in ms. */
+  readonly downMs: number;
+}
+
+/** A standby that follows nobody counts as a fenced master: one command opens it, and it has not forked yet. */
+export function reportOf(reading: Reading): ServerReport {
+  const { facts, place, downMs } = reading;
+  const master = followedBy(facts);
+  const says = (word: AgentWord): boolean => agentSays(facts, word);
+  const shortage = shortageOf(reading);
+  const isWaiting = shortage !== null && facts.sync_names !== '';
+  const isLinked = isStreaming(facts);
+  const replicas = facts.standbys.filter(({ name }) => readAddress(name) !== null);
+  const isFenced = facts.is_standby || says('closed') ? true : says('open') ? false : null;
+  return {
+    ...healthyReport(facts.started, master),
+    position: positionOf(place),
+    isFenced: master === null ? isFenced : null,
+    refusal: says('disk-full') ? 'cannot-save' : isWaiting ? 'few-replicas' : null,
+    shortage,
+    hasData: true,
+    upstream: master && { master, isLinked, downMs: isLinked ? 0 : downMs, isSyncing: false },
+    replicas: master === null ? replicas.map(({ name }) => serverId(name)) : [],
+    details: detailsOf(reading),
+    ...(says('never-opened') ? { isNeverOpened: true } : {}),
+  };
+}
+
+function shortageOf({ facts, acknowledgements: needed }: Reading): Shortage | null {
+  const linked = facts.standbys.filter(({ sync_state }) => sync_state === 'quorum' || sync_state === 'sync').length;
+  return facts.is_standby || linked >= needed ? null : { linked, needed, isSync: true };
+}
+
+function detailsOf({ facts, place }: Reading): Details {
+  const keptBy = (restart: string | null): number =>
+    restart === null ? 0 : Math.max(0, place.offset - offsetOf(restart));
+  const slots = facts.slots.map(({ name, active, restart, status }) => {
+    return `${name} (${status === 'lost' ? 'lost' : active ? 'active' : 'idle'}, keeps ${sizeText(keptBy(restart))})`;
+  });
+  const standbys = facts.standbys.map(({ name, state, sync_state }) => `${name} (${state}, ${sync_state})`);
+  const ofRole = facts.is_standby
+    ? { received: lsnOf(place.offset), replayed: facts.replayed ?? '-', lag_seconds: lagSeconds(facts) }
+    : { flushed: lsnOf(place.offset), synchronous: facts.sync_names || 'no', standbys: standbys.join(', ') || '-' };
+  return {
+    version: `${Math.floor(facts.version / 10_000)}.${facts.version % 10_000}`,
+    timeline: place.line[0].number,
+    ...ofRole,
+    slots: slots.join(', ') || '-',
+    kept_wal_bytes: Math.max(0, ...facts.slots.map(({ restart }) => keptBy(restart))),
+  };
+}
+
+/** The age of the last commit that was replayed. It is 0 while there is nothing to replay. */
+function lagSeconds(facts: Facts): number {
+  const isLevel = isStreaming(facts) && offsetOf(facts.replayed ?? '0/0') >= offsetOf(facts.received ?? '0/0');
+  return isLevel ? 0 : Math.max(0, Math.round((facts.replay_age ?? 0) * 1000) / 1000);
+}

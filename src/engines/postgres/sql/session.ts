@@ -1,0 +1,136 @@
+import { Socket } from 'node:net';
+import type { ClientConfig } from 'pg';
+import type * as z from 'zod/mini';
+import type { Address } from '../../../endpoint/host-port.js';
+import { oneByOne } from '../../../platform/one-by-one.js';
+import type { ServerAccess, Tls } from '../../contract/engine-kind.js';
+
+/** One row of an answer; every value is text. */
+export type Row = Readonly<Record<string, string | null>>;
+
+/** A connection to PostgreSQL. It is made at once, and never made again. */
+export interface Session {
+  /** Rejects when the connection could not be made. */
+  readonly ready: Promise<void>;
+  /** Runs one statement after the other. Rejects with the error of the server or of the socket. */
+  query(sql: string): Promise<readonly Row[]>;
+  /** Runs a query whose only value is JSON of this shape. */
+  json<T>(sql: string, shape: z.ZodMiniType<T>): Promise<T>;
+  isOpen(): boolean;
+  /** Queries that are under way are rejected. */
+  close(): void;
+}
+
+/** The role with which monitors and standbys log in. */
+export interface Login {
+  readonly user: string;
+  readonly password: string;
+  readonly tls: Tls | null;
+}
+
+export interface SessionOptions extends Address, Login {
+  readonly name: string;
+  readonly database?: string;
+  /** Such a connection also takes commands of replication. It is not refused when clients have used up `max_connections`. */
+  readonly isReplication?: boolean;
+  /** Settings for this connection, as `-c name=value`. Null: none at all, for programs that only resemble PostgreSQL. */
+  readonly settings?: string | null;
+  /** Wraps the moment in which the socket is connected. */
+  readonly asUser?: ((connect: () => void) => void) | undefined;
+  /** The other side has closed the connection. */
+  readonly onLost?: () => void;
+}
+
+/** The login of a group. */
+export function loginOf({ auth, tls }: ServerAccess): Login {
+  return { user: auth?.user ?? 'quorate', password: auth?.password ?? '', tls };
+}
+
+/** The server ends a connection whose other end has vanished, and so frees its place. Users cannot replace our functions. */
+const SETTINGS =
+  '-c tcp_keepalives_idle=5 -c tcp_keepalives_interval=2 -c tcp_keepalives_count=3 -c tcp_user_timeout=15000 ' +
+  '-c search_path=pg_catalog -c statement_timeout=0 -c default_transaction_read_only=off -c synchronous_commit=local';
+
+/** Begins to connect. The driver is loaded only now: most monitors never need it. */
+export function openSession(options: SessionOptions): Session {
+  const socket = new Socket();
+  const inTurn = oneByOne();
+  let isOpen = true;
+  const connecting = import('pg').then(async ({ Client }) => {
+    if (!isOpen) throw new Error('the connection was closed');
+    const client = new Client(configOf(options, socket));
+    // The query that is under way gets the error, too.
+    client.on('error', () => undefined);
+    await new Promise<void>((resolve, reject) => {
+      const connect = (): void => void client.connect().then(() => resolve(), reject);
+      if (options.asUser === undefined) connect();
+      else options.asUser(connect);
+    });
+    client.once('end', () => {
+      if (isOpen) options.onLost?.();
+      isOpen = false;
+    });
+    return client;
+  });
+  const close = (): void => {
+    isOpen = false;
+    // Without this last message the server would log a lost client.
+    void connecting.then((client) => client.end()).catch(() => undefined);
+    void Promise.resolve().then(() => socket.destroySoon());
+    if (socket.connecting) socket.destroy();
+  };
+  const ready = connecting.then(() => undefined);
+  ready.catch(close);
+  const query = (sql: string): Promise<readonly Row[]> =>
+    inTurn(async () => [await (await connecting).query<Row>(sql)].flat().at(-1)?.rows ?? []);
+  return {
+    ready,
+    query,
+    json: async (sql, shape) => shape.parse(JSON.parse(firstValue(await query(sql)) ?? 'null')),
+    isOpen: () => isOpen,
+    close,
+  };
+}
+
+function configOf(options: SessionOptions, socket: Socket): ClientConfig & { replication?: string } {
+  const { host, port, user, password, tls, name, database = 'postgres', settings = '' } = options;
+  const pem = { ca: tls?.ca ?? undefined, cert: tls?.cert ?? undefined, key: tls?.key ?? undefined };
+  return {
+    host,
+    port,
+    user,
+    database,
+    password: () => password,
+    application_name: name,
+    ssl: tls === null ? false : { ...pem, host, rejectUnauthorized: tls.isVerified },
+    stream: () => socket,
+    types: { getTypeParser: () => (value: string) => value },
+    ...(settings === null ? {} : { options: `${SETTINGS} ${settings}` }),
+    ...(options.isReplication === true ? { replication: 'database' } : {}),
+  };
+}
+
+/** The first value of the first row; null when there is none. */
+export function firstValue(rows: readonly Row[]): string | null {
+  return Object.values(rows[0] ?? {})[0] ?? null;
+}
+
+/** The SQLSTATE of an error of the server, or the name of an error of the system; empty for other errors. */
+export function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
+}
+
+/** The text of any error. */
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** A text as a constant of SQL, whatever `standard_conforming_strings` is. */
+export function literal(value: string): string {
+  return `E'${value.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
+}
+
+/** A name as an identifier of SQL. */
+export function identifier(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}

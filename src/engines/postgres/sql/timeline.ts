@@ -1,0 +1,61 @@
+import { MOST_ANCESTORS } from '../../../../sentinel/index.js';
+import type { Position } from '../../../../sentinel/index.js';
+
+/** A timeline, and the place in the WAL where it begins. The first one begins at 0. */
+export interface Timeline {
+  readonly number: number;
+  readonly begin: number;
+}
+
+/** How far a server is in the WAL of its cluster. */
+export interface WalPlace {
+  readonly systemId: string;
+  /** The present timeline first, then its ancestors. */
+  readonly line: readonly [Timeline, ...Timeline[]];
+  readonly offset: number;
+}
+
+/** The line of a timeline, from the text of its history file. Each row names an ancestor, and where that one ends. */
+export function lineOf(number: number, history: string): WalPlace['line'] {
+  const rows = [...history.matchAll(/^\s*(\d+)\s+([\dA-F]+\/[\dA-F]+)/gim)];
+  const ends = rows.map(([, , lsn = '']) => offsetOf(lsn));
+  const ancestors = rows.map(([, parent], place) => ({ number: Number(parent), begin: ends[place - 1] ?? 0 }));
+  return [{ number, begin: ends.at(-1) ?? 0 }, ...ancestors.toReversed()];
+}
+
+/**
+ * The place as the core compares it. Two promotions can give the same number to their timelines, so the name of a history
+ * also says where it begins.
+ */
+export function positionOf({ systemId, line, offset }: WalPlace, mostAncestors = MOST_ANCESTORS): Position {
+  const nameOf = ({ number, begin }: Timeline): string => `${systemId}/${number}@${begin.toString(16)}`;
+  const ancestors = line
+    .slice(1, mostAncestors + 1)
+    .map((timeline, place) => ({ history: nameOf(timeline), forkOffset: line[place]?.begin ?? 0 }));
+  return { history: nameOf(line[0]), offset, ancestors };
+}
+
+/** An LSN such as `1/3A0` as a number of bytes. It is exact up to 9 PB of WAL. */
+export function offsetOf(lsn: string): number {
+  const [high = '', low = ''] = lsn.split('/');
+  return Number.parseInt(high, 16) * 2 ** 32 + Number.parseInt(low, 16);
+}
+
+/** The reverse of `offsetOf`. */
+export function lsnOf(offset: number): string {
+  return `${Math.floor(offset / 2 ** 32).toString(16)}/${(offset % 2 ** 32).toString(16)}`.toUpperCase();
+}
+
+/** The name of the history file of a timeline. */
+export function historyName(timeline: number): string {
+  return `${hex(timeline)}.history`;
+}
+
+/** The name of the WAL file that holds this offset. */
+export function segmentName(timeline: number, offset: number, segmentBytes: number): string {
+  return `${hex(timeline)}${hex(Math.floor(offset / 2 ** 32))}${hex(Math.floor((offset % 2 ** 32) / segmentBytes))}`;
+}
+
+function hex(value: number): string {
+  return value.toString(16).toUpperCase().padStart(8, '0');
+}

@@ -1,0 +1,63 @@
+import { randomBytes } from 'node:crypto';
+import type { ServerId } from '../../../sentinel/index.js';
+import { splitAddress } from '../../endpoint/host-port.js';
+import { within } from '../../platform/limit.js';
+import { pause } from '../../platform/timers.js';
+import type { ServerAccess, VerifyOrder, VerifyStep } from '../contract/engine-kind.js';
+import { using } from './host/local-session.js';
+import { codeOf, firstValue, loginOf, openSession, reasonOf } from './sql/session.js';
+import type { Session } from './sql/session.js';
+
+/** How long one step may take, in ms. */
+const LIMIT_MS = 10_000;
+const READ_ONLY = '25006';
+
+/** Creates a table on the master, looks for it on each standby, tries to create one there, and drops the first again. */
+export async function verify(
+  access: ServerAccess,
+  { master, replicas, timers }: VerifyOrder,
+): Promise<readonly VerifyStep[]> {
+  const table = `quorate.verify_${randomBytes(6).toString('hex')}`;
+  const step = async (
+    server: ServerId,
+    claim: string,
+    run: (session: Session) => Promise<string | null>,
+    late = 'no answer in time',
+  ): Promise<VerifyStep> => {
+    const session = openSession({ ...splitAddress(server), ...loginOf(access), name: 'quorate-verify' });
+    const work = run(session).catch(reasonOf);
+    return {
+      server,
+      claim,
+      problem: await using(session, () => within({ timers, limitMs: LIMIT_MS, work, onLimit: () => late })),
+    };
+  };
+  const run = (sql: string) => (session: Session) => session.query(sql).then(() => null);
+  const written = await step(master, 'takes a write', run(`create table ${table} ()`));
+  if (written.problem !== null) return [written];
+  const arrives = async (session: Session): Promise<null> => {
+    while (firstValue(await session.query(`select 1 from pg_class where relname = '${table.split('.')[1]}'`)) === null)
+      await pause(timers, 20);
+    return null;
+  };
+  const ofReplicas = replicas.map(async (server) => [
+    await step(
+      server,
+      'has that write',
+      arrives,
+      `it did not arrive within ${LIMIT_MS / 1000} s: see ts show server ${server}`,
+    ),
+    await step(server, 'refuses writes', (session) => refuses(session, `${table}_on_standby`)),
+  ]);
+  const steps = (await Promise.all(ofReplicas)).flat();
+  return [written, ...steps, await step(master, 'removes it again', run(`drop table ${table}`))];
+}
+
+async function refuses(session: Session, table: string): Promise<string | null> {
+  const error = await session.query(`begin; create table ${table} (); rollback`).then(
+    () => null,
+    (cause: unknown) => cause,
+  );
+  if (error === null) return 'it takes writes: it is no standby';
+  return codeOf(error) === READ_ONLY ? null : reasonOf(error);
+}

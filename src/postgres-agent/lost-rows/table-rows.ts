@@ -1,0 +1,62 @@
+import * as z from 'zod/mini';
+import { identifier } from '../../engines/postgres/sql/session.js';
+import type { Session } from '../../engines/postgres/sql/session.js';
+import type { ChangedRelation } from './read-wal.js';
+
+const tableShape = z.nullable(
+  z.object({ name: z.string(), is_catalog: z.boolean(), columns: z.array(z.string()), most_rows: z.number() }),
+);
+
+/** A table, with its name as SQL wants it. `columns` lacks those that are computed. */
+export type Table = NonNullable<z.output<typeof tableShape>>;
+
+/** One row; null is NULL. */
+export type Values = readonly (string | null)[];
+
+/** Null for a table that is gone, and for the storage of large values: those come with their rows. */
+export function describeTable(session: Session, { tablespace, filenode }: ChangedRelation): Promise<Table | null> {
+  return session.json(
+    `select json_build_object('name', c.oid::regclass::text, 'is_catalog', relnamespace = 'pg_catalog'::regnamespace,
+       'most_rows', current_setting('block_size')::int / 28,
+       'columns', array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
+                        and attgenerated = '' order by attnum))
+     from pg_class c where c.oid = pg_filenode_relation(${tablespace}, ${filenode}) and relkind = 'r'`,
+    tableShape,
+  );
+}
+
+const BLOCKS_AT_ONCE = 32;
+
+/** The rows that these transactions have left in the table, in pieces. Only the changed pages are read. */
+export async function* rowsOf(
+  session: Session,
+  table: Table,
+  { blocks }: ChangedRelation,
+  xids: ReadonlySet<number>,
+): AsyncGenerator<readonly Values[]> {
+  const columns = table.columns.map((column, place) => `, ${identifier(column)} as c${place}`).join('');
+  const all = [...blocks].toSorted((a, b) => a - b);
+  for (let first = 0; first < all.length; first += BLOCKS_AT_ONCE) {
+    const places = `select format('(%s,%s)', block, line)::tid
+      from unnest('{${all.slice(first, first + BLOCKS_AT_ONCE).join(',')}}'::bigint[]) block, generate_series(1, ${table.most_rows}) line`;
+    const rows = await session.query(
+      `select xmin${columns} from only ${table.name} where ctid = any (array(${places}))`,
+    );
+    yield rows
+      .filter((row) => xids.has(Number(row['xmin'])))
+      .map((row) => table.columns.map((_, place) => row[`c${place}`] ?? null));
+  }
+}
+
+/** A line as `COPY ... CSV` writes it: NULL is nothing, and an empty text is in quotes. */
+export function csvLine(values: Values): string {
+  const field = (value: string): string =>
+    /^$|^\\\.$|[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
+  return `${values.map((value) => (value === null ? '' : field(value))).join(',')}\n`;
+}
+
+/** A statement that adds the row, unless the table has one with its key: that one may be newer. */
+export function insertLine({ name, columns }: Table, values: Values): string {
+  const constants = values.map((value) => (value === null ? 'NULL' : `'${value.replaceAll("'", "''")}'`));
+  return `INSERT INTO ${name} (${columns.map(identifier).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${constants.join(', ')}) ON CONFLICT DO NOTHING;\n`;
+}

@@ -1,0 +1,111 @@
+import type { ServerId } from '../../sentinel/index.js';
+import type { Answer } from '../engines/postgres/agent-link/messages.js';
+import { followedBy, hasReadOwnWal } from '../engines/postgres/sql/facts.js';
+import type { Facts } from '../engines/postgres/sql/facts.js';
+import { within } from '../platform/limit.js';
+import { pause } from '../platform/timers.js';
+import { copyLostRows } from './lost-rows/copy-lost-rows.js';
+import { compareWith } from './rejoin/compare.js';
+import type { Comparison } from './rejoin/compare.js';
+import { linkTo } from './server/files.js';
+import type { LeftMs } from './server/writes.js';
+import type { Parts } from './upkeep/parts.js';
+import { syncNamesOf } from './upkeep/standbys.js';
+
+/** One order of the monitor, while it is carried out. */
+export interface Call {
+  readonly leftMs: LeftMs;
+  /** Aborts when the monitor has closed the connection. */
+  readonly signal: AbortSignal;
+  readonly send: (answer: Answer) => Promise<void>;
+}
+
+/** The master has another database than this server. */
+export class OtherCluster extends Error {
+  readonly master: ServerId;
+
+  constructor(master: ServerId) {
+    super(`has another database than ${master}`);
+    this.master = master;
+  }
+}
+
+/** Makes a standby follow nobody. It does not fork, and takes no write, before it is opened. */
+export async function promote(parts: Parts, call: Call): Promise<void> {
+  const { site, sessions } = parts;
+  if (!(await awaitFacts(parts, call)).is_standby) return;
+  const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(parts) };
+  await sessions.set({ ...sync, primary_conninfo: '' });
+  while ((await sessions.facts()).sender !== null && call.leftMs() > 0) await pause(site.timers, 1);
+}
+
+/** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */
+export async function follow(
+  parts: Parts,
+  { master, mayDiscard }: { master: ServerId; mayDiscard: boolean },
+  call: Call,
+): Promise<void> {
+  const { site, sessions, writes, rejoin, group } = parts;
+  if (rejoin.lacksData()) return rejoin.follow(master);
+  const facts = await awaitFacts(parts, call);
+  if (writes.isPrimary(facts)) {
+    await writes.fence();
+    // It takes no write any more. If the shutdown takes too long, the successor goes on without it, and a rewind follows.
+    return within({
+      timers: site.timers,
+      limitMs: 0.8 * call.leftMs(),
+      work: writes.demote(master),
+      onLimit: () => undefined,
+    });
+  }
+  const followed = followedBy(facts);
+  if (mayDiscard || followed === null || !group().servers.includes(followed)) {
+    const { own, master: theirs, fork } = await compareOrRefuse(parts, master);
+    const timeline = own.line[0].number;
+    if (fork.bytes > 0 && !mayDiscard) throw new Error(`has WAL that ${master} lacks`);
+    if (fork.bytes > 0)
+      return rejoin.begin(master, timeline === theirs.line[0].number ? 'cloning' : 'rewinding', timeline);
+  }
+  await sessions.set(linkTo(site, master));
+}
+
+const PROGRESS_MS = 2000;
+
+/** Sends what only this server has. It must be a standby, so that nothing changes meanwhile. */
+export async function copy(parts: Parts, master: ServerId, { signal, send }: Call): Promise<Answer> {
+  const { site, sessions } = parts;
+  let percent = 0;
+  const tell = (): void => {
+    cancel = site.timers.after(PROGRESS_MS, tell);
+    void send({ kind: 'progress', percent }).catch(() => undefined);
+  };
+  let cancel = site.timers.after(PROGRESS_MS, tell);
+  try {
+    if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
+    const { own, fork } = await compareOrRefuse(parts, master);
+    return await copyLostRows({ site, own, fork, signal, send, onPercent: (value) => void (percent = value) });
+  } finally {
+    cancel();
+  }
+}
+
+async function compareOrRefuse(
+  { site }: Parts,
+  master: ServerId,
+): Promise<Comparison & { readonly fork: NonNullable<Comparison['fork']> }> {
+  const comparison = await compareWith(site, master);
+  if (comparison.fork === null) throw new OtherCluster(master);
+  return { ...comparison, fork: comparison.fork };
+}
+
+/** Waits for a server that the agent is restarting. */
+async function awaitFacts({ site, postmaster, sessions }: Parts, { leftMs }: Call): Promise<Facts> {
+  const wasRestarting = postmaster.isRestarting;
+  while (postmaster.isRestarting && leftMs() > 0) await pause(site.timers, 10);
+  for (;;) {
+    if (leftMs() <= 0) throw new Error('was too slow');
+    const facts = await sessions.facts();
+    if (!wasRestarting || hasReadOwnWal(facts)) return facts;
+    await pause(site.timers, 10);
+  }
+}

@@ -1,0 +1,39 @@
+import { forkOf } from '../../../sentinel/index.js';
+import type { Fork, ServerId } from '../../../sentinel/index.js';
+import { openLocal, using } from '../../engines/postgres/host/local-session.js';
+import { askServer } from '../../engines/postgres/host/other-server.js';
+import type { Site } from '../../engines/postgres/host/site.js';
+import { readerOf } from '../../engines/postgres/sql/facts.js';
+import type { Facts } from '../../engines/postgres/sql/facts.js';
+import type { Session } from '../../engines/postgres/sql/session.js';
+import { offsetOf, positionOf } from '../../engines/postgres/sql/timeline.js';
+import type { WalPlace } from '../../engines/postgres/sql/timeline.js';
+
+/** The server of this host beside a master. */
+export interface Comparison {
+  /** What it has replayed. WAL that it has only received does not keep it from following. */
+  readonly own: WalPlace;
+  readonly master: WalPlace;
+  readonly masterFacts: Facts;
+  /** Null for another cluster. With `bytes` above 0 the server cannot follow as it is. */
+  readonly fork: Fork | null;
+}
+
+/** Compares all timelines of both, however many there are. */
+export async function compareWith(site: Site, server: ServerId): Promise<Comparison> {
+  const own = await using(openLocal(site, { isReplication: true }), read);
+  const master = await askServer(site, server, read);
+  const { is_standby: isStandby, replayed } = own.facts;
+  const place = isStandby && replayed !== null ? { ...own.place, offset: offsetOf(replayed) } : own.place;
+  const fork = forkOf(positionOf(master.place, Number.POSITIVE_INFINITY), positionOf(place, Number.POSITIVE_INFINITY));
+  return { own: place, master: master.place, masterFacts: master.facts, fork };
+}
+
+/** The facts must belong to the same timeline as the place. */
+async function read(session: Session): Promise<{ readonly facts: Facts; readonly place: WalPlace }> {
+  const reader = readerOf(session);
+  for (;;) {
+    const [before, facts, place] = [await reader.place(), await reader.facts(), await reader.place()];
+    if (before.line[0].number === place.line[0].number) return { facts, place };
+  }
+}

@@ -1,0 +1,107 @@
+import { existsSync } from 'node:fs';
+import { cp, readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { ServerId } from '../../../sentinel/index.js';
+import { contentOf, readOrEmpty, systemIdOf } from '../../engines/postgres/host/data-directory.js';
+import { slotOf } from '../../engines/postgres/host/site.js';
+import type { Site } from '../../engines/postgres/host/site.js';
+import { conninfoTo, flush, linkTo, replaceFile, setOffline, startsAsStandby } from '../server/files.js';
+import { killAll } from '../server/processes.js';
+import { runProgram } from '../server/run-program.js';
+import type { ProgramOptions } from '../server/run-program.js';
+
+/** A copy of the data of a master to this host. The server here is down. */
+export interface Transfer extends ProgramOptions {
+  readonly site: Site;
+  readonly master: ServerId;
+}
+
+/** While this file exists, the data are half rewound or given up, and the server must not run. */
+export function unusableMarker({ workDir }: Site): string {
+  return join(workDir, 'unusable');
+}
+
+/** The file with the system identifier of the database that the agent looks after. */
+export function adoptionFile({ workDir }: Site): string {
+  return join(workDir, 'system-id');
+}
+
+/** Saves the settings of this host, and marks the data as unusable. */
+export async function giveUpData(site: Site): Promise<void> {
+  if (existsSync(unusableMarker(site))) return;
+  await saveOwnFiles(site);
+  await replaceFile(
+    unusableMarker(site),
+    'The data directory is being replaced. quorate-postgres removes this file.\n',
+  );
+}
+
+/** Undoes what the master does not have. After a failure only a clone helps. */
+export async function rewind(transfer: Transfer): Promise<void> {
+  const { site, master } = transfer;
+  await endLeftPrograms(site);
+  const source = `${conninfoTo(site, master)} dbname=postgres options='-c statement_timeout=0'`;
+  await runProgram(
+    site,
+    ['pg_rewind', '--progress', '--no-ensure-shutdown', '-D', site.dataDir, '--source-server', source],
+    transfer,
+  );
+  const first = /^START WAL LOCATION: .*\(file (\w+)\)/m.exec(readOrEmpty(join(site.dataDir, 'backup_label')))?.[1];
+  if (first === undefined) throw new Error('pg_rewind does not see that the timelines differ');
+  if (!existsSync(join(site.dataDir, 'pg_wal', first)))
+    throw new Error('the master no longer has the WAL since the fork');
+  await makeStandby(transfer, site);
+  await rm(unusableMarker(site));
+}
+
+/** Copies everything beside the data directory. Only a copy that is whole takes its place. */
+export async function clone(transfer: Transfer): Promise<void> {
+  const { site, master } = transfer;
+  const copy = { ...site, dataDir: join(site.workDir, 'clone') };
+  const old = join(site.workDir, 'old');
+  const wasEmpty = contentOf(site) === 'nothing';
+  await endLeftPrograms(site);
+  await rm(copy.dataDir, { recursive: true, force: true });
+  if (!wasEmpty && !existsSync(unusableMarker(site))) await saveOwnFiles(site);
+  const options = ['--progress', '--checkpoint=fast', '--no-manifest', '--no-password', '--slot', slotOf(site.server)];
+  await runProgram(site, ['pg_basebackup', ...options, '-D', copy.dataDir, '-d', conninfoTo(site, master)], transfer);
+  await makeStandby(transfer, copy);
+  await replaceFile(adoptionFile(site), systemIdOf(copy));
+  if (!wasEmpty) await rm(old, { recursive: true, force: true }).then(() => rename(site.dataDir, old));
+  // This fails if somebody has put files there meanwhile.
+  else if (existsSync(site.dataDir)) await rmdir(site.dataDir);
+  await rename(copy.dataDir, site.dataDir);
+  await flush(dirname(site.dataDir));
+  await rm(unusableMarker(site), { force: true });
+  await rm(old, { recursive: true, force: true });
+}
+
+/** Both programs bring the master's own settings along, and the lock of its socket if that is among its data. */
+async function makeStandby({ site, master }: Transfer, target: Site): Promise<void> {
+  const saved = savedFiles(site);
+  for (const name of await readdir(saved).catch(() => [])) {
+    await cp(join(saved, name), join(target.dataDir, name), { verbatimSymlinks: true });
+    await flush(join(target.dataDir, name));
+  }
+  const locks = (await readdir(target.dataDir)).filter((name) => name.startsWith('.s.PGSQL.'));
+  for (const name of locks) await rm(join(target.dataDir, name));
+  await setOffline(target, linkTo(site, master));
+  await startsAsStandby(target);
+}
+
+async function saveOwnFiles(site: Site): Promise<void> {
+  await rm(savedFiles(site), { recursive: true, force: true });
+  for (const name of (await readdir(site.dataDir)).filter((each) => /\.(?:conf|crt|key|pem)$/.test(each))) {
+    await cp(join(site.dataDir, name), join(savedFiles(site), name), { verbatimSymlinks: true });
+    await flush(join(savedFiles(site), name));
+  }
+}
+
+function savedFiles({ workDir }: Site): string {
+  return join(workDir, 'own-settings');
+}
+
+/** An agent that was killed may have left one running. */
+function endLeftPrograms({ workDir, timers }: Site): Promise<void> {
+  return killAll(workDir, ['pg_rewind', 'pg_basebackup'], timers);
+}

@@ -1,0 +1,134 @@
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { ServerId } from '../../../sentinel/index.js';
+import { splitAddress } from '../../endpoint/host-port.js';
+import { readOrEmpty, standbySignal } from '../../engines/postgres/host/data-directory.js';
+import type { Site } from '../../engines/postgres/host/site.js';
+import { historyName } from '../../engines/postgres/sql/timeline.js';
+import { createDurableFile } from '../../platform/files/durable-file.js';
+import { nodeFileSystem } from '../../platform/files/file-system.js';
+import { slotOf } from '../../engines/postgres/host/site.js';
+
+/** Waits until a file or a directory is on disk. */
+export async function flush(path: string): Promise<void> {
+  const handle = await open(path, 'r');
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
+}
+
+/** Replaces a file as a whole. */
+export function replaceFile(file: string, text: string): Promise<void> {
+  return createDurableFile({ fs: nodeFileSystem, file }).replace(text);
+}
+
+/** From now on every start makes a standby, which takes no write until a lease allows it. */
+export async function startsAsStandby(site: Site): Promise<void> {
+  const file = standbySignal(site);
+  if (existsSync(file)) return;
+  writeFileSync(file, '', { mode: 0o600 });
+  await flush(dirname(file));
+}
+
+/** Sets parameters of a server that does not run, as `ALTER SYSTEM` would. */
+export async function setOffline({ dataDir }: Site, values: Readonly<Record<string, string>>): Promise<void> {
+  if (Object.keys(values).length === 0) return;
+  const file = join(dataDir, 'postgresql.auto.conf');
+  const kept = readOrEmpty(file)
+    .split('\n')
+    .filter((line) => line !== '' && !Object.hasOwn(values, /^\s*(\w*)/.exec(line)?.[1] ?? ''));
+  const added = Object.entries(values).map(([name, value]) => `${name} = '${value.replace(/['\\]/g, '$&$&')}'`);
+  await replaceFile(file, `${[...kept, ...added].join('\n')}\n`);
+}
+
+/** Writes what libpq reads from files. So the password is in no setting, which other roles could read. */
+export async function writeLogin({ workDir, login }: Site): Promise<void> {
+  const { password, tls } = login;
+  const texts = {
+    pgpass: `*:*:*:*:${password.replace(/[:\\]/g, '\\$&')}\n`,
+    'ca.pem': tls?.ca,
+    'cert.pem': tls?.cert,
+    'key.pem': tls?.key,
+  };
+  for (const [name, text] of Object.entries(texts)) {
+    if (typeof text === 'string' && readOrEmpty(join(workDir, name)) !== text)
+      await replaceFile(join(workDir, name), text);
+  }
+}
+
+/** The settings with which this server follows a master; with null it follows nobody. */
+export function linkTo(site: Site, master: ServerId | null): Readonly<Record<string, string>> {
+  return { primary_slot_name: slotOf(site.server), primary_conninfo: master === null ? '' : conninfoTo(site, master) };
+}
+
+/** How this server connects to another one. Both ends notice within seconds when the other has vanished. */
+export function conninfoTo(site: Site, master: ServerId): string {
+  const values = {
+    ...splitAddress(master),
+    user: site.login.user,
+    passfile: join(site.workDir, 'pgpass'),
+    application_name: site.server,
+    connect_timeout: 5,
+    keepalives_idle: 5,
+    keepalives_interval: 2,
+    keepalives_count: 3,
+    options: '-c wal_sender_timeout=10s',
+    ...tlsValues(site),
+  };
+  const quoted = (value: string): string =>
+    /^[\w.:/-]+$/.test(value) ? value : `'${value.replace(/['\\]/g, '\\$&')}'`;
+  return Object.entries(values)
+    .map(([name, value]) => `${name}=${quoted(String(value))}`)
+    .join(' ');
+}
+
+function tlsValues({ workDir, login: { tls } }: Site): Readonly<Record<string, string>> {
+  if (tls === null) return {};
+  const own = tls.cert === null ? {} : { sslcert: join(workDir, 'cert.pem'), sslkey: join(workDir, 'key.pem') };
+  const sslrootcert = tls.ca === null ? '/etc/ssl/certs/ca-certificates.crt' : join(workDir, 'ca.pem');
+  return { ...own, ...(tls.isVerified ? { sslmode: 'verify-full', sslrootcert } : { sslmode: 'require' }) };
+}
+
+/** The timelines of the files in `pg_wal`: those with WAL, and those with a history. */
+export function timelinesIn({ dataDir }: Site): {
+  readonly withWal: readonly number[];
+  readonly withHistory: readonly number[];
+} {
+  const names = readdirSync(join(dataDir, 'pg_wal'));
+  const numbersOf = (form: RegExp) =>
+    names.filter((name) => form.test(name)).map((name) => Number.parseInt(name.slice(0, 8), 16));
+  return { withWal: numbersOf(/^[\dA-F]{24}$/), withHistory: numbersOf(/^[\dA-F]{8}\.history$/) };
+}
+
+/** The path of a history file. */
+export function historyFile({ dataDir }: Site, timeline: number): string {
+  return join(dataDir, 'pg_wal', historyName(timeline));
+}
+
+/**
+ * Makes the next promotion take a timeline that no other server can take: each has its own remainder. Two standbys that
+ * are promoted from the same master would otherwise get the same number, and PostgreSQL would mix their histories.
+ * @returns the numbers that are skipped
+ */
+export function reserveTimelines(site: Site, servers: readonly ServerId[]): readonly number[] {
+  const { withWal, withHistory } = timelinesIn(site);
+  const place = Math.max(0, servers.toSorted().indexOf(site.server));
+  const highest = Math.max(...withWal, ...withHistory);
+  const skipped: number[] = [];
+  for (let next = Math.max(1, ...withWal) + 1; next <= highest || next % servers.length !== place; next += 1) {
+    if (!withHistory.includes(next)) skipped.push(next);
+  }
+  // No server is ever before 0/1, so none follows such a timeline.
+  for (const timeline of skipped) writeFileSync(historyFile(site, timeline), '1\t0/1\tnever used\n', { mode: 0o600 });
+  return skipped;
+}
+
+/** A standby does not start if it knows a later timeline that it cannot follow. It fetches again those that it can. */
+export function forgetLaterTimelines(site: Site, reached: number): void {
+  const { withWal, withHistory } = timelinesIn(site);
+  const own = Math.max(reached, ...withWal);
+  for (const timeline of withHistory) if (timeline > own) rmSync(historyFile(site, timeline));
+}

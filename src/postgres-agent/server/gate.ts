@@ -1,0 +1,127 @@
+import * as z from 'zod/mini';
+import { readPidFile } from '../../engines/postgres/host/data-directory.js';
+import { isHbaClosed, rulesOf, writeHba } from '../../engines/postgres/host/hba.js';
+import type { Site } from '../../engines/postgres/host/site.js';
+import { AGENT_NAME } from '../../engines/postgres/sql/facts.js';
+import { firstValue, literal } from '../../engines/postgres/sql/session.js';
+import { pause } from '../../platform/timers.js';
+import { flush } from './files.js';
+import { SERVER_PROGRAMS, processesIn, signal, titleOf } from './processes.js';
+import type { Sessions } from './sessions.js';
+
+export interface GateOptions {
+  readonly site: Site;
+  readonly sessions: Sessions;
+  /** The servers and monitors of the group. */
+  readonly members: () => readonly string[];
+}
+
+/** Which sessions are ended at this moment, as a condition of SQL; throws to give up. */
+export type Ending = (waitedMs: number) => string;
+
+const processesShape = z.array(z.object({ pid: z.number(), is_client: z.boolean() }));
+
+/**
+ * Keeps clients out through `pg_hba.conf`. That is the only fence which no client can get around, and which ends without
+ * a restart.
+ */
+export class Gate {
+  readonly #options: GateOptions;
+  #file: string | null = null;
+  #isClosed = false;
+
+  constructor(options: GateOptions) {
+    this.#options = options;
+  }
+
+  /** Whether the file refuses clients. The server may not have read it yet. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Must be called before all else. It finds the file, and whether an earlier agent has left it closed. */
+  async find(): Promise<void> {
+    if (this.#file !== null) return;
+    const file = firstValue(await this.#options.sessions.quick().query('show hba_file')) ?? '';
+    if (this.#file === null) this.#isClosed = isHbaClosed(file);
+    this.#file = file;
+  }
+
+  /** Writes the rules again if the members have changed, or somebody has replaced the file. */
+  async mend(): Promise<void> {
+    if (this.#write(this.#isClosed)) await this.#options.sessions.reload();
+  }
+
+  async open(): Promise<void> {
+    this.#write(false);
+    await this.#options.sessions.reload();
+  }
+
+  /** Closes it for the next start of the server. The running one is not told. */
+  async closeOnDisk(): Promise<void> {
+    this.#write(true);
+    await flush(this.#file ?? '');
+  }
+
+  /** Resolves when no client is left, and none can come. */
+  async close(ending: Ending): Promise<void> {
+    const { sessions } = this.#options;
+    this.#write(true);
+    await sessions.reload();
+    const mistake = firstValue(
+      await sessions
+        .quick()
+        .query(`select 'line ' || line_number || ': ' || error from pg_hba_file_rules where error is not null`),
+    );
+    if (mistake !== null)
+      throw new Error(`cannot be closed, because it ignores ${this.#file} for a mistake in ${mistake}`);
+    await this.dismiss(ending);
+  }
+
+  /** Ends the sessions that exist now. If the gate is open, later ones stay. */
+  async dismiss(ending: Ending): Promise<void> {
+    const { dataDir, timers } = this.#options.site;
+    const beganAtMs = timers.nowMs();
+    let awaited: readonly number[] | null = null;
+    while (awaited === null || awaited.length > 0) {
+      if (awaited !== null) await pause(timers, 1 + (timers.nowMs() - beganAtMs) / 20);
+      const running: readonly number[] = processesIn(dataDir, SERVER_PROGRAMS).filter(
+        (pid) => awaited?.includes(pid) !== false,
+      );
+      const known = await this.#endSessions(running, ending(timers.nowMs() - beganAtMs));
+      const unknown = running.filter((pid) => !known.has(pid) && isLoggingIn(pid, this.#options.site));
+      for (const pid of unknown) signal(pid, 'SIGTERM');
+      awaited = [...unknown, ...running.filter((pid) => known.get(pid) === true)];
+    }
+  }
+
+  /** @returns whether each process that the server knows is a client */
+  async #endSessions(pids: readonly number[], condition: string): Promise<ReadonlyMap<number, boolean>> {
+    const { site, sessions } = this.#options;
+    const isOurs = `(usename = ${literal(site.login.user)} or usename = ${literal(site.owner)} and starts_with(application_name, '${AGENT_NAME}'))`;
+    const found = await sessions.quick().json(
+      `select coalesce(json_agg(json_build_object('pid', pid, 'is_client', is_client,
+         'ended', case when is_client and (${condition}) then pg_terminate_backend(pid) end)), '[]')
+       from (select *, coalesce(datid is not null and backend_type <> 'autovacuum worker' and not ${isOurs}, false) as is_client
+             from pg_stat_activity where pid = any ('{${pids.join(',')}}')) as each`,
+      processesShape,
+    );
+    return new Map(found.map(({ pid, is_client }) => [pid, is_client]));
+  }
+
+  #write(isClosed: boolean): boolean {
+    const { site, members } = this.#options;
+    const isChanged = writeHba(this.#file ?? '', rulesOf(site, members()), isClosed);
+    this.#isClosed = isClosed;
+    return isChanged;
+  }
+}
+
+/** A client that has connected but not logged in is not in `pg_stat_activity`. The old rules would still let it in. */
+function isLoggingIn(pid: number, site: Site): boolean {
+  const ours = [site.login.user, site.owner].map((user) => `${user} postgres `);
+  const title = titleOf(pid).replace(/^postgres: (?:\S+: )?/, '');
+  if (title === '' || /^(?:logger|stats collector|archiver)\b/.test(title) || pid === readPidFile(site)?.pid)
+    return false;
+  return !ours.some((start) => title.startsWith(start));
+}

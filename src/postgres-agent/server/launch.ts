@@ -1,0 +1,70 @@
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { splitAddress } from '../../endpoint/host-port.js';
+import { readOrEmpty, readPidFile, standbySignal } from '../../engines/postgres/host/data-directory.js';
+import type { Site } from '../../engines/postgres/host/site.js';
+import { listensWell } from '../../engines/postgres/host/wanted-settings.js';
+import { reasonOf } from '../../engines/postgres/sql/session.js';
+import { forgetLaterTimelines, setOffline } from './files.js';
+import { isZombie } from './processes.js';
+import { placeOptions, readControl, runProgram } from './run-program.js';
+
+/** A standby does not start with less of these than its master has. Setting -> label in the control file. */
+export const MASTERS_LIMITS = {
+  max_connections: 'max_connections setting',
+  max_worker_processes: 'max_worker_processes setting',
+  max_wal_senders: 'max_wal_senders setting',
+  max_prepared_transactions: 'max_prepared_xacts setting',
+  max_locks_per_transaction: 'max_locks_per_xact setting',
+};
+
+/** Removes what would keep the server from starting. No process of it runs. */
+export async function clearTheWay(site: Site): Promise<void> {
+  // PostgreSQL takes a zombie for a running server. Zombies stay where the first process of a container collects none.
+  const found = readPidFile(site);
+  if (found !== null && isZombie(found.pid)) {
+    rmSync(join(found.socketDir, `.s.PGSQL.${found.port}.lock`), { force: true });
+    rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
+  }
+  // A start on a full disk leaves this file empty, and then every later start fails.
+  if (found === null) rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
+  if (!existsSync(standbySignal(site))) return;
+  const control = await readControl(site);
+  const timelines = ["Latest checkpoint's TimeLineID", "Min recovery ending loc's timeline"].map((label) =>
+    Number(control(label)),
+  );
+  forgetLaterTimelines(site, Math.max(...timelines));
+}
+
+/** Fits the settings of a standby that is down to this host, and to its master. They may have been copied with the data. */
+export async function fitSettings(site: Site): Promise<void> {
+  if (!existsSync(standbySignal(site))) return;
+  const control = await readControl(site);
+  const setting = (name: string): Promise<string> => runProgram(site, ['postgres', '-C', name, ...placeOptions(site)]);
+  const port = String(splitAddress(site.server).port);
+  const values: Record<string, string> = {};
+  for (const [name, label] of Object.entries(MASTERS_LIMITS)) {
+    if (Number(await setting(name)) < Number(control(label))) values[name] = control(label);
+  }
+  if (!listensWell(site, await setting('listen_addresses'))) values['listen_addresses'] = '*';
+  if ((await setting('port')) !== port) values['port'] = port;
+  await setOffline(site, values);
+}
+
+/** Resolves when the server is up. Rejects with the reason from its log. */
+export async function startByPgCtl(site: Site): Promise<void> {
+  const logFile = join(site.workDir, 'server.log');
+  const options = placeOptions(site)
+    .slice(2)
+    .map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+  const command = ['pg_ctl', 'start', '--silent', '--timeout=86400', '-D', site.dataDir, '-l', logFile];
+  try {
+    await runProgram(site, [...command, ...options.flatMap((option) => ['-o', option])]);
+  } catch (cause) {
+    const fatal = readOrEmpty(logFile)
+      .slice(-4000)
+      .match(/(?:FATAL|PANIC): .*/g)
+      ?.findLast((line) => !line.includes('the database system is'));
+    throw new Error(`${fatal ?? reasonOf(cause)}; see ${logFile}`, { cause });
+  }
+}

@@ -1,0 +1,86 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ServerId } from '../../../sentinel/index.js';
+import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
+import type { PidFile } from '../../engines/postgres/host/data-directory.js';
+import { openLocal, using } from '../../engines/postgres/host/local-session.js';
+import type { Site } from '../../engines/postgres/host/site.js';
+import { firstValue } from '../../engines/postgres/sql/session.js';
+import { offsetOf } from '../../engines/postgres/sql/timeline.js';
+import { pause } from '../../platform/timers.js';
+import { flush, historyFile, reserveTimelines } from './files.js';
+import type { Gate } from './gate.js';
+import type { Sessions } from './sessions.js';
+
+/** What a promotion needs. */
+export interface Promotion {
+  readonly site: Site;
+  readonly sessions: Sessions;
+  readonly gate: Gate;
+  readonly running: PidFile;
+  readonly servers: readonly ServerId[];
+  /** Throws when the promotion is not wanted any more. */
+  readonly demandWanted: () => void;
+}
+
+/** With more WAL left to replay, the promotion could outlast the lease. So it is not begun yet. */
+const MOST_BACKLOG_BYTES = 32 * 1024 * 1024;
+
+/** A reader can hold up the replay, and so the promotion, by `max_standby_streaming_delay`. */
+const END_READERS = `select count(pg_terminate_backend(pid)) from pg_stat_get_activity(null)
+  where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid() and exists (
+    select from pg_stat_get_activity(null) where backend_type = 'startup'
+    and (wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin')))`;
+
+/**
+ * Makes a primary of a standby that follows nobody. PostgreSQL removes `standby.signal` then. Until the caller has put it
+ * back, a start would make an open primary: so the gate is closed on disk before.
+ */
+export async function promoteStandby(promotion: Promotion): Promise<void> {
+  const { site, sessions, gate, running, servers, demandWanted } = promotion;
+  while (await hasBacklog(sessions)) await pushReplay(promotion, 20);
+  demandWanted();
+  // An earlier attempt may have taken too long. PostgreSQL is then still working on it, and has chosen its timeline.
+  if (!wasPromoted(site, running))
+    writeFileSync(markerOf(site), [running.identity, ...reserveTimelines(site, servers)].join(' '));
+  await gate.closeOnDisk();
+  demandWanted();
+  await sessions.quick().query('select pg_promote(false)');
+  for (let looks = 1; firstValue(await sessions.quick().query('select pg_is_in_recovery()')) === 't'; looks += 1) {
+    await (looks % 10 === 0 ? pushReplay(promotion, 0) : pause(site.timers, Math.min(50, 2 + looks / 10)));
+  }
+  const skipped = readOrEmpty(markerOf(site)).split(' ').slice(1).map(Number);
+  // Standbys ask for the history of every number, and so does a recovery from the archive.
+  for (const timeline of skipped)
+    writeFileSync(`${historyFile(site, timeline).replace(/[^/]+$/, 'archive_status/$&')}.ready`, '');
+  void Promise.all(skipped.map((timeline) => flush(historyFile(site, timeline)))).catch(() => undefined);
+}
+
+/** Whether this run of the server was told to end its recovery. That cannot be taken back. */
+export function wasPromoted(site: Site, running: PidFile): boolean {
+  return readOrEmpty(markerOf(site)).split(' ')[0] === running.identity;
+}
+
+/** Writes all changed pages. Until that has happened on a new master, `pg_rewind` takes it for the old one. */
+export async function checkpoint(site: Site): Promise<void> {
+  await using(openLocal(site), (session) => session.query('checkpoint'));
+}
+
+async function hasBacklog(sessions: Sessions): Promise<boolean> {
+  const { received, replayed, startup_wait: wait } = await sessions.facts();
+  const isIdle = /^Recovery(?:Retrieve|Pause|ApplyDelay)/.test(wait ?? '');
+  return !isIdle && offsetOf(received ?? '0/0') - offsetOf(replayed ?? '0/0') > MOST_BACKLOG_BYTES;
+}
+
+async function pushReplay({ site, sessions, demandWanted }: Promotion, waitMs: number): Promise<void> {
+  await pause(site.timers, waitMs);
+  demandWanted();
+  // The signal ends the sleep of the process that replays.
+  if (firstValue(await sessions.quick().query(END_READERS)) !== '0') await sessions.quick().query(WAKE_REPLAY);
+}
+
+const WAKE_REPLAY = 'select pg_sleep(0.005), pg_reload_conf()';
+
+function markerOf({ workDir }: Site): string {
+  return join(workDir, 'promoted');
+}

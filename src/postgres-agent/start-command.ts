@@ -1,0 +1,25 @@
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+
+/** Runs its arguments for each line that it reads, and answers with their exit code. */
+const SCRIPT = 'while read -r _; do setsid -w "$@" </dev/null >&2; echo $?; done';
+
+/**
+ * Prepares to run the operator's command that starts the server. A shell waits for that with the present rights, so the
+ * agent can give up its own. The shell can do nothing else, and ends with the agent.
+ */
+export function prepareStartCommand(command: readonly string[]): () => Promise<void> {
+  const shell = spawn('/bin/sh', ['-c', SCRIPT, 'quorate-postgres', ...command], {
+    cwd: '/',
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  const codes = createInterface({ input: shell.stdout })[Symbol.asyncIterator]();
+  shell.stdin.on('error', () => undefined);
+  return async () => {
+    shell.stdin.write('\n');
+    const line = await codes.next();
+    const code = line.done === true ? 'an unknown code' : line.value;
+    if (code !== '0')
+      throw new Error(`${command.join(' ')} ended with ${code}; see the logs of the server and of quorate-postgres`);
+  };
+}

@@ -1,0 +1,50 @@
+import type { Facts } from '../../engines/postgres/sql/facts.js';
+import type { Parts } from './parts.js';
+
+/** Remembers when each standby last answered the primary. A connection stays for a while after the other end has gone. */
+export class StandbyWatch {
+  readonly #heard = new Map<string, { readonly replyTime: string | null; readonly atMs: number }>();
+  #primarySinceMs: number;
+
+  constructor(nowMs: number) {
+    this.#primarySinceMs = nowMs;
+  }
+
+  note(facts: Facts, nowMs: number): void {
+    if (facts.is_standby) this.#primarySinceMs = nowMs;
+    for (const { name, reply_time: replyTime } of facts.standbys) {
+      if (this.#heard.get(name)?.replyTime !== replyTime) this.#heard.set(name, { replyTime, atMs: nowMs });
+    }
+  }
+
+  /** When so many of these servers had last answered; not before the server became a primary. */
+  lastEnoughAtMs(servers: readonly string[], count: number): number {
+    const times = servers.map((server) => this.#heard.get(server)?.atMs ?? 0).toSorted((a, b) => b - a);
+    return count === 0 ? Number.POSITIVE_INFINITY : Math.max(this.#primarySinceMs, times[count - 1] ?? 0);
+  }
+}
+
+/** The value of `synchronous_standby_names` that the configuration asks for. */
+export function syncNamesOf({ site, group }: Pick<Parts, 'site' | 'group'>): string {
+  const others = group()
+    .servers.filter((server) => server !== site.server)
+    .toSorted();
+  const { acknowledgements } = site.settings;
+  return acknowledgements === 0 || others.length === 0
+    ? ''
+    : `ANY ${acknowledgements} (${others.map((server) => `"${server}"`).join(', ')})`;
+}
+
+/**
+ * The value for this moment. A primary begins to wait for standbys only when it has them, so the first clones stop no write.
+ * `isLongAlone`: it has lacked them for longer than a lease lasts, so it is not merely cut off.
+ */
+export function syncNamesNow(parts: Pick<Parts, 'site' | 'group'>, facts: Facts, isLongAlone: boolean): string {
+  const { acknowledgements, when_alone: whenAlone } = parts.site.settings;
+  if (acknowledgements === 0) return /^ANY \d+ \(".+:\d+"\)$/.test(facts.sync_names) ? '' : facts.sync_names;
+  if (facts.is_standby) return syncNamesOf(parts);
+  const members: readonly string[] = parts.group().servers;
+  const streaming = facts.standbys.filter(({ name, state }) => state === 'streaming' && members.includes(name));
+  if (facts.sync_names === '' && (isLongAlone || streaming.length < acknowledgements)) return '';
+  return isLongAlone && whenAlone === 'continue' ? '' : syncNamesOf(parts);
+}

@@ -1,0 +1,130 @@
+import { isDiskFull } from '../../engines/postgres/host/data-directory.js';
+import { STANDBY_SILENCE_MS } from '../../engines/postgres/settings/keys.js';
+import { agentName } from '../../engines/postgres/sql/facts.js';
+import type { Facts } from '../../engines/postgres/sql/facts.js';
+import { literal, reasonOf } from '../../engines/postgres/sql/session.js';
+import type { Session } from '../../engines/postgres/sql/session.js';
+import { within } from '../../platform/limit.js';
+import { isAdopted } from './adoption.js';
+import type { Parts } from './parts.js';
+import { StandbyWatch } from './standbys.js';
+
+export interface WatchOptions extends Parts {
+  /** When the monitor last spoke. */
+  readonly heardAtMs: () => number;
+  /** Whether the monitor has told the present members. */
+  readonly isGroupKnown: () => boolean;
+  /** `min_healthy_replicas`; null for the default. */
+  readonly leastStandbys: number | null;
+}
+
+/** A monitor asks at least every two seconds. */
+const MONITOR_SILENCE_MS = 3000;
+/** How long the server may take to answer, or to be fenced without a monitor, in ms. */
+const ANSWER_MS = 400;
+/** A primary that stays fenced is restarted as a standby after this time, so that clients can read again, in ms. */
+const FENCED_MS = 10_000;
+
+/** What the agent does twice a second. It asks no other host, and waits for nothing long. */
+export class Watch {
+  readonly standbys: StandbyWatch;
+  /** The latest answer of the server; null while it does not run. */
+  facts: Facts | null = null;
+  /** Why the agent cannot log in; null when it can. */
+  loginFailure: string | null = null;
+  readonly #options: WatchOptions;
+  readonly #told = new WeakMap<Session, string>();
+  #isAsking = false;
+
+  constructor(options: WatchOptions) {
+    this.#options = options;
+    this.standbys = new StandbyWatch(options.site.timers.nowMs());
+  }
+
+  async look(): Promise<void> {
+    const { site, postmaster, rejoin } = this.#options;
+    await rejoin.tend();
+    const isOurs = !rejoin.lacksData() && isAdopted(site);
+    if (!isOurs || postmaster.running() === null) {
+      this.facts = null;
+      this.loginFailure = null;
+      if (isOurs) await postmaster.revive();
+      return;
+    }
+    if (!this.#isAsking && postmaster.running()?.status === 'ready')
+      await within({ timers: site.timers, limitMs: ANSWER_MS, work: this.#ask(), onLimit: () => undefined });
+    await this.#guard();
+  }
+
+  /** Tells the monitors whether the server is open, through the name of the agent's session. */
+  async tell(): Promise<void> {
+    const { site, sessions, writes } = this.#options;
+    const name = agentName([...writes.words(), ...(isDiskFull(site) ? (['disk-full'] as const) : [])]);
+    const session = sessions.quick();
+    if (this.#told.get(session) === name) return;
+    this.#told.set(session, name);
+    await session.query(`set application_name = ${literal(name)}`);
+  }
+
+  async #ask(): Promise<void> {
+    const { site, postmaster, sessions, gate } = this.#options;
+    this.#isAsking = true;
+    try {
+      await gate.find();
+      const facts = await sessions.facts();
+      this.facts = facts;
+      this.loginFailure = null;
+      this.standbys.note(facts, site.timers.nowMs());
+      postmaster.noteAnswer();
+      if (this.#options.isGroupKnown()) await gate.mend();
+      await this.#tendGate(facts);
+      await this.tell();
+    } catch (error) {
+      const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+      this.loginFailure = code.startsWith('28') || code === '3D000' ? reasonOf(error) : null;
+    } finally {
+      this.#isAsking = false;
+    }
+  }
+
+  async #tendGate(facts: Facts): Promise<void> {
+    const { site, postmaster, gate, writes, group } = this.#options;
+    if (postmaster.isRestarting) return;
+    if (!writes.isPrimary(facts)) return gate.isClosed ? gate.open() : undefined;
+    if (writes.isLeftClosed()) await writes.fence();
+    const fencedMs = writes.fencedMs();
+    const isReplaced = (group().master ?? site.server) !== site.server;
+    if (fencedMs !== null && (isReplaced || fencedMs > FENCED_MS)) await writes.demote(null);
+  }
+
+  /** Without its monitor and without standbys a master may have been replaced. */
+  async #guard(): Promise<void> {
+    const { site, log, postmaster, writes, group, heardAtMs, leastStandbys } = this.#options;
+    const { servers } = group();
+    const nowMs = site.timers.nowMs();
+    const least = leastStandbys ?? Math.floor(servers.length / 2);
+    if (
+      nowMs - heardAtMs() < MONITOR_SILENCE_MS ||
+      nowMs - this.standbys.lastEnoughAtMs(servers, least) < STANDBY_SILENCE_MS
+    )
+      return;
+    if (this.facts !== null && !writes.isPrimary(this.facts)) return;
+    if (
+      writes.fencedMs() !== null ||
+      writes.words().includes('never-opened') ||
+      postmaster.running()?.status !== 'ready'
+    )
+      return;
+    const work = writes.fence().then(
+      () => true,
+      () => false,
+    );
+    const isFenced = await within({ timers: site.timers, limitMs: ANSWER_MS, work, onLimit: () => false });
+    if (this.facts === null) return;
+    log.warn(
+      { server: site.server, isKilled: !isFenced },
+      'the master has neither its monitor nor enough standbys, so it is fenced',
+    );
+    if (!isFenced) await postmaster.kill();
+  }
+}
