@@ -77,7 +77,7 @@ export const COMMANDS = [
     argument: '<id>',
     summary: 'all about one kept history',
     example: 'ts lost show 20270115T080000000Z-10.0.0.5-6379',
-    options: ['group', 'json'],
+    options: ['group', 'json', 'sql', 'csv'],
   },
   {
     name: 'lost drop',
@@ -197,6 +197,13 @@ export const COMMANDS = [
     argument: '<address>',
     summary: 'does this address lead clients to the master?',
     example: 'ts check access 10.0.0.20:5000',
+    options: ['group', 'json'],
+  },
+  {
+    name: 'verify',
+    argument: null,
+    summary: 'does a write reach each standby of PostgreSQL?',
+    example: 'ts verify',
     options: ['group', 'json'],
   },
   {

@@ -10,6 +10,8 @@ export const OPTIONS = {
   reason: { flags: '--reason <text>', summary: 'why; stands in every table' },
   'accept-loss': { flags: '--accept-loss <bytes>', summary: 'how many bytes of acknowledged writes may be lost' },
   'yes-lose-history': { flags: '--yes-lose-history', summary: 'confirm that writes are destroyed' },
+  sql: { flags: '--sql', summary: 'print the lost rows as SQL; on the host that keeps them' },
+  csv: { flags: '--csv <table>', summary: 'print the lost rows of this table as CSV' },
   'dry-run': { flags: '--dry-run', summary: 'only say what would be done' },
   at: { flags: '--at <time>', summary: 'wait until then, such as 03:00' },
   yes: { flags: '--yes', summary: 'confirm the change' },

@@ -15,6 +15,7 @@ import type {
   SimulateWords,
   WatchOptions,
 } from './client/options.js';
+import type { LostRowsOptions } from './commands/host/lost-rows.js';
 
 /** The input of one run of a command. */
 export interface Invocation {
@@ -25,6 +26,7 @@ export interface Invocation {
     FailoverOptions &
     PauseOptions &
     GiveUpOptions &
+    LostRowsOptions &
     ResetOptions &
     LogOptions &
     PrintOptions &
@@ -53,7 +55,9 @@ const RUNS: Readonly<Record<CommandName, (invocation: Invocation) => Promise<num
   log: async ({ io, options }) => (await import('./commands/history/show-log.js')).showLog(io, options),
   'lost list': async ({ io, options }) => (await import('./commands/lost/lost-list.js')).lostList(io, options),
   'lost show': async ({ io, words, options }) =>
-    (await import('./commands/lost/lost-show.js')).lostShow(io, words[0] ?? '', options),
+    options.sql === true || options.csv !== undefined
+      ? (await import('./commands/host/lost-rows.js')).printLostRows(io, words[0] ?? '', options)
+      : (await import('./commands/lost/lost-show.js')).lostShow(io, words[0] ?? '', options),
   'lost drop': async ({ io, words, options }) =>
     (await import('./commands/lost/lost-drop.js')).lostDrop(io, words[0] ?? '', options),
   'lost give-up': async ({ io, words, options }) =>
@@ -83,6 +87,7 @@ const RUNS: Readonly<Record<CommandName, (invocation: Invocation) => Promise<num
     (await import('./commands/cluster/check-cluster.js')).checkCluster(io, options),
   'check access': async ({ io, words, options }) =>
     (await import('./commands/cluster/check-access.js')).checkAccess(io, words[0] ?? '', options),
+  verify: async ({ io, options }) => (await import('./commands/host/verify.js')).verifyGroups(io, options),
   report: async ({ io, options }) => (await import('./commands/cluster/report.js')).report(io, options),
   'reset-cluster': async ({ io, options }) =>
     (await import('./commands/cluster/reset-cluster.js')).resetCluster(io, options),

@@ -26,6 +26,22 @@ export const SERVER_METRICS: readonly ReadMetric[] = [
     'Bytes of the replication stream that the replica lacks; absent on the master and where unknown.',
     ({ lagBytes }) => lagBytes,
   ),
+  detailGauge(
+    'quorate_replica_lag_seconds',
+    'PostgreSQL: age of the last replayed commit; 0 while nothing is left to replay.',
+    'lag_seconds',
+  ),
+  detailGauge('quorate_server_timeline', 'PostgreSQL: the number of the timeline that the server is on.', 'timeline'),
+  detailGauge(
+    'quorate_server_kept_wal_bytes',
+    'PostgreSQL: bytes of WAL that the replication slots of the server keep.',
+    'kept_wal_bytes',
+  ),
+  serverGauge(
+    'quorate_server_sync_lost',
+    '1 while the master acknowledges writes without its synchronous replicas, else 0.',
+    ({ status }) => Number(status.kind === 'syncLost'),
+  ),
   serverGauge(
     'quorate_probe_duration_seconds',
     'Duration of the latest answered probe of the server.',
@@ -42,6 +58,11 @@ export const SERVER_METRICS: readonly ReadMetric[] = [
 ];
 
 const ROLES = ['master', 'replica'] as const;
+
+/** Absent for servers whose engine does not report this number. */
+function detailGauge(name: ReadMetric['name'], help: string, key: string): ReadMetric {
+  return serverGauge(name, help, ({ details }) => (typeof details?.[key] === 'number' ? details[key] : null));
+}
 
 function serverGauge(
   name: ReadMetric['name'],

@@ -23,8 +23,9 @@ import type {
   NotificationTestDocument,
 } from '../../api/documents/events/notifications.js';
 import type { EventsDocument, HistoryDocument, TimelineEntry } from '../../api/documents/events/timeline.js';
-import { fields, flag, list, nullable, number, oneOf, openFields, text } from './shape.js';
+import { facts, fields, flag, list, nullable, number, oneOf, openFields, optional, text } from './shape.js';
 import type { Read } from './shape.js';
+import type { LostTable } from '../../engines/contract/history-copy.js';
 
 const role = nullable(oneOf(['master', 'replica']));
 const link = nullable(oneOf(['up', 'down']));
@@ -63,6 +64,7 @@ const server = fields<ServerDocument>({
   epoch: number,
   is_odown: flag,
   instance: nullable(text),
+  details: optional(facts),
   answered_seconds: nullable(number),
   evidence: list(evidence),
 });
@@ -153,6 +155,9 @@ export const lostAnswer = fields<LostDocument>({
       lost: fields<Manifest['lost']>({ bytes: nullable(number), writes: nullable(number), seconds: nullable(number) }),
       files: list(fields<Manifest['files'][number]>({ name: text, bytes: number, sha256: text })),
       remarks: list(text),
+      tables: optional(
+        list(fields<LostTable>({ database: text, table: text, rows: number, deleted: number, csv: text, sql: text })),
+      ),
     }),
   ),
 });

@@ -18,6 +18,21 @@ export function nullable<T>(read: Read<T>): Read<T | null> {
   return (value, place) => (value === null || value === undefined ? null : read(value, place));
 }
 
+/** A field that only some engines have. */
+export function optional<T>(read: Read<T>): Read<T | undefined> {
+  return (value, place) => (value === undefined ? undefined : read(value, place));
+}
+
+/** An object whose values are texts and numbers. */
+export const facts: Read<Readonly<Record<string, string | number>>> = (value, place) => {
+  if (typeof value !== 'object' || value === null) return refuse(place, 'an object');
+  const entries = Object.entries(value).map(
+    ([name, each]: [string, unknown]) =>
+      [name, typeof each === 'number' ? each : text(each, `${place}.${name}`)] as const,
+  );
+  return Object.fromEntries(entries);
+};
+
 /** A text that is one of these words. */
 export function oneOf<const T extends string>(words: readonly T[]): Read<T> {
   return (value, place) => words.find((word) => word === value) ?? refuse(place, `one of ${words.join(', ')}`);
@@ -36,7 +51,7 @@ export function fields<T extends object>(shape: { readonly [K in keyof T]-?: Rea
     if (typeof value !== 'object' || value === null) return refuse(place, 'an object');
     const given = new Map<string, unknown>(Object.entries(value));
     const taken = readers.map(([name, read]) => [name, read(given.get(name), `${place}.${name}`)] as const);
-    return Object.fromEntries(taken) as T;
+    return Object.fromEntries(taken.filter(([, each]) => each !== undefined)) as T;
   };
 }
 

@@ -4,6 +4,7 @@ import { sizeText } from '../../values/measure-text.js';
 import { localTime } from '../../values/times.js';
 import { renderFields } from './field-list.js';
 import { renderTextTable } from './text-table.js';
+import { printable } from '../../values/printable.js';
 
 /** The server has no column: its address is the end of the id. */
 const HEADS = ['Id', 'On Host', 'Lost Writes', 'Size', 'Expires'];
@@ -45,7 +46,19 @@ export function renderLostDetail(monitor: string, entry: Manifest): string {
     ...entry.files.map(({ name, bytes, sha256 }) => ['File', `${name}, ${bytes} bytes, sha256 ${sha256}`] as const),
     ...entry.remarks.map((remark) => ['Remark', remark] as const),
   ];
-  return renderFields(fields);
+  return `${renderFields(fields)}${renderTables(monitor, entry)}`;
+}
+
+function renderTables(monitor: string, { id, tables = [] }: Manifest): string {
+  if (tables.length === 0) return '';
+  const rows = tables.map(({ database, table, rows: kept, deleted }) => [
+    database,
+    table,
+    String(kept),
+    String(deleted),
+  ]);
+  const hint = `For the rows, run on ${monitor}: ts lost show ${id} --sql, or --csv TABLE`;
+  return `\n${renderTextTable(['Database', 'Table', 'Rows', 'Deleted'], rows)}\n${printable(hint)}\n`;
 }
 
 function lossText({ lost: { bytes, writes, seconds } }: Manifest): string {

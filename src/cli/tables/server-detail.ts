@@ -26,11 +26,19 @@ function detailLines(group: GroupDocument, server: ServerDocument): readonly (re
     ['Position', server.position === null ? '-' : `${server.position.history}:${server.position.offset}`],
     ['Lag', server.lag_bytes === null ? '-' : `${server.lag_bytes} bytes`],
     ['Link', server.link ?? '-'],
+    ...Object.entries(server.details ?? {}).map(([name, value]) => [labelOf(name), String(value)] as const),
     ['Epoch', String(server.epoch)],
     ['Last contact', formatAge(server.answered_seconds)],
     ['Last changed', formatAge(server.last_changed_seconds)],
     ['Instance', server.instance ?? '-'],
   ];
+}
+
+function labelOf(name: string): string {
+  return name
+    .replaceAll('_', ' ')
+    .replace('wal', 'WAL')
+    .replace(/^./, (first) => first.toUpperCase());
 }
 
 function priorityText(priority: number | null): string {
