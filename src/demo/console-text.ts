@@ -1,20 +1,30 @@
 import { PORTS } from '../local-hosts/free-ports.js';
 import type { Host } from '../local-hosts/cluster.js';
 import type { TourStep } from './tour.js';
+import type { DemoEngine } from './engines.js';
 
 /** What the user can try once everything runs. Commands are complete: they can be copied as they stand. */
-export function invitation({ hosts, master, group }: { hosts: readonly Host[]; master: Host; group: string }): string {
+export function invitation({
+  engine,
+  hosts,
+  master,
+  group,
+}: {
+  engine: DemoEngine;
+  hosts: readonly Host[];
+  master: Host;
+  group: string;
+}): string {
   const { address } = hosts[0] ?? master;
   const others = hosts.filter((host) => host !== master);
   const nextOrder = [...others.slice(0, 1), master, ...others.slice(1)].map((host) => host.address);
   const tries = [
-    [`kill -9 ${master.redis.pid()}`, `kill the master, ${master.address}`],
+    [`kill -9 ${master.server.pid()}`, `kill the master, ${master.address}`],
     [`bin/ts watch --monitor ${address}`, 'the table as it changes; every monitor shows the same'],
     [`bin/ts why --monitor ${address}`, 'why there is a new master, and what would happen next'],
     [`bin/ts history --monitor ${address}`, 'what has happened'],
     [`bin/ts add server ${nextOrder.join(' ')} --monitor ${address}`, `make ${nextOrder[0]} the master`],
-    [`redis-cli -h ${address} -p ${PORTS.resp} SENTINEL GET-MASTER-ADDR-BY-NAME ${group}`, 'ask as clients do'],
-    [`redis-cli -h ${master.address} -p ${PORTS.redis}`, 'talk to the master'],
+    ...engine.tries({ addresses: hosts.map((host) => host.address), master: master.address, group }),
   ] as const;
   const lines = tries.flatMap(([command, meaning]) => [`  # ${meaning}`, `  ${command}`]);
   const page = `The live page: http://${address}:${PORTS.http}/`;

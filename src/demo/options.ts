@@ -7,6 +7,7 @@ export interface DemoOptions {
   readonly wantsHelp: boolean;
   readonly isTour: boolean;
   readonly isJson: boolean;
+  readonly engine: 'redis' | 'postgres';
   readonly dir: string;
   readonly addresses: readonly string[];
   readonly downAfterMs: number;
@@ -15,9 +16,10 @@ export interface DemoOptions {
 /** What `--help` prints. */
 export const DEMO_USAGE = `usage: npm run demo [-- OPTIONS]
 
-Starts three Redis servers and a monitor beside each, all on this machine, and shows what Quorate does with them.
+Starts three servers and a monitor beside each, all on this machine, and shows what Quorate does with them.
 Ctrl-C stops everything and leaves nothing behind.
 
+  --engine NAME  redis (default), or postgres: then the port of the servers is 5432
   --tour         goes through a failover, a return and a planned move by itself, and ends
   --json         with --tour: one JSON document on standard output, and nothing else
   --hosts A,B,C  addresses to use (default 127.0.0.5,127.0.0.6,127.0.0.7); the ports are 6379, 26379 and 8379
@@ -29,9 +31,12 @@ const DEFAULT_ADDRESSES = '127.0.0.5,127.0.0.6,127.0.0.7';
 
 /** Fails with `E_USAGE` for anything that it does not know. */
 export function readDemoOptions({ args, tempDir }: { args: readonly string[]; tempDir: string }): DemoOptions {
-  const { tour = false, json = false, help = false, dir, hosts = DEFAULT_ADDRESSES } = parsed(args);
+  const { tour = false, json = false, help = false, engine = 'redis', dir, hosts = DEFAULT_ADDRESSES } = parsed(args);
   if (json && !tour) throw usageError('--json needs --tour');
+  if (engine !== 'redis' && engine !== 'postgres')
+    throw usageError(`--engine "${engine}" is neither redis nor postgres`);
   return {
+    engine,
     wantsHelp: help,
     isTour: tour,
     isJson: json,
@@ -49,6 +54,7 @@ function parsed(args: readonly string[]) {
         tour: { type: 'boolean' },
         json: { type: 'boolean' },
         help: { type: 'boolean', short: 'h' },
+        engine: { type: 'string' },
         dir: { type: 'string' },
         hosts: { type: 'string' },
       },

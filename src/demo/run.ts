@@ -9,6 +9,7 @@ import { newShow } from './show.js';
 import { DEMO_GROUP, openStage, type Stage } from './stage.js';
 import { runTour, type TourStep } from './tour.js';
 import { tsCommand } from '../local-hosts/ts-command.js';
+import { DEMO_ENGINES } from './engines.js';
 
 /** What the demo needs of the process that it runs in. */
 export interface DemoParts {
@@ -66,7 +67,14 @@ async function tour(parts: DemoParts, { cluster }: Stage, programs: Programs, op
   let reason: string | null = null;
   try {
     const ts = tsCommand({ ...programs, monitors: options.addresses });
-    const wholeTour = runTour({ cluster, group: DEMO_GROUP, ts, timers: parts.timers, onStep });
+    const wholeTour = runTour({
+      cluster,
+      engine: DEMO_ENGINES[options.engine],
+      group: DEMO_GROUP,
+      ts,
+      timers: parts.timers,
+      onStep,
+    });
     await Promise.race([wholeTour, whenAborted(parts.stop).then(() => parts.stop.throwIfAborted())]);
   } catch (error) {
     reason = explained(error);
@@ -86,7 +94,7 @@ async function exhibition(
   const say = (text: string) => parts.out(`${text}\n`);
   const ts = tsCommand({ ...programs, monitors: options.addresses });
   const hasKeys = parts.input.isTTY === true;
-  const show = newShow({ cluster, ts, timers: parts.timers, say, hasKeys });
+  const show = newShow({ cluster, engine: DEMO_ENGINES[options.engine], ts, timers: parts.timers, say, hasKeys });
   await show.begin();
   const unwatch = show.watch();
   await new Promise<void>((resolve) => {

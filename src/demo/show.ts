@@ -1,12 +1,12 @@
 import { AppError } from '../platform/errors.js';
 import type { Timers } from '../platform/timers.js';
 import { agreedTable } from '../local-hosts/agreement.js';
-import type { Cluster, Host } from '../local-hosts/cluster.js';
+import type { Cluster, Host, ServerHandle } from '../local-hosts/cluster.js';
 import { invitation, KEYS_TEXT } from './console-text.js';
 import type { KeyCommand } from './keyboard.js';
 import { DEMO_GROUP } from './stage.js';
-import type { ProcessHandle } from '../local-hosts/process-handle.js';
 import type { TsCommand } from '../local-hosts/ts-command.js';
+import type { DemoEngine } from './engines.js';
 
 /** The demo for a person at a keyboard. */
 export interface Show {
@@ -20,6 +20,7 @@ export interface Show {
 
 export interface ShowParts {
   readonly cluster: Cluster;
+  readonly engine: DemoEngine;
   readonly ts: TsCommand;
   readonly timers: Timers;
   readonly say: (text: string) => void;
@@ -43,7 +44,14 @@ export function newShow(parts: ShowParts): Show {
     begin: async () => {
       await cluster.settle(SETTLE_LIMIT_MS);
       await showTable(parts);
-      say(invitation({ hosts: cluster.hosts, master: await masterHost(cluster), group: DEMO_GROUP }));
+      say(
+        invitation({
+          engine: parts.engine,
+          hosts: cluster.hosts,
+          master: await masterHost(cluster),
+          group: DEMO_GROUP,
+        }),
+      );
       say(hasKeys ? KEYS_TEXT : 'Ctrl-C stops all.');
     },
     watch: () => watchDeaths(parts),
@@ -58,11 +66,9 @@ export function newShow(parts: ShowParts): Show {
 }
 
 function watchDeaths({ cluster, timers, say }: ShowParts): () => void {
-  let dead = new Set<ProcessHandle>();
+  let dead = new Set<ServerHandle>();
   const check = () => {
-    const now = cluster.hosts
-      .flatMap(({ redis, monitor }) => [redis, monitor ?? redis])
-      .filter((one) => !one.isAlive());
+    const now = cluster.hosts.flatMap(({ server, monitor }) => [server, monitor]).filter((one) => !one.isAlive());
     for (const handle of now) if (!dead.has(handle)) say(`${handle.name} has ended.`);
     dead = new Set(now);
     cancel = timers.after(WATCH_EVERY_MS, check);
@@ -78,7 +84,7 @@ async function showTable({ ts, say }: ShowParts): Promise<void> {
 
 async function killMaster({ cluster, say }: ShowParts): Promise<void> {
   const master = await masterHost(cluster);
-  master.redis.kill('SIGKILL');
+  master.server.kill('SIGKILL');
   say(`Killed the master ${master.address}. t shows the table, r starts it again.`);
 }
 

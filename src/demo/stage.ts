@@ -1,10 +1,11 @@
-import { startCluster, type Cluster, type ClusterPlan } from '../local-hosts/cluster.js';
+import type { Cluster, ClusterPlan } from '../local-hosts/cluster.js';
 import { requireFreePorts } from '../local-hosts/free-ports.js';
 import type { DemoOptions } from './options.js';
 import type { Programs } from '../local-hosts/programs.js';
 import { quoratedKind } from '../local-hosts/quorated-kind.js';
 import { claimRunDirectory } from '../local-hosts/run-directory.js';
 import type { Timers } from '../platform/timers.js';
+import { DEMO_ENGINES } from './engines.js';
 
 export const DEMO_GROUP = 'telemetry';
 
@@ -19,6 +20,7 @@ export interface StageParts {
   readonly options: DemoOptions;
   readonly programs: Programs;
   readonly timers: Timers;
+  readonly path: string;
   readonly pid: number;
   /** Ends the start early. */
   readonly stop: AbortSignal;
@@ -26,8 +28,9 @@ export interface StageParts {
 }
 
 /** Checks ports and folder before anything is started; leaves nothing behind when it fails. */
-export async function openStage({ options, programs, timers, pid, stop, say }: StageParts): Promise<Stage> {
+export async function openStage({ options, programs, path, timers, pid, stop, say }: StageParts): Promise<Stage> {
   const { addresses, dir, downAfterMs } = options;
+  const engine = DEMO_ENGINES[options.engine];
   const directory = claimRunDirectory({ dir, owner: { name: 'demo', pid } });
   if (directory.hadStaleRun) say(`Removed the files of a crashed run in ${dir}.`);
   const plan: ClusterPlan = {
@@ -42,9 +45,9 @@ export async function openStage({ options, programs, timers, pid, stop, say }: S
     onStart: (handles) => directory.record(handles.map((handle) => ({ name: handle.name, pid: handle.pid() }))),
   };
   try {
-    await requireFreePorts({ addresses, hint: FREE_PORTS_HINT });
+    await requireFreePorts({ addresses, serverPort: engine.port, hint: FREE_PORTS_HINT });
     say('Starting three servers and three monitors.');
-    const cluster = await startCluster(plan);
+    const cluster = await engine.start(plan, { ...programs, path });
     return {
       cluster,
       close: async () => {

@@ -3,13 +3,10 @@ import type { Timers } from '../platform/timers.js';
 import { agreedTable, type ToldTable } from '../local-hosts/agreement.js';
 import type { Cluster, Host } from '../local-hosts/cluster.js';
 import { waitUntil } from '../local-hosts/deadline.js';
-import { PORTS } from '../local-hosts/free-ports.js';
 import { pause } from '../platform/timers.js';
-import { countLostWrites } from '../local-hosts/writer/lost-writes.js';
-import { roleObstacle } from '../local-hosts/redis-process.js';
 import type { TsCommand } from '../local-hosts/ts-command.js';
 import { countRedirects, longestGapMs, longestWaitMs, within, type Span } from '../local-hosts/writer/write-log.js';
-import type { Writer } from '../local-hosts/writer/writer.js';
+import type { DemoEngine, DemoWriter } from './engines.js';
 
 /** What the acts of the tour work with. */
 export interface Tour {
@@ -17,7 +14,8 @@ export interface Tour {
   readonly hosts: readonly Host[];
   readonly ts: TsCommand;
   readonly timers: Timers;
-  readonly writer: Writer;
+  readonly engine: DemoEngine;
+  readonly writer: DemoWriter;
 }
 
 /** One act: it does its work, says what it measured, and rejects when the result is not as promised. */
@@ -33,8 +31,6 @@ export type Figures = Readonly<Record<string, number | string | Readonly<Record<
 export const ACT_LIMIT_MS = 30_000;
 /** How long the writer runs undisturbed before and after, so that a gap has two ends. */
 export const QUIET_MS = 500;
-/** The keys that the writer writes begin with this. */
-export const KEY_PREFIX = 'tour:';
 
 /** The whole tour, in order. */
 export const ACTS: readonly TourAct[] = [
@@ -48,8 +44,8 @@ export const ACTS: readonly TourAct[] = [
 async function killMaster(tour: Tour): Promise<Figures> {
   const old = await masterHost(tour);
   const fromMs = tour.timers.nowMs();
-  old.redis.kill('SIGKILL');
-  await waitForWrites(tour, 'a new master', (server) => server !== endpointOf(old));
+  old.server.kill('SIGKILL');
+  await waitForWrites(tour, 'a new master', (server) => server !== endpointOf(tour, old));
   const next = await waitForMaster(tour, ({ master }) => master !== old.address);
   await pause(tour.timers, QUIET_MS);
   const span = { fromMs, toMs: tour.timers.nowMs() };
@@ -58,13 +54,14 @@ async function killMaster(tour: Tour): Promise<Figures> {
 }
 
 async function startAgain(tour: Tour): Promise<Figures> {
-  const dead = tour.hosts.find(({ redis }) => !redis.isAlive());
-  if (dead === undefined) throw new AppError('E_NO_REPLICA', 'no server is down');
+  // The tour has killed the first master. An agent may have started it again already.
+  const [dead] = tour.hosts;
+  if (dead === undefined) throw new AppError('E_NO_REPLICA', 'there is no server');
   await tour.cluster.restartDead();
   await tour.cluster.settle(ACT_LIMIT_MS);
   const master = await masterHost(tour);
   const { address } = dead;
-  const obstacle = await roleObstacle({ address, master: master.address });
+  const obstacle = await tour.engine.roleObstacle({ address, master: master.address });
   if (obstacle !== null) throw new AppError('E_NO_REPLICA', obstacle);
   return { replica: address, master: master.address };
 }
@@ -73,7 +70,7 @@ async function restoreOrder(tour: Tour): Promise<Figures> {
   const first = tour.hosts[0] ?? (await masterHost(tour));
   const fromMs = tour.timers.nowMs();
   await tour.ts.run(['add', 'server', ...tour.hosts.map(({ address }) => address)], [0]);
-  await waitForWrites(tour, first.address, (server) => server === endpointOf(first));
+  await waitForWrites(tour, first.address, (server) => server === endpointOf(tour, first));
   await waitForMaster(tour, ({ master }) => master === first.address);
   await pause(tour.timers, QUIET_MS);
   const span = { fromMs, toMs: tour.timers.nowMs() };
@@ -132,13 +129,13 @@ function redirectsIn({ writer }: Tour, span: Span): Readonly<Record<string, numb
 }
 
 /** Also counts writes that were acknowledged shortly before the span: they may not have been copied when it began. */
-function lostIn({ writer }: Tour, { fromMs, toMs }: Span, host: Host): Promise<number> {
+function lostIn({ engine, writer }: Tour, { fromMs, toMs }: Span, host: Host): Promise<number> {
   const writes = within(writer.log, { fromMs: fromMs - QUIET_MS, toMs });
-  return countLostWrites({ server: { address: host.address, port: PORTS.redis }, writes, keyPrefix: KEY_PREFIX });
+  return engine.countLost(host.address, writes);
 }
 
-function endpointOf({ address }: Host): string {
-  return `${address}:${PORTS.redis}`;
+function endpointOf({ engine }: Tour, { address }: Host): string {
+  return `${address}:${engine.port}`;
 }
 
 function rounded<T extends Record<string, number | string>>(figures: T): T {

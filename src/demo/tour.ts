@@ -1,23 +1,14 @@
 import { AppError } from '../platform/errors.js';
 import type { Timers } from '../platform/timers.js';
 import type { Cluster } from '../local-hosts/cluster.js';
-import { PORTS } from '../local-hosts/free-ports.js';
 import { pause } from '../platform/timers.js';
-import {
-  ACT_LIMIT_MS,
-  ACTS,
-  KEY_PREFIX,
-  QUIET_MS,
-  type Figures,
-  type Tour,
-  type TourAct,
-  waitForWrites,
-} from './tour-acts.js';
+import { ACT_LIMIT_MS, ACTS, QUIET_MS, type Figures, type Tour, type TourAct, waitForWrites } from './tour-acts.js';
 import type { TsCommand } from '../local-hosts/ts-command.js';
-import { Writer } from '../local-hosts/writer/writer.js';
+import type { DemoEngine } from './engines.js';
 
 export interface TourParts {
   readonly cluster: Cluster;
+  readonly engine: DemoEngine;
   readonly group: string;
   readonly ts: TsCommand;
   readonly timers: Timers;
@@ -36,13 +27,10 @@ export interface TourStep {
   readonly figures: Figures;
 }
 
-const WRITE_EVERY_MS = 5;
-
 /** Runs every step in order; fails with the step's name and reason when one fails or takes too long. */
 export async function runTour(parts: TourParts): Promise<void> {
-  const { cluster, group, timers } = parts;
-  const monitors = cluster.hosts.map(({ address }) => ({ address, port: PORTS.resp }));
-  const writer = new Writer({ monitors, group, timers, everyMs: WRITE_EVERY_MS, keyPrefix: KEY_PREFIX });
+  const { cluster, engine, group, timers } = parts;
+  const writer = engine.write({ addresses: cluster.hosts.map(({ address }) => address), group, timers });
   try {
     await cluster.settle(ACT_LIMIT_MS);
     const tour = { ...parts, writer, hosts: cluster.hosts };

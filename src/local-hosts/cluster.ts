@@ -26,10 +26,13 @@ export interface ClusterPlan {
   readonly onStart?: (processes: readonly ProcessHandle[]) => void;
 }
 
+/** A server, which may have several processes. */
+export type ServerHandle = Pick<ProcessHandle, 'name' | 'pid' | 'isAlive' | 'kill'>;
+
 /** One address, and the processes that use it. */
 export interface Host {
   readonly address: string;
-  readonly redis: ProcessHandle;
+  readonly server: ServerHandle;
   readonly monitor: ProcessHandle;
   readonly plan: MonitorPlan;
 }
@@ -69,14 +72,15 @@ async function startHosts(plan: ClusterPlan, start: (launch: Launch) => Promise<
   await waitForReplication(plan, servers);
   const hosts: Host[] = [];
   for (const [place, hostPlan] of plans.entries()) {
-    const redis = servers[place];
+    const server = servers[place];
     const monitor = await start(plan.monitor.prepare(hostPlan));
-    if (redis !== undefined) hosts.push({ address: hostPlan.address, redis, monitor, plan: hostPlan });
+    if (server !== undefined) hosts.push({ address: hostPlan.address, server, monitor, plan: hostPlan });
   }
   return hosts;
 }
 
-function monitorPlan(plan: ClusterPlan, address: string): MonitorPlan {
+/** Makes the folder of a host. */
+export function monitorPlan(plan: ClusterPlan, address: string): MonitorPlan {
   const dir = join(plan.dir, address.replaceAll(':', '_'));
   mkdirSync(dir, { recursive: true });
   const { group, addresses, downAfterMs } = plan;
@@ -106,7 +110,8 @@ async function waitForReplication(plan: ClusterPlan, servers: readonly ProcessHa
   await waitUntil({ what: 'replication between the servers', limitMs: 30_000, timers, missing });
 }
 
-function clusterOf(plan: ClusterPlan, processes: readonly ProcessHandle[], hosts: readonly Host[]): Cluster {
+/** The cluster of these hosts. It ends `processes`, and starts them again. */
+export function clusterOf(plan: ClusterPlan, processes: readonly ProcessHandle[], hosts: readonly Host[]): Cluster {
   return {
     hosts,
     settle: (limitMs) => settle(plan, hosts, limitMs),
@@ -134,6 +139,7 @@ function requireAlive(processes: readonly ProcessHandle[]): void {
   if (dead !== undefined) throw new AppError('E_UNREACHABLE', `${dead.name} ended:\n${dead.lastWords()}`);
 }
 
-async function closeAll(processes: readonly ProcessHandle[]): Promise<void> {
+/** Stops them all at the same time. */
+export async function closeAll(processes: readonly ProcessHandle[]): Promise<void> {
   await Promise.all(processes.map((handle) => handle.stop(3000)));
 }

@@ -14,12 +14,16 @@ export interface Endpoint {
 /** Fails with `E_PORT_IN_USE` unless all ports of these hosts are free, and lists those that are not. */
 export async function requireFreePorts({
   addresses,
+  serverPort = PORTS.redis,
   hint,
 }: {
   addresses: readonly string[];
+  serverPort?: number;
   hint: string;
 }): Promise<void> {
-  const endpoints = addresses.flatMap((address) => Object.values(PORTS).map((port) => ({ address, port })));
+  const endpoints = addresses.flatMap((address) =>
+    [serverPort, PORTS.resp, PORTS.http].map((port) => ({ address, port })),
+  );
   const obstacles = await Promise.all(endpoints.map(obstacleAt));
   const found = obstacles.filter((obstacle) => obstacle !== null);
   if (found.length > 0) throw new AppError('E_PORT_IN_USE', `cannot listen: ${found.join(', ')}`, { hint });

@@ -12,10 +12,9 @@ export interface Programs {
   readonly quorated: string;
 }
 
-/** Fails with `E_UNREACHABLE` and the command to run when Redis is not installed. */
-export function findPrograms({ startDir, node, path }: { startDir: string; node: string; path: string }): Programs {
+/** The programs of the checkout that `startDir` is in. */
+export function findPrograms({ startDir, node }: { startDir: string; node: string }): Programs {
   const root = findRoot(startDir);
-  findProgram({ name: 'redis-server', path });
   return { root, node, ts: join(root, 'bin', 'ts'), quorated: join(root, 'bin', 'quorated') };
 }
 

@@ -34,7 +34,6 @@ interface Contestant {
 const programs = findPrograms({
   startDir: import.meta.dirname,
   node: process.execPath,
-  path: process.env['PATH'] ?? '',
 });
 const quorated = quoratedKind({
   ...programs,

@@ -2,10 +2,11 @@ import { expect } from 'chai';
 import { COMMANDS } from '../../src/cli/command-list.js';
 import { invitation } from '../../src/demo/console-text.js';
 import type { Host } from '../../src/local-hosts/cluster.js';
+import { DEMO_ENGINES } from '../../src/demo/engines.js';
 
 describe('what the demo suggests', () => {
-  const hosts = [5, 6, 7].map((n) => ({ address: `127.0.0.${n}`, redis: { pid: () => n } }) as unknown as Host);
-  const text = invitation({ hosts, master: hosts[0] as Host, group: 'demo' });
+  const hosts = [5, 6, 7].map((n) => ({ address: `127.0.0.${n}`, server: { pid: () => n } }) as unknown as Host);
+  const text = invitation({ engine: DEMO_ENGINES.redis, hosts, master: hosts[0] as Host, group: 'demo' });
 
   it('names the live page, and the commands that explain a failover', () => {
     expect(text).to.match(/^The live page: http:\/\/127\.0\.0\.5:\d+\/\n/);

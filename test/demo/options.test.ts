@@ -7,6 +7,7 @@ const read = (...args: string[]) => readDemoOptions({ args, tempDir: '/some wher
 describe('demo options', () => {
   it('have defaults', () => {
     expect(read()).to.deep.equal({
+      engine: 'redis',
       wantsHelp: false,
       isTour: false,
       isJson: false,

@@ -27,7 +27,7 @@ export async function measureAudience(stage: BenchStage): Promise<readonly Sampl
   try {
     await pause(stage.timers, WARM_UP_MS.asked);
     const share = await processorShare(stage, pid);
-    const samples = await measureFault(stage, async (_stage, { redis }) => redis.kill('SIGKILL'));
+    const samples = await measureFault(stage, async (_stage, { server }) => server.kill('SIGKILL'));
     return [
       { metric: 'processor of the monitor, of one core', unit: '%', value: share },
       { metric: 'processor of the monitor before', unit: '%', value: alone },
@@ -47,7 +47,7 @@ export async function measureAudienceElsewhere(stage: BenchStage): Promise<reado
   const audience = startAudience(stage.group, '127.71.0.1');
   try {
     await pause(stage.timers, SPAN_MS);
-    return await measureFault(stage, async (_stage, { redis }) => redis.kill('SIGKILL'));
+    return await measureFault(stage, async (_stage, { server }) => server.kill('SIGKILL'));
   } finally {
     audience.kill('SIGKILL');
   }

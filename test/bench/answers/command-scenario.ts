@@ -7,8 +7,7 @@ const RUNS = 20;
 
 /** Measures the whole process, as an operator starts it on a host. Node alone shows how fast this machine is. */
 export async function measureCommand({ cluster }: BenchStage): Promise<readonly Sample[]> {
-  const path = process.env['PATH'] ?? '';
-  const { node, ts } = findPrograms({ startDir: import.meta.dirname, node: process.execPath, path });
+  const { node, ts } = findPrograms({ startDir: import.meta.dirname, node: process.execPath });
   const config = join(cluster.hosts[0]?.plan.dir ?? '', 'quorate.yaml');
   const measured = Array.from({ length: RUNS }, (): readonly Sample[] => [
     { metric: 'start to end', unit: 'ms', value: durationMs(node, [ts, 'show', 'server', '--config', config]) },

@@ -46,7 +46,7 @@ export async function measurePage({ cluster, group, timers }: BenchStage): Promi
       await visitPage(browser, watched, (each) => shown.push(each));
       samples.push({ metric: 'complete', unit: 'ms', value: (await nextShown()).afterMs });
     }
-    first.redis.kill('SIGKILL');
+    first.server.kill('SIGKILL');
     const { atUnixMs } = await nextShown();
     const value = atUnixMs - (await changedAtUnixMs(watched, group));
     return [...samples, { metric: 'new master on the screen, after the decision', unit: 'ms', value }];

@@ -21,8 +21,8 @@ type CrashPoint = 'crash-after-election' | 'crash-after-promotion';
 
 /** What happens to a master while a client writes all the time. */
 export const FAILOVER_SCENARIOS: readonly Scenario[] = [
-  scenario('kill', 'kill -9 of the master', async (_stage, { redis }) => redis.kill('SIGKILL')),
-  scenario('stop', 'SIGSTOP of the master', async (_stage, { redis }) => redis.kill('SIGSTOP')),
+  scenario('kill', 'kill -9 of the master', async (_stage, { server }) => server.kill('SIGKILL')),
+  scenario('stop', 'SIGSTOP of the master', async (_stage, { server }) => server.kill('SIGSTOP')),
   rare(scenario('leader-election', 'leader dies right after its election', leaderDies('crash-after-election'))),
   rare(scenario('leader-promotion', 'leader dies right after the promotion', leaderDies('crash-after-promotion'))),
   scenario('move', 'planned move of the master', async ({ cluster, moveMaster }, master) => {
@@ -45,7 +45,7 @@ function leaderDies(point: CrashPoint): Fault {
     const { cluster, timers } = stage;
     const candidates = await candidatesOf(stage, master);
     await simulateFailure(stage, candidates, point);
-    master.redis.kill('SIGKILL');
+    master.server.kill('SIGKILL');
     const missing = () => (cluster.hosts.every(({ monitor }) => monitor.isAlive()) ? 'all run' : null);
     await waitUntil({ what: 'the leader to die', limitMs: LIMIT_MS, timers, missing, everyMs: 2 });
     await requireSimulatedCrash(cluster.hosts);

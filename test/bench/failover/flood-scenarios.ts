@@ -36,9 +36,9 @@ async function measureFlood(stage: BenchStage, senders: number): Promise<readonl
   const pid = flooder.pid ?? 0;
   try {
     const beganMs = timers.nowMs();
-    const samples = await measureFault(stage, async (_stage, { redis }) => {
+    const samples = await measureFault(stage, async (_stage, { server }) => {
       await pause(timers, FLOOD_MS);
-      redis.kill('SIGKILL');
+      server.kill('SIGKILL');
     });
     const share = (cpuMs(pid) / (timers.nowMs() - beganMs)) * 100;
     const monitors = cluster.hosts.map(({ monitor }) => residentMb(monitor.pid()));

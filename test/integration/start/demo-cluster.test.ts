@@ -55,7 +55,7 @@ describe('demo cluster', () => {
         await waitUntil({ what, limitMs: 30_000, timers, missing: () => (isWanted() ? null : lastServer()) });
       await waitForWrite('a write at the first master', () => lastServer() === `127.0.43.1:${PORTS.redis}`);
       const fromMs = timers.nowMs();
-      old?.redis.kill('SIGKILL');
+      old?.server.kill('SIGKILL');
       await waitForWrite(
         'a write at another master',
         () => !['none', `127.0.43.1:${PORTS.redis}`].includes(lastServer()),
@@ -75,7 +75,7 @@ describe('demo cluster', () => {
 
   it('leaves no process behind, not even a suspended one', async () => {
     cluster = await start();
-    const processes = cluster.hosts.flatMap(({ redis, monitor }) => [redis, monitor]);
+    const processes = cluster.hosts.flatMap(({ server, monitor }) => [server, monitor]);
     const pids = processes.map((handle) => handle.pid());
     processes[0]?.kill('SIGSTOP');
     await cluster.close();
