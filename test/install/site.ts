@@ -37,8 +37,9 @@ export class InstallSite {
     this.hosts = hosts;
   }
 
-  static async open(): Promise<InstallSite> {
-    const base = await stockDebian();
+  /** `packages`: those that the guide installs, if they are not those for Redis. */
+  static async open(packages?: readonly string[]): Promise<InstallSite> {
+    const base = await stockDebian(packages);
     const life = beginLab();
     try {
       const network = createNetwork(CLIENT_HOST, (n) => `10.0.0.${n + 4}`);

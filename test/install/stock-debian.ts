@@ -14,9 +14,9 @@ const PACKAGES = 'systemd,systemd-sysv,dbus,iproute2,openssh-server,openssh-clie
 const DOWNLOADED = ['redis-server', 'nftables'];
 const BUILD_LIMIT_MS = 600_000;
 
-const FINISH = `set -e
+const finishFor = (downloaded: readonly string[]): string => `set -e
 apt-get -qq update
-apt-get -qq install --download-only -y ${DOWNLOADED.join(' ')}
+apt-get -qq install --download-only -y ${downloaded.join(' ')}
 install -d -m 700 /root/.ssh
 ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
 cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
@@ -24,8 +24,9 @@ printf '%s\n' 'StrictHostKeyChecking no' 'UserKnownHostsFile /dev/null' 'LogLeve
 `;
 
 /** The root directory of a stock Debian 12. Hosts use it read-only, below their own files. */
-export async function stockDebian(): Promise<string> {
-  const recipe = createHash('sha256').update(`${MIRROR} ${PACKAGES} ${FINISH}`).digest('hex').slice(0, 12);
+export async function stockDebian(downloaded: readonly string[] = DOWNLOADED): Promise<string> {
+  const finish = finishFor(downloaded);
+  const recipe = createHash('sha256').update(`${MIRROR} ${PACKAGES} ${finish}`).digest('hex').slice(0, 12);
   const base = join(CACHE, `debian-12-${recipe}`);
   if (existsSync(base)) return base;
   const unfinished = `${base}.${process.pid}`;
@@ -33,7 +34,7 @@ export async function stockDebian(): Promise<string> {
   try {
     const words = ['--variant=minbase', `--include=${PACKAGES}`, 'bookworm', unfinished, MIRROR];
     await runCommand('debootstrap', words, BUILD_LIMIT_MS);
-    writeFileSync(join(unfinished, 'root/finish'), FINISH);
+    writeFileSync(join(unfinished, 'root/finish'), finish);
     await runCommand('chroot', [unfinished, 'sh', '/root/finish'], BUILD_LIMIT_MS);
     renameSync(unfinished, base);
   } finally {

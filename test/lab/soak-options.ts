@@ -1,6 +1,7 @@
 import { parseArgs } from 'node:util';
 
 export interface SoakOptions {
+  readonly engine: 'redis' | 'postgres';
   readonly minutes: number;
   /** The same seed gives the same faults; their effects depend on the machine as well. */
   readonly seed: number;
@@ -12,6 +13,7 @@ export const SOAK_USAGE = `usage: npm run soak [-- OPTIONS]     (as root: it mak
 Random faults, one after the other, on real servers with clients on all sides. Stops by itself and prints what became of
 every write. Exit code 1: two masters took writes, or a write is lost that a master with a majority had acknowledged.
 
+  --engine E    redis (default), or postgres: half of the time asynchronous, half synchronous
   --minutes N   how long (default 10, at most 600)
   --seed N      repeats a sequence of faults
 `;
@@ -20,6 +22,7 @@ export function readSoakOptions(args: readonly string[], anySeed: number): SoakO
   const { values } = parseArgs({
     args: [...args],
     options: {
+      engine: { type: 'string', default: 'redis' },
       minutes: { type: 'string', default: '10' },
       seed: { type: 'string', default: String(anySeed) },
       help: { type: 'boolean', default: false },
@@ -29,5 +32,7 @@ export function readSoakOptions(args: readonly string[], anySeed: number): SoakO
   if (!(minutes > 0 && minutes <= 600)) throw new Error(`--minutes ${values.minutes} is not within 0 and 600`);
   const seed = Number(values.seed);
   if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is not a whole number`);
-  return { minutes, seed, wantsHelp: values.help };
+  const { engine } = values;
+  if (engine !== 'redis' && engine !== 'postgres') throw new Error(`--engine ${engine} is neither redis nor postgres`);
+  return { engine, minutes, seed, wantsHelp: values.help };
 }

@@ -9,6 +9,7 @@ import { randomOf, SOAK_FAULTS } from './soak-faults.js';
 import type { Random, SoakFault } from './soak-faults.js';
 import { readSoakOptions, SOAK_USAGE } from './soak-options.js';
 import type { SoakOptions } from './soak-options.js';
+import { soakPostgres } from './postgres/soak.js';
 
 /** The group must be well within this time after all faults have ended. */
 const SETTLE_LIMIT_MS = 60_000;
@@ -27,6 +28,7 @@ async function main(options: SoakOptions): Promise<number> {
     return obstacle === null ? 0 : 1;
   }
   say(`soak: ${options.minutes} minutes, seed ${options.seed}`);
+  if (options.engine === 'postgres') return soakPostgres(options);
   const lab = await openLab({ program: quoratedProgram() });
   try {
     return await soak(lab, options);

@@ -1,0 +1,70 @@
+import { expect } from 'chai';
+import { APP } from '../../../src/local-hosts/postgres/postgres-host.js';
+import { sharedNowMs } from '../clients/client-plan.js';
+import { tsOn } from './kit/postgres-lab.js';
+import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
+import { agentLogDuring, expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
+
+// The main ways. `npm run test:postgres` has all other faults.
+describe('one PostgreSQL with stock settings, and two empty directories', () => {
+  let lab: PostgresLab;
+  let master: PostgresLabHost;
+  let plan = '';
+  usePostgresLab(
+    {
+      prepare: async ([first]) => {
+        if (first !== undefined) plan = (await tsOn(first, 'check', 'config', `${first.dir}/quorate.yaml`)).stderr;
+      },
+    },
+    (opened, found) => ([lab, master] = [opened, found]),
+  );
+
+  it('become a cluster, as `ts check config` has said before', async () => {
+    for (const part of [
+      'will get the role quorate',
+      'will get wal_log_hints = on',
+      'first lines in',
+      'replication slots',
+    ]) {
+      expect(plan).to.include(part);
+    }
+    expect(master.number).to.equal(1);
+    expect((await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr).to.equal('');
+    expect(await master.server.sql("select rolsuper from pg_roles where rolname = 'quorate'")).to.deep.equal([
+      { rolsuper: 'f' },
+    ]);
+    const verified = await tsOn(master, 'verify');
+    expect([verified.code, verified.stdout.match(/^PASS/gm)?.length], verified.stdout).to.deep.equal([0, 6]);
+    expect((await tsOn(master, 'show', 'server', lab.host(2).address)).stdout).to.match(
+      /Timeline: +1\n[^]*Lag seconds: +\d[^]*Slots: +quorate_/,
+    );
+  });
+
+  it('lose nothing in a planned move, and need no rewind', async () => {
+    await lab.startWriters(master, { isHostile: true });
+    const said = await agentLogDuring(master, async () => {
+      const sinceMs = sharedNowMs();
+      expect((await tsOn(master, 'failover')).code).to.equal(0);
+      await replaced(lab, master, sinceMs);
+      expect((await expectSound(lab)).lost).to.deep.equal([]);
+    });
+    expect(said).not.to.match(/rewound|cloned/);
+  });
+
+  it('replace a master that is cut off, keep its rows, and rewind it', async () => {
+    await lab.startWriters(master, { isHostile: true });
+    const said = await agentLogDuring(master, async () => {
+      await replaced(lab, master, lab.cutOff(master));
+      expect((await expectSound(lab)).lost).to.have.length.above(0);
+    });
+    expect(said).to.include('the server is rewound');
+    const [{ id, tables }] = JSON.parse((await tsOn(master, 'lost', 'list', '--json')).stdout).lost;
+    expect((await tsOn(master, 'lost', 'show', id)).stdout).to.match(
+      new RegExp(`^app +public.writes +${tables[0].rows} +0$`, 'm'),
+    );
+    expect((await tsOn(master, 'lost', 'show', id, '--csv', 'writes')).stdout).to.match(/^client,value\n\w+-\d+,\d+\n/);
+    const statements = (await tsOn(master, 'lost', 'show', id, '--sql')).stdout.replace(/^\\connect.*/, '');
+    const counted = await (await lab.master()).server.sql(`${statements} select count(*) from public.writes`, APP);
+    expect(counted).to.deep.equal([{ count: String(tables[0].rows) }]);
+  });
+});

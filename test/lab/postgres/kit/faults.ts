@@ -1,0 +1,37 @@
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { POSTGRES_PORT } from '../../../../src/local-hosts/postgres/postgres-host.js';
+import { titleOf } from '../../../../src/postgres-agent/server/processes.js';
+import { runTool } from '../../hosts/system-tool.js';
+import type { Files, PostgresLab } from './postgres-lab.js';
+
+/** Kills one process of the server: the first whose title matches, or the postmaster. */
+export function signalOne({ server }: Files, name: NodeJS.Signals, title?: RegExp): void {
+  const pid = server.pids().find((each) => title?.test(titleOf(each)) !== false);
+  if (pid !== undefined) process.kill(pid, name);
+}
+
+/** Makes a firewall drop all packets of other hosts to the server. Its monitor can still be reached. */
+export function closePort(lab: PostgresLab, { number }: Files): void {
+  const inHost = [...lab.network.inside(number), 'nft'];
+  const rule = `iifname "eth0" tcp dport ${POSTGRES_PORT} drop`;
+  runTool(
+    'ip',
+    [...inHost, '-f', '-'],
+    `table inet closed {\n chain input {\n type filter hook input priority 0;\n ${rule}\n }\n}\n`,
+  );
+  lab.untilMended(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
+}
+
+/** Makes each flush of the server slower, also in the processes that it starts later. */
+export function slowDisk(lab: PostgresLab, { server }: Files, delayMs: number): void {
+  const calls = ['-e', 'trace=fsync,fdatasync', '-e', `inject=fsync,fdatasync:delay_enter=${delayMs}ms`];
+  const pids = server.pids().flatMap((pid) => ['-p', String(pid)]);
+  const child = spawn('strace', ['-f', '-qq', '-o', '/dev/null', ...calls, ...pids], { stdio: 'ignore' });
+  lab.untilMended(() => void child.kill());
+}
+
+/** Whether strace has reached the server. */
+export function isTraced({ server }: Files): boolean {
+  return !/^TracerPid:\s+0$/m.test(readFileSync(`/proc/${server.pids()[0]}/status`, 'latin1'));
+}

@@ -1,0 +1,118 @@
+import { expect } from 'chai';
+import { APP, POSTGRES_PORT } from '../../src/local-hosts/postgres/postgres-host.js';
+import { waitFor } from '../kit/wait-for.js';
+import { sharedNowMs } from '../lab/clients/client-plan.js';
+import { closePort, isTraced, signalOne, slowDisk } from '../lab/postgres/kit/faults.js';
+import { CLIENT_HOST, tsOn } from '../lab/postgres/kit/postgres-lab.js';
+import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
+import { expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
+
+describe('a master of PostgreSQL, with a client that tries to get around the fence,', () => {
+  let lab: PostgresLab;
+  let master: PostgresLabHost;
+  usePostgresLab({}, (opened, found) => ([lab, master] = [opened, found]));
+  beforeEach(() => lab.startWriters(master, { isHostile: true }));
+
+  const faults: readonly (readonly [string, () => unknown])[] = [
+    ['all its processes are killed', () => master.server.signal('SIGKILL')],
+    ['only its postmaster is killed', () => signalOne(master, 'SIGKILL')],
+    ['one backend crashes', () => signalOne(master, 'SIGSEGV', / app app /)],
+    ['all its processes hang', () => master.server.signal('SIGSTOP')],
+    ['only its postmaster hangs', () => signalOne(master, 'SIGSTOP')],
+    ['a firewall closes its port', () => closePort(lab, master)],
+    ['its host loses power', () => lab.crash(master)],
+  ];
+  for (const [what, befall] of faults) {
+    it(`is replaced, and comes back as a standby, when ${what}`, async () => {
+      const sinceMs = lab.noteLapse(master);
+      await befall();
+      const { next } = await replaced(lab, master, sinceMs);
+      await expectSound(lab);
+      expect((await lab.master()).name).to.equal(next.name);
+    });
+  }
+
+  it('is replaced when an operator stops it, and stays down until it is started', async () => {
+    const sinceMs = sharedNowMs();
+    await master.server.run(['pg_ctl', 'stop', '-m', 'fast', '-D', master.server.dataDir]);
+    const { next } = await replaced(lab, master, sinceMs);
+    await lab.writers.acknowledged('following', ({ endedMs }) => endedMs > sinceMs + 4000);
+    expect(master.server.pids()).to.deep.equal([]);
+    await master.server.start(master.inside);
+    expect((await expectSound(lab)).lost).to.deep.equal([]);
+    expect((await lab.master()).name).to.equal(next.name);
+  });
+
+  it('is fenced by its agent before it is replaced, when its monitor is dead and its host is cut off', async () => {
+    master.monitor.kill('SIGKILL');
+    await lab.shows(lab.others(master)[0], /unguarded/);
+    const killedMs = sharedNowMs();
+    await lab.writers.acknowledged('beside', ({ endedMs }) => endedMs > killedMs + 7000);
+    await replaced(lab, master, lab.cutOff(master));
+    await expectSound(lab);
+  });
+
+  it('is blocked at its port, when its agent is dead and its host is cut off', async () => {
+    master.agent.kill('SIGKILL');
+    await lab.shows(master, /no agent.*start quorate-postgres/);
+    await replaced(lab, master, lab.cutOff(master));
+    await expectSound(lab);
+  });
+
+  it('goes on with its sessions while its agent is restarted', async () => {
+    await master.agent.stop(3000);
+    await master.agent.restart();
+    const sinceMs = sharedNowMs();
+    await lab.writers.acknowledged('beside', ({ endedMs }) => endedMs > sinceMs + 3000);
+    const { total, acknowledged } = await expectSound(lab);
+    expect([acknowledged, (await lab.master()).name]).to.deep.equal([total, master.name]);
+  });
+
+  it('refuses writes without a majority, answers reads again after a while, and is opened again', async () => {
+    for (const { monitor } of lab.others(master)) monitor.kill('SIGKILL');
+    const isStandby = async () => (await master.server.sql('select pg_is_in_recovery() as is', APP))[0]?.['is'] === 't';
+    await waitFor('reads', isStandby);
+    const sinceMs = sharedNowMs();
+    expect(
+      lab.writers.writes().filter(({ outcome, endedMs }) => outcome === 'acknowledged' && endedMs > sinceMs - 5000),
+    ).to.deep.equal([]);
+    await lab.mend();
+    await lab.writers.acknowledged('following', ({ endedMs }) => endedMs > sinceMs);
+    expect((await expectSound(lab)).lost).to.deep.equal([]);
+  });
+
+  it('is back after a power cut of all hosts', async () => {
+    await Promise.all(lab.hosts.map((host) => lab.crash(host)));
+    const sinceMs = sharedNowMs();
+    await lab.mend();
+    await lab.writers.start('later', {
+      on: CLIENT_HOST,
+      servers: [{ host: (await lab.settle()).address, port: POSTGRES_PORT }],
+    });
+    await lab.writers.acknowledged('later', ({ endedMs }) => endedMs > sinceMs);
+    await expectSound(lab);
+  });
+
+  it('is replaced once, when each flush of the standbys takes 300 ms', async () => {
+    for (const standby of lab.others(master)) slowDisk(lab, standby, 300);
+    await waitFor('slow disks', () => lab.others(master).every(isTraced));
+    const { epoch } = await lab.table(master);
+    // The standbys are behind by some flushes.
+    const sinceMs = lab.noteLapse(master, 2000);
+    master.server.signal('SIGKILL');
+    await replaced(lab, master, sinceMs);
+    await expectSound(lab);
+    expect((await lab.table(master)).epoch).to.equal(epoch + 1);
+  });
+
+  it('is cloned again after it has lost its disk', async () => {
+    const sinceMs = sharedNowMs();
+    await lab.wipe(master);
+    await master.agent.restart();
+    const { next } = await replaced(lab, master, sinceMs);
+    await lab.writers.stop();
+    await lab.settle();
+    await lab.awaitSameRows(next);
+    expect((await tsOn(master, 'verify')).code).to.equal(0);
+  });
+});
