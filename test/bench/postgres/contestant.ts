@@ -1,0 +1,51 @@
+import { PGBOUNCER, POOLED, startPgbouncer } from '../../lab/postgres/kit/pgbouncer.js';
+import { openPostgresLab, tsOn } from '../../lab/postgres/kit/postgres-lab.js';
+import type { Files, PostgresLabOptions } from '../../lab/postgres/kit/postgres-lab.js';
+import type { Writers } from '../../lab/postgres/kit/writers.js';
+import type { Network } from '../../lab/hosts/network.js';
+import type { Address } from '../../../src/endpoint/host-port.js';
+
+/** Three servers under some supervisor. All are well, and the first one is the master. */
+export interface Cluster {
+  readonly hosts: readonly [Files, ...Files[]];
+  readonly network: Network;
+  readonly writers: Writers;
+  /** The pooler that clients use; null if they find the master by themselves. */
+  readonly pooler: Address | null;
+  /** The processes of the supervisor on the first host, by name. */
+  readonly pids: Readonly<Record<string, number>>;
+  /** Gives the role of the master to another server. */
+  move(): Promise<unknown>;
+  /** How many of the lost rows it has kept, once all is well again; null if it keeps none. */
+  countKept(): Promise<number | null>;
+  close(): void;
+}
+
+/** A supervisor with its settings. */
+export interface Contestant {
+  readonly name: string;
+  readonly hasPooler: boolean;
+  open(given: { readonly isPooled: boolean }): Promise<Cluster>;
+}
+
+/** `down_after` is 1 s. */
+export function quorate(name: string, postgres: PostgresLabOptions['postgres']): Contestant {
+  const open: Contestant['open'] = async ({ isPooled }) => {
+    const lab = await openPostgresLab(
+      isPooled ? { ...POOLED, postgres: { ...POOLED.postgres, ...postgres } } : { postgres: { ...postgres } },
+    );
+    const master = await lab.settle();
+    if (isPooled) await startPgbouncer(lab);
+    return {
+      hosts: [master, ...lab.others(master)],
+      network: lab.network,
+      writers: lab.writers,
+      pooler: isPooled ? PGBOUNCER : null,
+      pids: { monitor: master.monitor.pid(), agent: master.agent.pid() },
+      move: () => tsOn(master, 'failover'),
+      countKept: async () => (await lab.report()).lostAndFound,
+      close: lab.close,
+    };
+  };
+  return { name, hasPooler: true, open };
+}
