@@ -2,8 +2,8 @@ import { Histogram } from 'prom-client';
 import type { Registry } from 'prom-client';
 import type { Cancel, Timers } from '../platform/timers.js';
 
-/** Each longer delay is noticed. In ms. */
-const EVERY_MS = 100;
+/** Each longer delay is noticed: no lease is shorter. More samples would be a third of all work at rest. In ms. */
+const EVERY_MS = 500;
 const BUCKETS_SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5];
 
 /** Measures how late a timer runs, because votes and leases would be as late. Returns a function that stops this. */

@@ -97,10 +97,10 @@ describe('the metrics', () => {
   });
 
   it('measure how late timers run', async () => {
-    timers.advance(100);
-    const lateMs = timers.nowMs() + 800;
+    timers.advance(500);
+    const lateMs = timers.nowMs() + 1200;
     timers.nowMs = () => lateMs;
-    timers.advance(100);
+    timers.advance(500);
     const samples = (await scrape()).get('quorate_event_loop_delay_seconds')?.samples;
     const bucket = (le: string) => samples?.find(({ labels }) => labels['le'] === le)?.value;
     expect([bucket('0.001'), bucket('0.5'), bucket('1')]).to.deep.equal([1, 1, 2]);
