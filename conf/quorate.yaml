@@ -122,9 +122,6 @@ groups:
     # How long a planned move may hold back writes. If it takes longer, it is cancelled.
     handover_limit: 2s
 
-    # How long one action on a server (promote, follow) may take until it counts as failed.
-    action_limit: 1s
-
     # How many replicas start to follow a new master at the same time.
     #parallel_syncs: 3                 # default: the number of servers
 
@@ -151,7 +148,7 @@ groups:
 
     # How to log in at the servers; one of password and password_file.
     #auth:
-      #user: quorate                   # default: the server's default user
+      #user: quorate                   # default: the default user of Redis
       #password: "change me"
       #password_file: /etc/quorate/telemetry.password
 
@@ -161,3 +158,40 @@ groups:
       #cert_file: /etc/quorate/monitor.pem
       #key_file: /etc/quorate/monitor.key
       #verify: true
+
+  # A group of PostgreSQL: docs/guide/postgresql.md. It needs auth and postgres, and can have the keys above, too.
+  #- name: orders
+    #engine: postgres
+    #servers: [10.0.0.5:5432, 10.0.0.6:5432, 10.0.0.7:5432]
+
+    # The role of the monitors and the standbys. Quorate creates it; one of password and password_file.
+    #auth:
+      #user: quorate
+      #password: "change me"
+      #password_file: /etc/quorate/orders.password
+
+    # For every engine: how long one action on a server (promote, follow) may take until it counts as failed.
+    #action_limit: 5s                  # default: 5s for postgres, otherwise 1s
+
+    #postgres:
+      # If the data directory is empty, the server is cloned from the master.
+      #data_dir: /var/lib/postgresql/15/main
+      #bin_dir: /usr/lib/postgresql/15/bin
+      #config_file: /etc/postgresql/15/main/postgresql.conf   # default: postgresql.conf in data_dir
+
+      # The command that starts the server. It runs as the user that has started quorate-postgres.
+      #start: [systemctl, start, postgresql@15-main]          # default: pg_ctl, as the owner of data_dir
+
+      # Whether a running server may be restarted for settings that replication needs. A master that Quorate leads never is.
+      #allow_restart: false
+
+      # How many standbys must have a commit on disk before the client hears of it. 0: asynchronous replication.
+      #acknowledgements: 0
+      # While too few standbys are connected for that, commits wait (wait) or go on without them (continue).
+      #when_alone: wait
+
+      # More networks from which the role may log in, besides the addresses of the members.
+      #allow_from: [10.0.1.0/24]
+
+      # PgBouncers that are paused during a planned move. address or address:port (default: 6432).
+      #pgbouncer: [10.0.0.20:6432]
