@@ -48,6 +48,19 @@ describe('the traps of PostgreSQL', () => {
     await expectSound(lab);
   });
 
+  it('the workers of a subscription end with the lease, although they pass no pg_hba.conf', async () => {
+    const subscription = "create subscription feed connection 'host=/nowhere' publication p with (connect = false)";
+    for (const query of [subscription, 'alter subscription feed enable']) await master.server.sql(query, APP);
+    await lab.startWriters(master, { isHostile: false });
+    const [postmaster] = master.server.pids();
+    const { next } = await replaced(lab, master, lab.cutOff(master));
+    expect(master.server.pids()).not.to.include(postmaster);
+    for (const step of ['disable', 'set (slot_name = none)'])
+      await next.server.sql(`alter subscription feed ${step}`, APP);
+    await next.server.sql('drop subscription feed', APP);
+    await expectSound(lab);
+  });
+
   it('two standbys that are promoted from the same place get different timelines, and one is rewound', async () => {
     const [first, second] = lab.others(master);
     await lab.awaitSameRows(master);

@@ -78,6 +78,13 @@ export class Gate {
     await this.dismiss(ending);
   }
 
+  /** Whether background workers may write, such as those of a subscription. They come again, and pass no gate. */
+  async hasWorkers(): Promise<boolean> {
+    const query = `select exists (select from pg_subscription where subenabled) or exists (select from pg_stat_get_activity(null)
+      where datid is not null and backend_type not in ('client backend', 'autovacuum worker', 'parallel worker', 'walsender'))`;
+    return firstValue(await this.#options.sessions.quick().query(query)) === 't';
+  }
+
   /** Ends the sessions that exist now. If the gate is open, later ones stay. */
   async dismiss(ending: Ending): Promise<void> {
     const { dataDir, timers } = this.#options.site;

@@ -106,9 +106,11 @@ export class Writes {
       if (openings !== this.#openings) throw new Error('was opened meanwhile');
       return 'true';
     };
+    const hasWorkers = await gate.hasWorkers();
     demandWanted();
     await gate.close(demandWanted);
     demandWanted();
+    if (hasWorkers) return this.demote(null);
     this.#fenced = { identity: running.identity, sinceMs: site.timers.nowMs() };
   }
 
