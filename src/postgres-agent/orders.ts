@@ -1,6 +1,6 @@
 import type { ServerId } from '../../sentinel/index.js';
 import type { Answer } from '../engines/postgres/agent-link/messages.js';
-import { followedBy, hasReadOwnWal } from '../engines/postgres/sql/facts.js';
+import { followedBy, hasReadOwnWal, isReplaying } from '../engines/postgres/sql/facts.js';
 import type { Facts } from '../engines/postgres/sql/facts.js';
 import { within } from '../platform/limit.js';
 import { pause } from '../platform/timers.js';
@@ -82,6 +82,11 @@ export async function copy(parts: Parts, master: ServerId, { signal, send }: Cal
   let cancel = site.timers.after(PROGRESS_MS, tell);
   try {
     if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
+    // Commits that are replayed after the copy would be rewound without being kept.
+    while (isReplaying(await sessions.facts())) {
+      signal.throwIfAborted();
+      await pause(site.timers, 100);
+    }
     const { own, fork } = await compareOrRefuse(parts, master);
     return await copyLostRows({ site, own, fork, signal, send, onPercent: (value) => void (percent = value) });
   } finally {

@@ -114,3 +114,9 @@ export function isStreaming(facts: Facts): boolean {
 export function hasReadOwnWal({ is_standby, received, startup_wait }: Facts): boolean {
   return !is_standby || received !== null || startup_wait === 'RecoveryRetrieveRetryInterval';
 }
+
+/** Whether a standby has WAL that it is still to replay. The last record that it has received may be incomplete. */
+export function isReplaying({ received, replayed, startup_wait }: Facts): boolean {
+  if (received === null || replayed === null || offsetOf(replayed) >= offsetOf(received)) return false;
+  return startup_wait !== 'RecoveryWalStream' && startup_wait !== 'RecoveryRetrieveRetryInterval';
+}
