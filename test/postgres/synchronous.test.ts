@@ -61,6 +61,13 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     expect((await lab.settle()).name).to.equal(behind.name);
   });
 
+  it('names a role whose commits wait for no standby', async () => {
+    await master.server.sql(`alter role ${APP} set synchronous_commit = off`);
+    const { stderr } = await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`);
+    await master.server.sql(`alter role ${APP} reset synchronous_commit`);
+    expect(stderr).to.include(`synchronous_commit is local or off for: role ${APP}`);
+  });
+
   it('lets commits wait without a standby, and says so', async () => {
     await Promise.all(lab.others(master).map(stopStandby));
     await lab.shows(master, /^no-writes.*refuses writes \(0 of 1 sync replicas\).*when_alone: continue/);

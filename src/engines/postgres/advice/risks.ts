@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { lstatSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Advice } from '../../contract/engine.js';
@@ -12,15 +13,20 @@ import type { Session } from '../sql/session.js';
 /** What would go wrong at or after a failover. `peer` is another server with the same database; null if none answers. */
 export async function risksOf(site: Site, session: Session, peer: ServerId | null): Promise<readonly Advice[]> {
   const found: Advice[] = [];
-  for (const [query, problem, hint] of RISKS) {
+  for (const [query, problem, hint] of site.settings.acknowledgements > 0 ? [...RISKS, UNCONFIRMED_COMMITS] : RISKS) {
     const names = await listOf(session, query);
     if (names.length > 0) found.push({ problem: `${problem}: ${names.join(', ')}`, hint });
   }
+  if (lstatSync(resolve(site.dataDir, 'pg_wal')).isSymbolicLink()) found.push(LINKED_WAL);
   const ofPeer = peer === null ? [] : await missingRules(site, session, peer);
   return [...found, ...(await missingExtensions(site, session)), ...ofPeer, ...(await ofCertificate(site, session))];
 }
 
-const RISKS: readonly (readonly [query: string, problem: string, hint: string])[] = [
+type Risk = readonly [query: string, problem: string, hint: string];
+
+const NO_WAITING = 'local|off|false|no|0';
+
+const RISKS: readonly Risk[] = [
   [
     "select slot_name from pg_replication_slots s where slot_type = 'logical' and to_jsonb(s) ->> 'failover' is distinct from 'true'",
     'has logical slots that a failover would lose',
@@ -41,11 +47,21 @@ const RISKS: readonly (readonly [query: string, problem: string, hint: string])[
     'waits for standbys by names that Quorate does not give them',
     'remove synchronous_standby_names, and set postgres.acknowledgements',
   ],
-  [
-    "select setting from pg_settings where name = 'synchronous_commit' and reset_val in ('off', 'local') and source <> 'client'",
-    'acknowledges commits that no standby has, whatever postgres.acknowledgements says; synchronous_commit is',
-    'set it to on',
-  ],
+];
+
+const LINKED_WAL: Advice = {
+  problem: 'has pg_wal on another disk, but a clone puts it into the data directory',
+  hint: 'leave room for it there, and move it again after a clone',
+};
+
+/** The own session has its own value, so the files and the settings of roles and databases are read. */
+const UNCONFIRMED_COMMITS: Risk = [
+  `select sourcefile from pg_file_settings where name = 'synchronous_commit' and applied and setting ~* '^(${NO_WAITING})$'
+   union select concat_ws(' in ', 'role ' || nullif(setrole, 0)::regrole, 'database ' || datname)
+   from pg_db_role_setting left join pg_database d on d.oid = setdatabase, unnest(setconfig) as each
+   where each ~* '^synchronous_commit=(${NO_WAITING})$'`,
+  'acknowledges commits that no standby has, because synchronous_commit is local or off for',
+  'set it to on there; otherwise postgres.acknowledgements does not protect these commits',
 ];
 
 /** The catalog of a standby is that of its master, but the files of an extension are not copied. */
