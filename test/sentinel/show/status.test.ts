@@ -54,6 +54,12 @@ describe('the status of a server', () => {
     ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
     ['unguarded', 5, () => Lab.well({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true })],
     ['degraded, no further failure allowed', 5, () => settled().see(6, reportOf('replica', linkDown))],
+    ['sync lost', 5, () => Lab.well().see(5, reportOf('master', { shortage: { linked: 0, needed: 1, isSync: true } }))],
+    ['no agent', 7, () => faulty('no-agent')],
+    ['not ready', 7, () => faulty('not-ready')],
+    ['other cluster', 7, () => faulty('other-cluster')],
+    ['cloning 40 %', 7, () => copying('cloning')],
+    ['rewinding 40 %', 7, () => copying('rewinding')],
     ['suspect (refused)', 6, () => Lab.well().see(6, REFUSED)],
     ['suspect (silent)', 5, () => told({ evidence: 'silent' })],
     ['suspect (loading)', 7, () => Lab.well().see(7, { kind: 'loading' })],
@@ -112,4 +118,9 @@ describe('the status of a server', () => {
 
 function faulty(fault: Fault): Lab {
   return Lab.well({ self: 7 }).see(7, { kind: 'faulty', fault, detail: 'because' });
+}
+
+function copying(way: 'cloning' | 'rewinding'): Lab {
+  const upstream = { ...syncing.upstream, copy: { way, percent: 40 } };
+  return Lab.well({ self: 7 }).see(7, reportOf('replica', { upstream }));
 }
