@@ -5,7 +5,7 @@ import { reasonOf } from '../../engines/postgres/sql/session.js';
 import type { Log } from '../../platform/log.js';
 import { pause } from '../../platform/timers.js';
 import { clearTheWay, fitSettings, startByPgCtl } from './launch.js';
-import { SERVER_PROGRAMS, killAll, signal, worksIn } from './processes.js';
+import { SERVER_PROGRAMS, killAll, processesIn, signal, worksIn } from './processes.js';
 import { readControl } from './run-program.js';
 
 export interface PostmasterOptions {
@@ -67,6 +67,10 @@ export class Postmaster {
     const { site } = this.#options;
     const found = readPidFile(site);
     return found !== null && worksIn(found.pid, site.dataDir, SERVER_PROGRAMS) ? found : null;
+  }
+
+  hasProcesses(): boolean {
+    return processesIn(this.#options.site.dataDir, SERVER_PROGRAMS).length > 0;
   }
 
   /** The server has answered. */
