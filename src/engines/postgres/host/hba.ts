@@ -1,4 +1,5 @@
 import {
+  chmodSync,
   closeSync,
   fsyncSync,
   openSync,
@@ -71,7 +72,9 @@ function blockIn(file: string): string {
 
 function replace(file: string, text: string): void {
   const temporary = `${file}.quorate`;
-  writeFileSync(temporary, text, { encoding: 'latin1', mode: statSync(file).mode });
+  writeFileSync(temporary, text, { encoding: 'latin1', mode: 0o600 });
+  // The umask of the agent would narrow a mode that is given at the creation.
+  chmodSync(temporary, statSync(file).mode);
   withFile(temporary, 'r', fsyncSync);
   renameSync(temporary, file);
 }
