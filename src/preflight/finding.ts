@@ -4,4 +4,6 @@ import type { Issue } from '../config/file/problem.js';
 export interface Finding extends Issue {
   /** Whether it prevents an address from being held here; otherwise it is only a probable mistake. */
   readonly isObstacle: boolean;
+  /** Nothing is wrong: Quorate will make this change itself. */
+  readonly isPlanned?: true;
 }

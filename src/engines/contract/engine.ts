@@ -89,6 +89,8 @@ export interface EngineServer extends WatchedServer {
 export interface Advice {
   readonly problem: string;
   readonly hint: string;
+  /** Nothing is wrong: Quorate will make this change itself. The hint may be empty. */
+  readonly isPlanned?: true;
 }
 
 export interface FollowOptions {

@@ -4,7 +4,7 @@ import type { Io } from '../../terminal/io.js';
 
 /** The result of checking a host for its configuration. */
 export interface HostCheck {
-  /** One line each: `problem: ` or `warning: `, the place in the file, what is wrong, what to do. */
+  /** One line each: `problem: ` or `warning: `, the place in the file, what is wrong, what to do. Or `change: `. */
   readonly lines: readonly string[];
   /** How many lines name a problem that keeps this host from doing what the configuration says. */
   readonly obstacles: number;
@@ -24,6 +24,8 @@ export async function checkHost(io: Io, config: MonitorConfig, file: string): Pr
   const source = parseSource(findings.length === 0 ? '' : readFileSync(file, 'utf8'));
   return {
     lines: findings.map((finding) => {
+      if (finding.isPlanned === true)
+        return `change: this server ${[finding.problem, finding.hint].filter((part) => part !== '').join('; ')}`;
       const { line, column, text } = describeIssue(finding, source);
       return `${finding.isObstacle ? 'problem' : 'warning'}: ${file}:${line}:${column}  ${text}`;
     }),

@@ -87,7 +87,7 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
   const { dataDir } = site;
   const empty = `if you do not need it, stop the server and empty ${dataDir}: then it is cloned`;
   if (contentOf(site) === 'nothing')
-    return [{ problem: `will be cloned from the master, because ${dataDir} is empty`, hint: 'nothing to do' }];
+    return [{ problem: `will be cloned from the master, because ${dataDir} is empty`, hint: '', isPlanned: true }];
   if (contentOf(site) === 'other')
     return [{ problem: `cannot be cloned: ${dataDir} holds no database, but is not empty`, hint: 'empty it' }];
   const others = await systemIdsOf(site, servers);

@@ -9,8 +9,6 @@ import { readerOf } from '../sql/facts.js';
 import { firstValue } from '../sql/session.js';
 import type { Session } from '../sql/session.js';
 
-const BY_AGENT = 'quorate-postgres does that';
-
 /** What the agent will change on a server that runs. */
 export async function planOf(
   site: Site,
@@ -36,13 +34,14 @@ export async function planOf(
     ...(slots.length === 0 ? [] : [`will get the replication slots ${slots.join(', ')}`]),
   ];
   const restart = site.settings.allow_restart
-    ? `${BY_AGENT}, and restarts the server unless it is the master of a table`
-    : 'quorate-postgres writes it; restart the server then, or set postgres.allow_restart';
+    ? 'it is restarted for that, unless Quorate already leads it as the master'
+    : 'restart it afterwards, or set postgres.allow_restart';
   const settings = (await missingSettings(site, session, Math.max(servers.length, voters.length))).map(
     ({ name, value, why, needsRestart }) => ({
       problem: `will get ${name} = ${value} (${why})`,
-      hint: needsRestart ? restart : BY_AGENT,
+      hint: needsRestart ? restart : '',
     }),
   );
-  return [...problems.map((problem) => ({ problem, hint: BY_AGENT })), ...settings];
+  const changes = [...problems.map((problem) => ({ problem, hint: '' })), ...settings];
+  return changes.map((change) => ({ ...change, isPlanned: true }));
 }

@@ -94,6 +94,17 @@ groups:
     );
   });
 
+  it('shows what Quorate will change by itself as a change, not as a warning', async () => {
+    const adviseOn: HostView['adviseOn'] = async () => [
+      { problem: 'will be cloned', hint: '', isPlanned: true },
+      { problem: 'will get a setting', hint: 'restart it', isPlanned: true },
+    ];
+    expect(await check({ adviseOn }, { more: '' })).to.deep.include({
+      exitCode: 0,
+      stderr: 'change: this server will be cloned\nchange: this server will get a setting; restart it\n',
+    });
+  });
+
   it('says that the file is for another host', async () => {
     expect(await check({ ...down, isOwnAddress: () => false })).to.deep.equal({
       exitCode: 0,
