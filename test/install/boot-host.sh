@@ -5,6 +5,17 @@ set -e
 cd "$1"
 mkdir -p over work root cgroup
 mount -t overlay overlay -o "lowerdir=$2,upperdir=over,workdir=work" root
+# Each host needs its own control group. Otherwise systemd takes the processes of another host for those of its units.
+own=$(sed -n 's/^0:://p' /proc/self/cgroup)
+own_v1=$(sed -n 's/^[0-9]*:name=systemd://p' /proc/self/cgroup)
+for parent in "/sys/fs/cgroup$own" "/sys/fs/cgroup/unified$own" "/sys/fs/cgroup/systemd$own_v1"; do
+  [ -e "$parent/cgroup.procs" ] || continue
+  for old in "$parent"/qlab-host-*; do
+    [ -e "/proc/${old##*-}" ] || find "$old" -type d -delete 2>/dev/null || true
+  done
+  mkdir -p "$parent/qlab-host-$$"
+  echo $$ > "$parent/qlab-host-$$/cgroup.procs"
+done
 # The interfaces in /sys are those of the network in which it was mounted.
 mount --rbind /sys/fs/cgroup cgroup
 mount -t sysfs sysfs /sys
