@@ -15,6 +15,8 @@ export interface DebianHost {
   attempt(script: string): Promise<{ readonly code: number | null; readonly output: string }>;
   /** Cuts the power of the host, and restores it. Resolves when the host is up again. */
   cutPower(): Promise<void>;
+  /** Shuts the host down in order, and boots it. Resolves when it is up again. */
+  reboot(): Promise<void>;
 }
 
 export interface DebianHostOptions {
@@ -49,6 +51,11 @@ export async function bootHost(options: DebianHostOptions): Promise<DebianHost> 
     },
     cutPower: async () => {
       process.kill(running.init, 'SIGKILL');
+      await running.ended;
+      running = await boot(options);
+    },
+    reboot: async () => {
+      await attempt('systemctl poweroff');
       await running.ended;
       running = await boot(options);
     },

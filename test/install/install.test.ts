@@ -61,7 +61,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   it('give their services no more rights than the guide says', async () => {
     const units = [...readText('docs/guide/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
-    expect(units).to.have.length(4);
+    expect(units).to.have.length(5);
     for (const [, unit = '', exposure] of units) {
       const output = await site.host('10.0.0.5').run(`systemd-analyze security --no-pager ${unit} | tail -1`);
       expect(output).to.include(`: ${exposure} OK`);
@@ -70,6 +70,13 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect(
       await site.host('10.0.0.5').run('grep CapBnd /proc/$(systemctl show --property=MainPID --value quorated)/status'),
     ).to.match(/\t0+\n/);
+  });
+
+  it('run no agent for PostgreSQL, and its unit has not failed', async () => {
+    for (const host of site.hosts) {
+      const state = await host.run('systemctl show --value --property=ActiveState,Result,NRestarts quorate-postgres');
+      expect(state.trim().split('\n')).to.have.members(['inactive', 'success', '0']);
+    }
   });
 
   // Debian restarts Redis after 0.1 s. So the second and third time the former master is a replica that still copies.

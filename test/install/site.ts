@@ -60,14 +60,16 @@ export class InstallSite {
     return host;
   }
 
-  /** Runs the commands of a page, in order. */
-  async follow(page: string): Promise<void> {
+  /** Runs the commands of a page, in order. @returns their output */
+  async follow(page: string): Promise<string> {
+    const outputs: string[] = [];
     for (const { on, script, isInTurn } of guideSteps(page, ADDRESSES)) {
       if (on === 'checkout') await this.#pack(script);
-      else if (isInTurn) for (const address of on) await this.host(address).run(script);
-      else await Promise.all(on.map((address) => this.host(address).run(script)));
+      else if (isInTurn) for (const address of on) outputs.push(await this.host(address).run(script));
+      else outputs.push(...(await Promise.all(on.map((address) => this.host(address).run(script)))));
       if (script.includes('quorated')) await this.settle();
     }
+    return outputs.join('');
   }
 
   /** Waits until `ts show server` finds nothing wrong, on every host. */

@@ -1,0 +1,190 @@
+import { expect } from 'chai';
+import type { DebianHost } from '../install/debian-host.js';
+import { InstallSite } from '../install/site.js';
+import { waitFor } from '../kit/wait-for.js';
+import { requireLab } from '../lab/hosts/permission.js';
+
+const GUIDE = 'docs/guide/postgresql.md';
+const HOOK_LIMIT_MS = 900_000;
+const SETTLE_LIMIT_MS = 90_000;
+const DATA = '/var/lib/postgresql/15/main';
+const PID = `$(head -1 ${DATA}/postmaster.pid)`;
+const ANY_MASTER = 'host=10.0.0.5,10.0.0.6,10.0.0.7 target_session_attrs=read-write';
+const COUNT = "select count(*) from orders where item like 'item %'";
+
+/** The rows of the guide's table: what `start` is, and in which unit the server then runs. */
+const STARTS = [
+  { address: '10.0.0.5', start: "[pg_ctlcluster, '15', main, start]", unit: 'postgresql@15-main' },
+  { address: '10.0.0.6', start: '[/usr/local/sbin/start-postgres]', unit: 'quorate-postgres' },
+  { address: '10.0.0.7', start: null, unit: 'quorate-postgres' },
+];
+/** It stays in the foreground, unlike the other commands. */
+const OWN_COMMAND = `#!/bin/sh
+exec setpriv --reuid=postgres --regid=postgres --init-groups \\
+  /usr/lib/postgresql/15/bin/postgres -D ${DATA} --config-file=/etc/postgresql/15/main/postgresql.conf`;
+
+describe('three stock Debian hosts, installed as the guide for PostgreSQL says', function () {
+  this.timeout(300_000);
+  let site: InstallSite;
+  let plan: string;
+  let isSupervised = true;
+
+  before(async function () {
+    requireLab(this);
+    this.timeout(HOOK_LIMIT_MS);
+    site = await InstallSite.open(['postgresql', 'pgbouncer', 'nftables']);
+    plan = await site.follow(`${GUIDE}#Install`);
+  });
+  after(() => site?.close());
+  afterEach(() => (isSupervised ? settle() : undefined));
+
+  const settle = () => site.settle(SETTLE_LIMIT_MS);
+  const sql = async (to: string, statement: string): Promise<string> =>
+    (await site.host('10.0.0.7').run(`psql -qAt '${to} user=app connect_timeout=5' -c "${statement}"`)).trim();
+  const master = async (): Promise<DebianHost> => site.host(await sql(ANY_MASTER, 'select host(inet_server_addr())'));
+
+  async function awaitOtherThan(old: DebianHost): Promise<void> {
+    await waitFor('another master', async () => (await master().catch(() => old)) !== old, 60_000);
+  }
+
+  async function moveTo({ address }: Pick<DebianHost, 'address'>): Promise<void> {
+    const others = site.hosts.map((host) => host.address).filter((each) => each !== address);
+    await site.host(address).run(`ts add server ${address} ${others.join(' ')}`);
+    await settle();
+  }
+
+  it('are told what will be changed, and then become a cluster with the data of the first', async () => {
+    expect(plan).to.include('change: this server will get the role quorate');
+    expect(plan.match(/change: this server will be cloned/g)).to.have.length(2);
+    expect(plan).to.not.match(/^warning: \/etc\/quorate/m);
+    expect((await site.follow(`${GUIDE}#Start`)).match(/^PASS/gm)).to.have.length(6);
+    for (const host of site.hosts) {
+      expect(await sql(`host=${host.address}`, COUNT)).to.equal('100000');
+      expect(await host.run('ts check config /etc/quorate/quorate.yaml')).to.match(/^\S+ is right: [^\n]*\n$/);
+      expect(await host.run('stat -c %a /etc/postgresql/15/main/pg_hba.conf')).to.equal('640\n');
+    }
+  });
+
+  it('move the master as planned', async () => {
+    await site.follow(`${GUIDE}#A planned move`);
+    expect((await master()).address).to.equal('10.0.0.6');
+  });
+
+  it('replace a master that is killed, and take it back as a standby', async () => {
+    await site.follow(`${GUIDE}#The first failover`);
+    expect((await master()).address).to.not.equal('10.0.0.6');
+    expect(await site.host('10.0.0.6').run('systemctl is-active postgresql@15-main')).to.equal('active\n');
+  });
+
+  it('keep the rows that only an old master has, and rewind it', async () => {
+    const old = await master();
+    await old.run(`nft 'table ip cut { chain out { type filter hook output priority 0; oif eth0 tcp sport 5432 drop; }; }'
+      psql 'host=${old.address} user=app' -c "insert into orders (item) values ('alone')"
+      kill -KILL ${PID}`);
+    await awaitOtherThan(old);
+    await old.run('nft delete table ip cut');
+    await settle();
+    const [id = 'none'] = /^\d{8}T\S+/m.exec(await old.run('ts lost list')) ?? [];
+    expect(await old.run(`ts lost show ${id}`)).to.match(/^app +public\.orders +1 /m);
+    expect(await old.run(`ts lost show ${id} --csv orders`)).to.match(/^id,item\n\d+,alone\n$/);
+    expect(await old.run('journalctl -u quorate-postgres -o cat')).to.include('the server is rewound');
+    await (await master()).run(
+      `cd / && runuser -u postgres -- psql <<'END'\n${await old.run(`ts lost show ${id} --sql`)}END`,
+    );
+    expect(await sql(ANY_MASTER, "select count(*) from orders where item = 'alone'")).to.equal('1');
+    await sql(ANY_MASTER, "select setval('orders_id_seq', max(id)) from orders");
+  });
+
+  it('end a master that hangs', async () => {
+    const old = await master();
+    await old.run(`kill -STOP ${PID} $(cat /proc/${PID}/task/*/children)`);
+    await awaitOtherThan(old);
+  });
+
+  it('leave the server alone when the agent is restarted or killed', async () => {
+    const host = await master();
+    const pid = await host.run(`echo ${PID}`);
+    for (const command of ['restart', 'kill --kill-whom=main --signal=KILL']) {
+      await host.run(`systemctl ${command} quorate-postgres && sleep 3`);
+      await settle();
+    }
+    expect(await master()).to.equal(host);
+    expect(await host.run(`echo ${PID}`)).to.equal(pid);
+  });
+
+  it('keep a standby down that the operator has stopped, and clone it when its directory is emptied', async () => {
+    const host = site.host((await master()).address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    await host.run(`systemctl stop postgresql@15-main && sleep 4 && test ! -e ${DATA}/postmaster.pid`);
+    await host.run(`find ${DATA} -mindepth 1 -delete`);
+    await settle();
+    expect(await sql(`host=${host.address}`, COUNT)).to.equal('100000');
+  });
+
+  it('serve clients by a list of hosts, by a virtual address, and through PgBouncer without an error in a move', async () => {
+    await site.follow(`${GUIDE}#Clients`);
+    const client = site.host('10.0.0.7');
+    await client.run(`echo "insert into orders (item) values ('pooled')" > write.sql`);
+    const old = await master();
+    const writes = client.run('pgbench -n -f write.sql -R 20 -T 10 -h 10.0.0.7 -p 6432 -U app app');
+    await Promise.all([writes, old.run('sleep 2 && ts failover')]);
+    await settle();
+    expect(await master()).to.not.equal(old);
+    expect(await sql('host=10.0.0.100', 'select pg_is_in_recovery()')).to.equal('f');
+  });
+
+  it('replicate synchronously when they are told so', async () => {
+    await site.follow(`${GUIDE}#Synchronous replication`);
+    await waitFor('the setting', async () =>
+      (await sql(ANY_MASTER, 'show synchronous_standby_names')).startsWith('ANY 1 '),
+    );
+  });
+
+  it('recover from a reboot of the master', async () => {
+    await (await master()).reboot();
+  });
+
+  it('recover from a power cut of all hosts, with every commit', async () => {
+    await sql(ANY_MASTER, "insert into orders (item) values ('last')");
+    await Promise.all(site.hosts.map((host) => host.cutPower()));
+    await settle();
+    expect(await sql(ANY_MASTER, "select count(*) from orders where item = 'last'")).to.equal('1');
+  });
+
+  for (const { address, start, unit } of STARTS) {
+    it(`start a server by ${start ?? 'pg_ctl'}: after a crash, after a move, and at a boot`, async () => {
+      const host = site.host(address);
+      await host.run(`echo '${OWN_COMMAND}' > /usr/local/sbin/start-postgres && chmod +x /usr/local/sbin/start-postgres
+        sed -i "${start === null ? '/ start: /d' : `s| start: .*| start: ${start}|`}" /etc/quorate/quorate.yaml
+        echo ${unit === 'quorate-postgres' ? 'manual' : 'auto'} > /etc/postgresql/15/main/start.conf
+        systemctl restart quorate-postgres && sleep 3`);
+      await settle();
+      await host.run(`kill -KILL ${PID} && sleep 2`);
+      await settle();
+      await moveTo(host);
+      await host.run('ts failover');
+      await settle();
+      const pid = await host.run(`echo ${PID}`);
+      await host.run('systemctl restart quorate-postgres && sleep 3');
+      await settle();
+      expect(await host.run(`echo ${PID}`)).to.equal(pid);
+      await host.reboot();
+      await settle();
+      expect(await host.run(`cat /proc/${PID}/cgroup`)).to.include(`/${unit}.service`);
+    });
+  }
+
+  it('have logged no defect, and no start that has failed', async () => {
+    for (const host of site.hosts) {
+      const log = await host.run('journalctl -u quorated -u quorate-postgres -o cat');
+      expect(log.match(/^.*(?:defect: please report this|the server does not start).*$/gm)).to.equal(null);
+    }
+  });
+
+  it('keep their master when Quorate is switched off as the guide says', async () => {
+    await moveTo({ address: '10.0.0.5' });
+    isSupervised = false;
+    for (const host of site.hosts) await host.run('systemctl disable --now quorated quorate-postgres && sleep 5');
+    await site.host('10.0.0.5').run(`rm ${DATA}/standby.signal && systemctl restart postgresql@15-main`);
+    await sql('host=10.0.0.5', "insert into orders (item) values ('without')");
+  });
+});
