@@ -1,0 +1,149 @@
+import { appendFileSync, chownSync, copyFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { APP, GROUP_PASSWORD } from '../../src/local-hosts/postgres/postgres-host.js';
+import { answered } from '../contract/engine-contract.js';
+import { makeCertificates } from '../kit/certificates.js';
+import type { Certificates } from '../kit/certificates.js';
+import { freshHost } from '../kit/servers/loopback.js';
+import { waitFor } from '../kit/wait-for.js';
+import { useAgentGroups } from './kit/agent-group.js';
+import type { AgentHost } from './kit/agent-host.js';
+
+const DONE = { kind: 'done' };
+
+async function promote(host: AgentHost): Promise<void> {
+  expect([await host.ask({ kind: 'promote' }), await host.ask({ kind: 'unfence' })]).to.deep.equal([DONE, DONE]);
+}
+
+/** Lets both take a write, and then rewinds the former master. */
+async function forkAndRewind(master: AgentHost, standby: AgentHost): Promise<void> {
+  const follow = (mayDiscard: boolean) => master.ask({ kind: 'follow', master: standby.id, mayDiscard });
+  await promote(standby);
+  expect([await master.write('lost'), await standby.write('kept')]).to.deep.equal([true, true]);
+  await master.restart();
+  expect(await follow(false)).to.deep.equal({ kind: 'failed', reason: `has WAL that ${standby.id} lacks` });
+  expect(await master.has('lost')).to.equal(true);
+  expect(await follow(true)).to.deep.equal(DONE);
+  await waitFor('the write of the new master', () => master.has('kept'));
+  expect(await master.has('lost')).to.equal(false);
+  expect(master.agentLog()).to.include('the server is rewound');
+}
+
+describe('the agent', () => {
+  const groupOf = useAgentGroups();
+
+  it('makes a standby follow a promoted one, and does nothing the second time', async () => {
+    const group = groupOf();
+    const [master, second] = await group.startPair();
+    const third = await group.beginClone(group.hosts[2], master);
+    await third.answers();
+    const follow = () => third.ask({ kind: 'follow', master: second.id, mayDiscard: false });
+    expect(await follow()).to.deep.equal(DONE);
+    await master.close();
+    await promote(second);
+    await second.write('new');
+    await waitFor('the write', () => third.has('new'));
+    const pids = third.files.pids();
+    expect(await follow()).to.deep.equal(DONE);
+    expect(third.files.pids()[0]).to.equal(pids[0]);
+  });
+
+  it('undoes the writes of a former master only when it may, and shows the password nowhere', async () => {
+    const [master, standby] = await groupOf({ lines: ['log_statement = all'] }).startPair();
+    await forkAndRewind(master, standby);
+    for (const host of [master, standby]) {
+      const files = [host.files.logFile, join(host.files.dataDir, 'postgresql.auto.conf')];
+      expect(host.agentLog() + files.map((file) => readFileSync(file, 'utf8')).join()).to.not.include(GROUP_PASSWORD);
+    }
+  });
+
+  it('kills all processes of a server that hangs', async () => {
+    const master = await groupOf().startMaster();
+    await master.kill('SIGSTOP');
+    expect(await master.ask({ kind: 'stop' })).to.deep.equal(DONE);
+    expect(master.files.pids()).to.deep.equal([]);
+  });
+
+  it('fences clients that use the role of the group, too', async () => {
+    const master = await groupOf().startMaster();
+    await master.files.sql(`create database ${APP}`);
+    const session = master.connect('quorate', APP);
+    await session.ready;
+    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    const outcome = await session.query('select txid_current()').then(() => 'it writes', String);
+    session.close();
+    expect(outcome).to.not.equal('it writes');
+  });
+
+  it('fences a server with a rule for TLS that it does not use', async () => {
+    const master = await groupOf().startMaster();
+    appendFileSync(master.files.hbaFile, 'hostssl all all all scram-sha-256\n');
+    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.write('fenced')).to.equal(false);
+  });
+
+  it('calls a crashed master fenced while it recovers, so that nobody kills it for being slow', async () => {
+    const master = await groupOf({ lines: ["restore_command = 'sleep 3; false'"] }).startMaster();
+    await master.kill('SIGKILL');
+    await waitFor('the next start', () => master.files.pids().length > 1);
+    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+  });
+
+  it('fences a server that the agent before it has left in the middle of its promotion', async () => {
+    const [, standby] = await groupOf({ lines: ["recovery_end_command = 'sleep 1'"] }).startPair();
+    await standby.ask({ kind: 'promote' });
+    const opening = standby.ask({ kind: 'unfence' });
+    await waitFor('the promotion', () => readFileSync(standby.files.logFile, 'utf8').includes('selected new timeline'));
+    await standby.killAgent();
+    expect((await opening).kind).to.equal('absent');
+    await standby.startAgent();
+    expect(await standby.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    await waitFor('its end', async () => (await standby.files.sql('select where pg_is_in_recovery()')).length === 0);
+    expect(await standby.write('fenced')).to.equal(false);
+    // PostgreSQL has removed standby.signal after the fence.
+    await standby.restart();
+    expect(await standby.files.sql('select where pg_is_in_recovery()')).to.have.length(1);
+    expect(await standby.ask({ kind: 'unfence' })).to.deep.equal(DONE);
+    expect(await standby.write('opened')).to.equal(true);
+  });
+});
+
+describe('PostgreSQL with tls', () => {
+  const groupOf = useAgentGroups();
+  const addresses = [freshHost(), freshHost(), freshHost()] as const;
+  let certificates: Certificates;
+  before(async () => (certificates = await makeCertificates(addresses.slice(0, 2))));
+  after(() => certificates.remove());
+
+  function tlsGroup() {
+    const lines = ['ssl = on', "ssl_cert_file = '../cert.pem'", "ssl_key_file = '../key.pem'"];
+    const group = groupOf({ lines, group: { tls: { ca_file: certificates.files.ca } } }, addresses);
+    for (const { files } of group.hosts) {
+      for (const name of ['cert', 'key'] as const) {
+        copyFileSync(certificates.files[name], join(files.home, `${name}.pem`));
+        chownSync(join(files.home, `${name}.pem`), files.owner.uid, files.owner.gid);
+      }
+    }
+    return group;
+  }
+
+  it('is probed, cloned, followed and rewound through TLS', async () => {
+    const [master, standby] = await tlsGroup().startPair();
+    const far = standby.attach(master.id);
+    expect(answered(await far.probe(5000)).replicas).to.deep.equal([standby.id]);
+    const ours = "select distinct ssl from pg_stat_ssl join pg_stat_activity using (pid) where usename = 'quorate'";
+    expect(await master.files.sql(ours).finally(() => far.close())).to.deep.equal([{ ssl: 't' }]);
+    await forkAndRewind(master, standby);
+  });
+
+  it('is faulty, not down, if its certificate is not valid for its address', async () => {
+    const group = tlsGroup();
+    const third = await group.beginClone(group.hosts[2], await group.startMaster());
+    await waitFor('the start', () => third.files.sql('select').then(() => true));
+    const far = group.hosts[0].attach(third.id);
+    const result = await far.probe(5000).finally(() => far.close());
+    expect(result).to.deep.include({ kind: 'faulty', fault: 'not-ready' });
+    expect(JSON.stringify(result)).to.include('altnames');
+  });
+});
