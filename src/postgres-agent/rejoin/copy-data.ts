@@ -26,6 +26,27 @@ export function adoptionFile({ workDir }: Site): string {
   return join(workDir, 'system-id');
 }
 
+/** Whether the data directory holds the database of the group. The agent changes nothing of any other. */
+export function isAdopted(site: Site): boolean {
+  try {
+    return contentOf(site) === 'database' && readOrEmpty(adoptionFile(site)) === systemIdOf(site);
+  } catch {
+    // Somebody is filling or emptying the directory.
+    return false;
+  }
+}
+
+/** Whether the data are half rewound or given up. The marker does not count for a database that came later. */
+export function isUnusable(site: Site): boolean {
+  return existsSync(unusableMarker(site)) && isAdopted(site);
+}
+
+/** Throws if somebody has put files into the data directory since the job began. `hadData`: those of the group. */
+export function demandReplaceable(site: Site, hadData: boolean): void {
+  if (contentOf(site) !== 'nothing' && !(hadData && isAdopted(site)))
+    throw new Error(`somebody has put other files into ${site.dataDir}`);
+}
+
 /** Saves the settings of this host, and marks the data as unusable. */
 export async function giveUpData(site: Site): Promise<void> {
   if (existsSync(unusableMarker(site))) return;
@@ -55,7 +76,7 @@ export async function rewind(transfer: Transfer): Promise<void> {
 }
 
 /** Copies everything beside the data directory. Only a copy that is whole takes its place. */
-export async function clone(transfer: Transfer): Promise<void> {
+export async function clone(transfer: Transfer, hadData: boolean): Promise<void> {
   const { site, master } = transfer;
   const copy = { ...site, dataDir: join(site.workDir, 'clone') };
   const old = join(site.workDir, 'old');
@@ -66,8 +87,10 @@ export async function clone(transfer: Transfer): Promise<void> {
   const options = ['--progress', '--checkpoint=fast', '--no-manifest', '--no-password', '--slot', slotOf(site.server)];
   await runProgram(site, ['pg_basebackup', ...options, '-D', copy.dataDir, '-d', conninfoTo(site, master)], transfer);
   await makeStandby(transfer, copy);
+  if (!wasEmpty) await rm(old, { recursive: true, force: true });
+  demandReplaceable(site, hadData);
   await replaceFile(adoptionFile(site), systemIdOf(copy));
-  if (!wasEmpty) await rm(old, { recursive: true, force: true }).then(() => rename(site.dataDir, old));
+  if (!wasEmpty) await rename(site.dataDir, old);
   // This fails if somebody has put files there meanwhile.
   else if (existsSync(site.dataDir)) await rmdir(site.dataDir);
   await rename(copy.dataDir, site.dataDir);

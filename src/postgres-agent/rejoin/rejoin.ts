@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import type { CopyProgress, ServerId } from '../../../sentinel/index.js';
 import { contentOf } from '../../engines/postgres/host/data-directory.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
@@ -11,7 +10,7 @@ import { oneByOne } from '../../platform/one-by-one.js';
 import { pause } from '../../platform/timers.js';
 import type { Postmaster } from '../server/postmaster.js';
 import { readControl } from '../server/run-program.js';
-import { clone, giveUpData, rewind, unusableMarker } from './copy-data.js';
+import { clone, demandReplaceable, giveUpData, isAdopted, isUnusable, rewind } from './copy-data.js';
 import type { Transfer } from './copy-data.js';
 import { Placeholder } from './placeholder.js';
 import { fitSettings } from '../server/launch.js';
@@ -48,7 +47,7 @@ export class Rejoin {
   /** Whether the server cannot run: it has no data, or they are being replaced. */
   lacksData(): boolean {
     const { site } = this.#options;
-    return this.#job !== null || contentOf(site) === 'nothing' || existsSync(unusableMarker(site));
+    return this.#job !== null || contentOf(site) === 'nothing' || isUnusable(site);
   }
 
   /** Keeps a server without usable data down, and answers in its place. */
@@ -62,7 +61,7 @@ export class Rejoin {
   follow(master: ServerId): void {
     const { site } = this.#options;
     if (this.#job?.copy.master === master) return;
-    if (contentOf(site) === 'database' && !existsSync(unusableMarker(site))) this.#job?.control.abort();
+    if (contentOf(site) !== 'nothing' && !isUnusable(site)) this.#job?.control.abort();
     else this.begin(master, 'cloning', null);
   }
 
@@ -77,14 +76,15 @@ export class Rejoin {
         log.warn({ master, reason: reasonOf(error) }, 'the copy is given up'),
       );
       // If this fails, the start does, too, and tells why.
-      if (this.#job === job) await fitSettings(site).catch(() => undefined);
+      if (this.#job === job && isAdopted(site)) await fitSettings(site).catch(() => undefined);
       if (this.#job !== job) return;
       this.#job = null;
       this.failure = null;
       this.endedAtMs = site.timers.nowMs();
       if (this.lacksData()) return;
       this.#placeholder.close();
-      postmaster.start();
+      if (isAdopted(site)) postmaster.start();
+      else postmaster.release();
     });
   }
 
@@ -98,6 +98,7 @@ export class Rejoin {
     const { master } = job.copy;
     const onPercent = (percent: number): void => void (job.copy = { ...job.copy, percent });
     const transfer = { site, master, signal: job.control.signal, onPercent };
+    const hadData = isAdopted(site);
     await postmaster.stop();
     this.#placeholder.open();
     if (timeline !== null) {
@@ -110,13 +111,12 @@ export class Rejoin {
       if (failure === null) return log.info({ master }, 'the server is rewound');
       log.warn({ master, reason: failure }, 'the server cannot be rewound, so it is cloned');
     }
+    const cloning = { ...transfer, onPercent: (percent: number) => this.#noteProgress(job, percent) };
     for (let retryMs = 250; ; retryMs = Math.min(MOST_RETRY_MS, 2 * retryMs)) {
       job.control.signal.throwIfAborted();
+      demandReplaceable(site, hadData);
       job.copy = { master, way: 'cloning', percent: 0 };
-      const failure = await clone({ ...transfer, onPercent: (percent) => this.#noteProgress(job, percent) }).then(
-        () => null,
-        reasonOf,
-      );
+      const failure = await clone(cloning, hadData).then(() => null, reasonOf);
       if (failure === null) return log.info({ master }, 'the server is cloned');
       log.warn({ master, reason: failure }, 'the clone has failed');
       // The first failures are normal: the master may not have made the slot yet.

@@ -130,6 +130,11 @@ export class Postmaster {
     await this.kill();
   }
 
+  /** Ends a `stop` without a start. The server is started when it has the data of the group again. */
+  release(): void {
+    this.#state = { kind: 'down', startAtMs: 0, isWanted: true };
+  }
+
   /** Resolves when no process of the server is left. */
   kill(): Promise<void> {
     const { dataDir, timers } = this.#options.site;

@@ -1,17 +1,13 @@
+import { rmSync } from 'node:fs';
 import type { Problem } from '../../engines/postgres/agent-link/messages.js';
-import { contentOf, readOrEmpty, systemIdOf } from '../../engines/postgres/host/data-directory.js';
+import { contentOf, systemIdOf } from '../../engines/postgres/host/data-directory.js';
 import { systemIdsOf } from '../../engines/postgres/host/other-server.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { notEmpty, otherCluster } from '../../engines/postgres/host/strangers.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
-import { adoptionFile } from '../rejoin/copy-data.js';
+import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
 import { replaceFile } from '../server/files.js';
 import type { Parts } from './parts.js';
-
-/** Whether the data directory holds the database of the group. The agent changes nothing of any other. */
-export function isAdopted(site: Site): boolean {
-  return contentOf(site) === 'database' && readOrEmpty(adoptionFile(site)) === systemIdOf(site);
-}
 
 /**
  * Takes the database for that of the group if another server has the same one, or if it is the first of the group.
@@ -27,6 +23,7 @@ export async function adopt(parts: Parts): Promise<Problem | null> {
   if (!isKnown && other !== undefined) return otherCluster(site, other);
   const detail = isKnown ? null : await whyNotFirst(parts);
   if (detail !== null) return { fault: 'not-ready', detail };
+  rmSync(unusableMarker(site), { force: true });
   await replaceFile(adoptionFile(site), systemId);
   log.info({ server: site.server, systemId }, 'this is the database of the group');
   return null;

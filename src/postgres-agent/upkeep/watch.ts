@@ -5,7 +5,7 @@ import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { literal, reasonOf } from '../../engines/postgres/sql/session.js';
 import type { Session } from '../../engines/postgres/sql/session.js';
 import { within } from '../../platform/limit.js';
-import { isAdopted } from './adoption.js';
+import { isAdopted } from '../rejoin/copy-data.js';
 import type { Parts } from './parts.js';
 import { StandbyWatch } from './standbys.js';
 
