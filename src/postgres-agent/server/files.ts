@@ -25,9 +25,15 @@ export function replaceFile(file: string, text: string): Promise<void> {
   return createDurableFile({ fs: nodeFileSystem, file }).replace(text);
 }
 
+/** This file exists while a primary is as the agent has found it: no monitor has opened or fenced it yet. */
+export function asFoundMarker({ workDir }: Site): string {
+  return join(workDir, 'as-found');
+}
+
 /** From now on every start makes a standby, which takes no write until a lease allows it. */
 export async function startsAsStandby(site: Site): Promise<void> {
   const file = standbySignal(site);
+  rmSync(asFoundMarker(site), { force: true });
   if (existsSync(file)) return;
   writeFileSync(file, '', { mode: 0o600 });
   await flush(dirname(file));

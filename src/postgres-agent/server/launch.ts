@@ -5,7 +5,7 @@ import { readOrEmpty, readPidFile, standbySignal } from '../../engines/postgres/
 import type { Site } from '../../engines/postgres/host/site.js';
 import { listensWell } from '../../engines/postgres/host/wanted-settings.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
-import { forgetLaterTimelines, setOffline } from './files.js';
+import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
 import { isZombie } from './processes.js';
 import { placeOptions, readControl, runProgram } from './run-program.js';
 
@@ -28,7 +28,9 @@ export async function clearTheWay(site: Site): Promise<void> {
   }
   // A start on a full disk leaves this file empty, and then every later start fails.
   if (found === null) rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
-  if (!existsSync(standbySignal(site))) return;
+  if (existsSync(asFoundMarker(site))) return;
+  // A backup may lack the file, and a promotion removes it.
+  await startsAsStandby(site);
   const control = await readControl(site);
   const timelines = ["Latest checkpoint's TimeLineID", "Min recovery ending loc's timeline"].map((label) =>
     Number(control(label)),

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import type { ServerId } from '../../../sentinel/index.js';
-import { standbySignal } from '../../engines/postgres/host/data-directory.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { followedBy } from '../../engines/postgres/sql/facts.js';
@@ -9,7 +8,7 @@ import { firstValue, literal } from '../../engines/postgres/sql/session.js';
 import { within } from '../../platform/limit.js';
 import type { Log } from '../../platform/log.js';
 import type { Cancel } from '../../platform/timers.js';
-import { linkTo, setOffline, startsAsStandby } from './files.js';
+import { asFoundMarker, linkTo, setOffline, startsAsStandby } from './files.js';
 import type { Gate } from './gate.js';
 import { pausePoolers, resumePoolers } from './poolers.js';
 import type { Postmaster } from './postmaster.js';
@@ -86,7 +85,7 @@ export class Writes {
     if (this.#openingsUnderway > 0 && site.timers.nowMs() - (this.#openingSinceMs ?? 0) > SLOW_OPENING_MS)
       return ['opening'];
     if (gate.isClosed && this.#cancelHold === null) return [];
-    return existsSync(standbySignal(site)) ? ['open'] : ['open', 'never-opened'];
+    return existsSync(asFoundMarker(site)) ? ['open', 'never-opened'] : ['open'];
   }
 
   /** Resolves when no write can be acknowledged any more. */

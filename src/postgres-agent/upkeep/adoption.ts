@@ -1,12 +1,12 @@
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import type { Problem } from '../../engines/postgres/agent-link/messages.js';
-import { contentOf, systemIdOf } from '../../engines/postgres/host/data-directory.js';
+import { contentOf, standbySignal, systemIdOf } from '../../engines/postgres/host/data-directory.js';
 import { systemIdsOf } from '../../engines/postgres/host/other-server.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { notEmpty, otherCluster } from '../../engines/postgres/host/strangers.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
 import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
-import { replaceFile } from '../server/files.js';
+import { asFoundMarker, replaceFile } from '../server/files.js';
 import type { Parts } from './parts.js';
 
 /**
@@ -14,7 +14,7 @@ import type { Parts } from './parts.js';
  * @returns why not; null when it is adopted
  */
 export async function adopt(parts: Parts): Promise<Problem | null> {
-  const { site, log, group } = parts;
+  const { site, log, group, postmaster } = parts;
   if (contentOf(site) !== 'database') return notEmpty(site);
   const systemId = systemIdOf(site);
   const others = await systemIdsOf(site, group().servers);
@@ -24,6 +24,8 @@ export async function adopt(parts: Parts): Promise<Problem | null> {
   const detail = isKnown ? null : await whyNotFirst(parts);
   if (detail !== null) return { fault: 'not-ready', detail };
   rmSync(unusableMarker(site), { force: true });
+  if (postmaster.running() === null || existsSync(standbySignal(site))) rmSync(asFoundMarker(site), { force: true });
+  else await replaceFile(asFoundMarker(site), '');
   await replaceFile(adoptionFile(site), systemId);
   log.info({ server: site.server, systemId }, 'this is the database of the group');
   return null;
