@@ -1,6 +1,7 @@
 import type { GroupConfig } from '../config/config.js';
 import type { GroupNote } from '../engines/contract/engine.js';
 import type { AgentStatus, Answer, Order, Problem, Request } from '../engines/postgres/agent-link/messages.js';
+import { contentOf } from '../engines/postgres/host/data-directory.js';
 import { otherCluster } from '../engines/postgres/host/strangers.js';
 import { reasonOf } from '../engines/postgres/sql/session.js';
 import { oneByOne } from '../platform/one-by-one.js';
@@ -106,10 +107,12 @@ export class Agent {
   }
 
   async #carryOut(order: Order, call: Call): Promise<Answer | void> {
-    const { site, rejoin } = this.#parts;
+    const { site, rejoin, postmaster } = this.#parts;
     if (order.kind === 'status') return this.#hear(order.group);
     if (order.kind === 'ended') return this.#proveEnd();
     if (rejoin.lacksData() && order.kind === 'follow') return rejoin.follow(order.master);
+    // A server whose files were removed goes on, and its sessions still commit.
+    if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(order.kind)) return postmaster.kill();
     if (rejoin.lacksData() && ['fence', 'dismiss', 'resume'].includes(order.kind)) return undefined;
     if (rejoin.lacksData() || !isAdopted(site)) throw new Error('does not have the database of the group');
     return this.#act(order, call);

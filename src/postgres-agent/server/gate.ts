@@ -105,7 +105,7 @@ export class Gate {
   /** @returns whether each process that the server knows is a client */
   async #endSessions(pids: readonly number[], condition: string): Promise<ReadonlyMap<number, boolean>> {
     const { site, sessions } = this.#options;
-    const isOurs = `(usename = ${literal(site.login.user)} or usename = ${literal(site.owner)} and starts_with(application_name, '${AGENT_NAME}'))`;
+    const isOurs = `(usename = ${literal(site.login.user)} and datname = 'postgres' or usename = ${literal(site.owner)} and starts_with(application_name, '${AGENT_NAME}'))`;
     const found = await sessions.quick().json(
       `select coalesce(json_agg(json_build_object('pid', pid, 'is_client', is_client,
          'ended', case when is_client and (${condition}) then pg_terminate_backend(pid) end)), '[]')

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import { pause } from '../../platform/timers.js';
 import type { Timers } from '../../platform/timers.js';
@@ -17,6 +17,7 @@ export function worksIn(pid: number, directory: string, programs: readonly strin
   // This first test is fast, and fails for the processes of other users.
   if (!existsSync(`/proc/${pid}/cwd`) || !programs.includes(readOrEmpty(`/proc/${pid}/comm`).trim())) return false;
   try {
+    if (readlinkSync(`/proc/${pid}/cwd`) === `${directory} (deleted)`) return true;
     const [found, wanted] = [statSync(`/proc/${pid}/cwd`), statSync(directory)];
     return found.ino === wanted.ino && found.dev === wanted.dev;
   } catch {
