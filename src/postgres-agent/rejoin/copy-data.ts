@@ -59,9 +59,9 @@ export async function giveUpData(site: Site): Promise<void> {
 
 /** Undoes what the master does not have. After a failure only a clone helps. */
 export async function rewind(transfer: Transfer): Promise<void> {
-  const { site, master } = transfer;
+  const { site } = transfer;
   await endLeftPrograms(site);
-  const source = `${conninfoTo(site, master)} dbname=postgres options='-c statement_timeout=0'`;
+  const source = `${sourceOf(transfer)} dbname=postgres options='-c statement_timeout=0'`;
   await runProgram(
     site,
     ['pg_rewind', '--progress', '--no-ensure-shutdown', '-D', site.dataDir, '--source-server', source],
@@ -77,7 +77,7 @@ export async function rewind(transfer: Transfer): Promise<void> {
 
 /** Copies everything beside the data directory. Only a copy that is whole takes its place. */
 export async function clone(transfer: Transfer, hadData: boolean): Promise<void> {
-  const { site, master } = transfer;
+  const { site } = transfer;
   const copy = { ...site, dataDir: join(site.workDir, 'clone') };
   const old = join(site.workDir, 'old');
   const wasEmpty = contentOf(site) === 'nothing';
@@ -85,7 +85,7 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
   await rm(copy.dataDir, { recursive: true, force: true });
   if (!wasEmpty && !existsSync(unusableMarker(site))) await saveOwnFiles(site);
   const options = ['--progress', '--checkpoint=fast', '--no-manifest', '--no-password', '--slot', slotOf(site.server)];
-  await runProgram(site, ['pg_basebackup', ...options, '-D', copy.dataDir, '-d', conninfoTo(site, master)], transfer);
+  await runProgram(site, ['pg_basebackup', ...options, '-D', copy.dataDir, '-d', sourceOf(transfer)], transfer);
   await makeStandby(transfer, copy);
   if (!wasEmpty) await rm(old, { recursive: true, force: true });
   demandReplaceable(site, hadData);
@@ -97,6 +97,11 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
   await flush(dirname(site.dataDir));
   await rm(unusableMarker(site), { force: true });
   await rm(old, { recursive: true, force: true });
+}
+
+/** Under the name of its server, a clone that is not whole yet would count as a synchronous standby. */
+function sourceOf({ site, master }: Transfer): string {
+  return `${conninfoTo(site, master)} application_name=quorate-copy`;
 }
 
 /** Both programs bring the master's own settings along, and the lock of its socket if that is among its data. */
