@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ServerId } from '../../../sentinel/index.js';
@@ -37,6 +37,12 @@ export async function startsAsStandby(site: Site): Promise<void> {
   if (existsSync(file)) return;
   writeFileSync(file, '', { mode: 0o600 });
   await flush(dirname(file));
+}
+
+/** Whether `standby.signal` was there when the postmaster started. It writes its options down before it looks. */
+export function wasStartedAsStandby(site: Site): boolean {
+  const writtenMs = (file: string): number => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? Number.NaN;
+  return writtenMs(standbySignal(site)) < writtenMs(join(site.dataDir, 'postmaster.opts'));
 }
 
 /** Sets parameters of a server that does not run, as `ALTER SYSTEM` would. */

@@ -71,7 +71,7 @@ export class Gate {
     const mistake = firstValue(
       await sessions
         .quick()
-        .query(`select 'line ' || line_number || ': ' || error from pg_hba_file_rules where error is not null`),
+        .query(`select 'line ' || line_number || ': ' || error from pg_hba_file_rules where type is null`),
     );
     if (mistake !== null)
       throw new Error(`cannot be closed, because it ignores ${this.#file} for a mistake in ${mistake}`);

@@ -8,7 +8,7 @@ import { firstValue, literal } from '../../engines/postgres/sql/session.js';
 import { within } from '../../platform/limit.js';
 import type { Log } from '../../platform/log.js';
 import type { Cancel } from '../../platform/timers.js';
-import { asFoundMarker, linkTo, setOffline, startsAsStandby } from './files.js';
+import { asFoundMarker, linkTo, setOffline, startsAsStandby, wasStartedAsStandby } from './files.js';
 import type { Gate } from './gate.js';
 import { pausePoolers, resumePoolers } from './poolers.js';
 import type { Postmaster } from './postmaster.js';
@@ -98,7 +98,9 @@ export class Writes {
     void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'standby.signal cannot be written'));
     const running = postmaster.running();
     if (running === null) return postmaster.kill();
-    if (this.fencedMs() !== null || (running.status === 'standby' && !wasPromoted(site, running))) return;
+    // A recovery can take minutes, and the server admits no session until then.
+    const isRecovering = running.status === 'standby' || (running.status === 'starting' && wasStartedAsStandby(site));
+    if (this.fencedMs() !== null || (isRecovering && !wasPromoted(site, running))) return;
     await gate.find();
     if (!this.isPrimary(await sessions.facts())) return;
     const demandWanted = (): string => {

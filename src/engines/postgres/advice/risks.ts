@@ -38,7 +38,7 @@ const RISKS: readonly Risk[] = [
     'make these directories on each host; if a rewind fails, empty them by hand',
   ],
   [
-    "select 'line ' || line_number || ' (' || error || ')' from pg_hba_file_rules where error is not null",
+    "select 'line ' || line_number || ' (' || error || ')' from pg_hba_file_rules where type is null",
     'cannot be fenced without being killed, because pg_hba.conf has mistakes',
     'correct them',
   ],
