@@ -6,13 +6,13 @@ import type { LostTable } from '../../engines/contract/history-copy.js';
 import type { Answer } from '../../engines/postgres/agent-link/messages.js';
 import { openLocal, using } from '../../engines/postgres/host/local-session.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { firstValue, identifier } from '../../engines/postgres/sql/session.js';
+import { firstValue } from '../../engines/postgres/sql/session.js';
 import type { Session } from '../../engines/postgres/sql/session.js';
 import { positionOf } from '../../engines/postgres/sql/timeline.js';
 import type { WalPlace } from '../../engines/postgres/sql/timeline.js';
 import { readCommitted } from './read-wal.js';
 import type { ChangedRelation, Committed } from './read-wal.js';
-import { csvLine, describeTable, insertLine, rowsOf } from './table-rows.js';
+import { connectLines, csvLine, describeTable, insertLine, rowsOf } from './table-rows.js';
 import type { Table } from './table-rows.js';
 
 /** A standby with WAL that its master lacks, and where the copy goes. */
@@ -113,13 +113,7 @@ async function copyTable(
   const name = `${number}-${`${database}.${table.name}`.replace(/[^\w.]+/g, '_').slice(0, 100)}`;
   const [csv, sql] = [`${name}.csv`, `${name}.sql`];
   await sendBytes(order, csv, Buffer.from(csvLine(table.columns)));
-  await sendBytes(
-    order,
-    sql,
-    Buffer.from(
-      `\\connect ${identifier(database)}\nSET client_encoding = 'UTF8';\nSET standard_conforming_strings = on;\n`,
-    ),
-  );
+  await sendBytes(order, sql, Buffer.from(connectLines(database)));
   let rows = 0;
   for await (const piece of rowsOf(session, table, relation, xids)) {
     rows += piece.length;

@@ -55,6 +55,16 @@ export function csvLine(values: Values): string {
   return `${values.map((value) => (value === null ? '' : field(value))).join(',')}\n`;
 }
 
+/**
+ * The first lines of a file of SQL. The owner of a database chooses its name, and a superuser runs the file: so psql must
+ * take the name neither for a connection string nor for a second command.
+ */
+export function connectLines(database: string): string {
+  const conninfo = `dbname='${database.replace(/['\\]/g, '\\$&')}'`;
+  const argument = conninfo.replace(/['\\]/g, '$&$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r');
+  return `\\connect -reuse-previous=on '${argument}'\nSET client_encoding = 'UTF8';\nSET standard_conforming_strings = on;\n`;
+}
+
 /** A statement that adds the row, unless the table has one with its key: that one may be newer. */
 export function insertLine({ name, columns }: Table, values: Values): string {
   const constants = values.map((value) => (value === null ? 'NULL' : `'${value.replaceAll("'", "''")}'`));
