@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import * as z from 'zod/mini';
 import { optional, optionalList, required, withDefault } from '../../../values/key.js';
 import type { Kind } from '../../../values/reading.js';
@@ -20,10 +21,16 @@ const absolutePath: Kind<string> = {
 const network: Kind<string> = {
   form: 'a network with its prefix length',
   read: (input) =>
-    typeof input === 'string' && /^[\da-fA-F:.]+\/\d{1,3}$/.test(input)
+    typeof input === 'string' && isNetwork(input)
       ? { value: input }
       : { problem: 'is not a network', hint: 'an address and a prefix length, as in 10.0.0.0/24' },
 };
+
+/** With one wrong network in `pg_hba.conf`, PostgreSQL does not start. */
+function isNetwork(input: string): boolean {
+  const [, address = '', bits] = /^([\da-fA-F:.]+)\/(\d{1,3})$/.exec(input) ?? [];
+  return isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128);
+}
 
 const postgres = z.strictObject({
   data_dir: required(
