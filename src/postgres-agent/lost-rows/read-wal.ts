@@ -67,7 +67,8 @@ export function committedIn(line: string): readonly number[] {
   return own === undefined ? [] : [prepared ?? own, ...subtransactions].map(Number);
 }
 
-function noteChange(relations: Map<string, ChangedRelation>, xids: ReadonlySet<number>, line: string): void {
+/** Notes the page or the deletion in a line of `pg_waldump`, if it is of one of these transactions. */
+export function noteChange(relations: Map<string, ChangedRelation>, xids: ReadonlySet<number>, line: string): void {
   const change =
     /tx: +(\d+),.*? desc: (INSERT|MULTI_INSERT|UPDATE|HOT_UPDATE|DELETE)\b.*?blkref #0: rel (\d+\/\d+\/\d+) blk (\d+)/.exec(
       line,
