@@ -69,8 +69,10 @@ export function standingOf(own: Position, other: Position, floor: Position | nul
   const fork = forkOf(own, other);
   if (fork === null) return 'apart';
   const left = floor === null || forkOf(other, floor)?.bytes === 0 ? null : forkOf(floor, other);
-  if (left !== null && left.bytes > 0) return fork.offset >= left.offset ? 'covers' : 'apart';
-  if (fork.bytes === 0) return 'covers';
+  // The successor may not have reached the fork yet.
+  const sharedOffset = Math.min(fork.offset, own.offset);
+  if (left !== null && left.bytes > 0) return sharedOffset >= left.offset ? 'covers' : 'apart';
+  if (sharedOffset >= other.offset) return 'covers';
   return forkOf(other, own)?.bytes === 0 ? 'behind' : 'apart';
 }
 

@@ -1,0 +1,86 @@
+import { expect } from 'chai';
+import type { Position, ServerId } from '../../sentinel/index.js';
+import { gatherWrites, standingOf } from '../../src/daemon/actions/gather-writes.js';
+import type { EngineServer } from '../../src/engines/contract/engine.js';
+import { createManualTimers } from '../kit/manual-timers.js';
+import { S, at, reportOf } from '../kit/worlds/lab.js';
+
+/** A position in a history that has left h0 at 200. */
+const forked = (offset: number, history = 'h1'): Position => at(offset, history, { history: 'h0', forkOffset: 200 });
+
+describe('a successor beside a witness', () => {
+  for (const [what, own, other, floor, standing] of [
+    ['is as far', at(100), at(100), null, 'covers'],
+    ['is behind', at(100), at(101), null, 'behind'],
+    ['has gone on to the next history', forked(300), at(200), null, 'covers'],
+    ['has not reached the next history', at(150), forked(300), forked(250), 'behind'],
+    ['has not reached the place where the next history has just begun', at(150), forked(200), null, 'behind'],
+    ['lacks only what a master before the lost one kept to itself', forked(300), at(900), forked(250), 'covers'],
+    ['lacks the same, but the lost master is not known', forked(300), at(900), null, 'apart'],
+    ['is that former master itself', at(900), forked(300), forked(250), 'apart'],
+    ['is that former master, and the floor is from before the fork', at(900), forked(300), at(200), 'apart'],
+    ['lacks what the witness had before it left the line', at(150), forked(300, 'h2'), at(400), 'apart'],
+    ['has other data altogether', at(900, 'other'), at(100), at(100), 'apart'],
+  ] as const) {
+    it(`is "${standing}" if it ${what}`, () => {
+      expect(standingOf(own, other, floor)).to.equal(standing);
+    });
+  }
+});
+
+/** An offset; `silent` answers at the limit of a probe, `empty` at once but without data. */
+type Other = number | 'silent' | 'empty';
+
+/** Server 1 is the successor, at offset 100. It gets 10 bytes at each probe from the server that it follows. */
+async function gather(offsets: readonly Other[], witnesses: number, isFed = true) {
+  const timers = createManualTimers();
+  const answer = (offset: number | null) => reportOf('replica', { position: offset === null ? null : at(offset) });
+  const followed: ServerId[] = [];
+  let own = 100;
+  const server = {
+    server: S(1),
+    probe: () => Promise.resolve(answer((own += isFed && followed.length > 0 ? 10 : 0))),
+    follow: (master: ServerId) => Promise.resolve({ isDone: followed.push(master) > 0, position: null }),
+  } as unknown as EngineServer;
+  const others = offsets.map((offset, place) => {
+    const probe = (limitMs: number) =>
+      offset === 'silent'
+        ? new Promise((resolve) => void timers.after(limitMs, () => resolve({ kind: 'silent' })))
+        : Promise.resolve(answer(offset === 'empty' ? null : offset));
+    return { server: S(2 + place), probe } as unknown as EngineServer;
+  });
+  const work = gatherWrites({ server, others: () => others, witnesses, floor: null, limitMs: 100, timers });
+  for (;;) {
+    const lack = await Promise.race([work, new Promise<undefined>((resolve) => void setImmediate(resolve, undefined))]);
+    if (lack !== undefined) return { lack, followed, own, tookMs: timers.nowMs() };
+    timers.advance(5);
+  }
+}
+
+describe('gathering writes', () => {
+  it('does not wait for the lost master if a witness is not ahead', async () => {
+    expect(await gather(['silent', 100], 1)).to.deep.include({ lack: null, followed: [], tookMs: 0 });
+  });
+
+  it('lets the successor follow a witness until it has all its writes', async () => {
+    expect(await gather(['silent', 130], 1)).to.deep.include({ lack: null, followed: [S(3)], own: 130 });
+  });
+
+  it('takes the writes of as many witnesses as are needed', async () => {
+    expect(await gather([120, 'silent', 150, 900], 2)).to.deep.include({
+      lack: null,
+      followed: [S(2), S(4)],
+      own: 150,
+    });
+  });
+
+  it('counts neither a server that is silent nor one without data', async () => {
+    const { lack } = await gather(['silent', 'empty', 90], 2);
+    expect(lack).to.equal(`${S(1)} may lack acknowledged writes: it has those of 1 other servers, not of 2`);
+  });
+
+  it('fails at its limit if the writes do not arrive', async () => {
+    const { lack, tookMs } = await gather([130], 1, false);
+    expect([lack?.includes('may lack'), tookMs]).to.deep.equal([true, 100]);
+  });
+});
