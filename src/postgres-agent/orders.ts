@@ -87,7 +87,8 @@ export async function copy(parts: Parts, master: ServerId, { signal, send }: Cal
       signal.throwIfAborted();
       await pause(site.timers, 100);
     }
-    const { own, fork } = await compareOrRefuse(parts, master);
+    const { own, fork, isUndecided } = await compareOrRefuse(parts, master);
+    if (isUndecided) throw new Error(`is ahead of ${master}, which has not been opened yet`);
     return await copyLostRows({ site, own, fork, signal, send, onPercent: (value) => void (percent = value) });
   } finally {
     cancel();

@@ -58,6 +58,17 @@ describe('the agent', () => {
     }
   });
 
+  it('does not say that there is nothing to keep before the new master has forked', async () => {
+    const [master, standby] = await groupOf().startPair();
+    await standby.ask({ kind: 'promote' });
+    await master.write('lost');
+    await master.restart();
+    const copy = async () => (await master.ask({ kind: 'copy', master: standby.id })).kind;
+    expect(await copy()).to.equal('failed');
+    await standby.ask({ kind: 'unfence' });
+    expect(await copy()).to.equal('bytes');
+  });
+
   it('kills all processes of a server that hangs', async () => {
     const master = await groupOf().startMaster();
     await master.kill('SIGSTOP');

@@ -17,20 +17,33 @@ export interface Comparison {
   readonly masterFacts: Facts;
   /** Null for another cluster. With `bytes` above 0 the server cannot follow as it is. */
   readonly fork: Fork | null;
+  /** The server is ahead of a master that has not forked yet. It has WAL of its own as soon as that one is opened. */
+  readonly isUndecided: boolean;
 }
 
 /** Compares all timelines of both, however many there are. */
 export async function compareWith(site: Site, server: ServerId): Promise<Comparison> {
   const own = await using(openLocal(site, { isReplication: true }), read);
-  const master = await askServer(site, server, read);
+  return compare(own, await askServer(site, server, read));
+}
+
+/** What one server says. */
+export interface Reading {
+  readonly facts: Facts;
+  readonly place: WalPlace;
+}
+
+/** The master must have been read later than the own server. */
+export function compare(own: Reading, master: Reading): Comparison {
   const { is_standby: isStandby, replayed } = own.facts;
   const place = isStandby && replayed !== null ? { ...own.place, offset: offsetOf(replayed) } : own.place;
   const fork = forkOf(positionOf(master.place, Number.POSITIVE_INFINITY), positionOf(place, Number.POSITIVE_INFINITY));
-  return { own: place, master: master.place, masterFacts: master.facts, fork };
+  const isUndecided = fork?.bytes === 0 && place.offset > master.place.offset;
+  return { own: place, master: master.place, masterFacts: master.facts, fork, isUndecided };
 }
 
 /** The facts must belong to the same timeline as the place. */
-async function read(session: Session): Promise<{ readonly facts: Facts; readonly place: WalPlace }> {
+async function read(session: Session): Promise<Reading> {
   const reader = readerOf(session);
   for (;;) {
     const [before, facts, place] = [await reader.place(), await reader.facts(), await reader.place()];
