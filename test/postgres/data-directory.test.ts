@@ -85,7 +85,8 @@ describe('the agent and the data directory', () => {
     const group = groupOf({ before: SLOW_CLONE, postgres: { acknowledgements: 1 } });
     const master = await group.startMaster();
     const standby = await group.beginClone(group.hosts[1], master);
-    const streams = () => master.files.sql("select application_name from pg_stat_replication where state = 'streaming'");
+    const streams = () =>
+      master.files.sql("select application_name from pg_stat_replication where state = 'streaming'");
     await waitFor('the stream of the clone', async () => (await streams()).length > 0);
     // PostgreSQL knows its synchronous standbys only by this name.
     expect(await streams()).to.not.deep.include({ application_name: standby.id });
