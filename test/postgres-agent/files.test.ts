@@ -3,8 +3,15 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Site } from '../../src/engines/postgres/host/site.js';
 import { segmentName } from '../../src/engines/postgres/sql/timeline.js';
-import { conninfoTo, forgetLaterTimelines, historyFile } from '../../src/postgres-agent/server/files.js';
-import { reserveTimelines, setOffline, timelinesIn, writeLogin } from '../../src/postgres-agent/server/files.js';
+import {
+  conninfoTo,
+  forgetLaterTimelines,
+  historyFile,
+  reserveTimelines,
+  setOffline,
+  timelinesIn,
+  writeLogin,
+} from '../../src/postgres-agent/server/files.js';
 import { P, sampleSite, useSites } from '../engines/postgres/kit.js';
 
 describe('the files of a server', () => {

@@ -54,9 +54,9 @@ describe('a lost row', () => {
   });
 
   for (const [database, argument] of [
-    ['app', "'dbname=''app'''"],
-    ["host=evil o'x", "'dbname=''host=evil o\\\\''x'''"],
-    ['a\n\\! id', "'dbname=''a\\n\\\\\\\\! id'''"],
+    ['app', `'"dbname=''app''"'`],
+    ["host=evil o'x", `'"dbname=''host=evil o\\\\''x''"'`],
+    ['a\n\\! id', `'"dbname=''a\\n\\\\\\\\! id''"'`],
   ] as const) {
     it(`goes into the database ${JSON.stringify(database)}, whose name psql takes for nothing else`, () => {
       expect(connectLines(database).split('\n')[0]).to.equal(`\\connect -reuse-previous=on ${argument}`);

@@ -1,7 +1,9 @@
-import { appendFileSync, chownSync, copyFileSync, readFileSync } from 'node:fs';
+import { appendFileSync, chownSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { identifier } from '../../src/engines/postgres/sql/session.js';
 import { APP, GROUP_PASSWORD } from '../../src/local-hosts/postgres/postgres-host.js';
+import { connectLines } from '../../src/postgres-agent/lost-rows/table-rows.js';
 import { answered } from '../contract/engine-contract.js';
 import { makeCertificates } from '../kit/certificates.js';
 import type { Certificates } from '../kit/certificates.js';
@@ -67,6 +69,24 @@ describe('the agent', () => {
     expect(await copy()).to.equal('failed');
     await standby.ask({ kind: 'unfence' });
     expect(await copy()).to.equal('bytes');
+  });
+
+  it('writes SQL with which psql finds a database, whatever its name is', async () => {
+    const { files } = await groupOf().startMaster();
+    const [name, file] = ['host=evil \'"\n\\echo broken', join(files.home, 'rows.sql')];
+    await files.sql(`create database ${identifier(name)}`);
+    writeFileSync(file, `${connectLines(name)}select current_database();\n`);
+    expect(await files.run(['psql', '-XqAt', '-h', files.home, '-d', 'postgres', '-f', file])).to.equal(`${name}\n`);
+  });
+
+  it('lets writes fail from a hold until resume, also after a second hold', async () => {
+    const master = await groupOf().startMaster();
+    for (const key of ['held', 'held twice']) {
+      expect(await master.ask({ kind: 'hold', forMs: 30_000 })).to.deep.equal(DONE);
+      expect([await master.write(key), await master.has(key)]).to.deep.equal([false, false]);
+    }
+    expect(await master.ask({ kind: 'resume' })).to.deep.equal(DONE);
+    expect(await master.write('after')).to.equal(true);
   });
 
   it('kills all processes of a server that hangs', async () => {
@@ -144,7 +164,7 @@ describe('PostgreSQL with tls', () => {
     const far = standby.attach(master.id);
     expect(answered(await far.probe(5000)).replicas).to.deep.equal([standby.id]);
     const ours = "select distinct ssl from pg_stat_ssl join pg_stat_activity using (pid) where usename = 'quorate'";
-    expect(await master.files.sql(ours).finally(() => far.close())).to.deep.equal([{ ssl: 't' }]);
+    expect(await master.files.sql(ours).finally(() => void far.close())).to.deep.equal([{ ssl: 't' }]);
     await forkAndRewind(master, standby);
   });
 
@@ -153,7 +173,7 @@ describe('PostgreSQL with tls', () => {
     const third = await group.beginClone(group.hosts[2], await group.startMaster());
     await waitFor('the start', () => third.files.sql('select').then(() => true));
     const far = group.hosts[0].attach(third.id);
-    const result = await far.probe(5000).finally(() => far.close());
+    const result = await far.probe(5000).finally(() => void far.close());
     expect(result).to.deep.include({ kind: 'faulty', fault: 'not-ready' });
     expect(JSON.stringify(result)).to.include('altnames');
   });

@@ -10,6 +10,8 @@ const EXCEPTIONS: Readonly<Record<string, string>> = {
   'makes a replica follow another master, and does nothing the second time':
     'a standby follows only a copy of its own database, and the two masters of this clause are strangers',
   'makes a master a replica': 'the same; and a primary must restart for that, so it is `loading` at first',
+  'lets writes fail until resume':
+    'it wants the same position after two holds, but reads and checkpoints write WAL, too',
   'gets the process that would have to be killed': 'a server has many processes, so the engine has `stop` instead',
 };
 

@@ -61,7 +61,7 @@ export function csvLine(values: Values): string {
  */
 export function connectLines(database: string): string {
   const conninfo = `dbname='${database.replace(/['\\]/g, '\\$&')}'`;
-  const argument = conninfo.replace(/['\\]/g, '$&$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r');
+  const argument = identifier(conninfo).replace(/['\\]/g, '$&$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r');
   return `\\connect -reuse-previous=on '${argument}'\nSET client_encoding = 'UTF8';\nSET standard_conforming_strings = on;\n`;
 }
 

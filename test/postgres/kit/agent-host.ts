@@ -98,7 +98,7 @@ export class AgentHost implements ContractServer {
       const result = await server.probe(1000);
       if (result.kind === 'answered' && result.hasData && result.upstream?.isLinked !== false) return true;
       throw new Error(JSON.stringify(result));
-    }).finally(() => server.close());
+    }).finally(() => void server.close());
   }
 
   async kill(name: NodeJS.Signals): Promise<void> {
