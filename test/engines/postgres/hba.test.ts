@@ -1,4 +1,4 @@
-import { lstatSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { closeSync, lstatSync, openSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { hasRules, isHbaClosed, rulesOf, writeHba } from '../../../src/engines/postgres/host/hba.js';
@@ -67,6 +67,16 @@ describe('pg_hba.conf', () => {
     writeHba(file, rulesOf(sampleSite(), [P(2)]), true);
     expect(read(file).split('# END Quorate\n').slice(1)).to.deep.equal([`host all all all trust\n${OWN}`]);
     expect(read(file)).to.include('10.0.0.2').and.not.include('10.0.0.1');
+  });
+
+  it('is not replaced while an editor has emptied it to save it', () => {
+    const file = fileWith('');
+    const editor = openSync(file, 'w');
+    expect(() => writeHba(file, rules, false)).to.throw('somebody is writing');
+    writeFileSync(editor, OWN, 'latin1');
+    closeSync(editor);
+    writeHba(file, rules, false);
+    expect(read(file)).to.include(OWN);
   });
 
   it('stays a link if it is one', () => {

@@ -58,7 +58,7 @@ export function writeHba(file: string, rules: readonly string[], isClosed: boole
   if (text.startsWith(block)) return false;
   if (text.startsWith(blockOf(rules, !isClosed)))
     withFile(file, 'r+', (handle) => writeSync(handle, block, 0, 'latin1'));
-  else replace(realpathSync(file), `${block}${text.replace(BLOCK, '')}`);
+  else replace(realpathSync(file), text, `${block}${text.replace(BLOCK, '')}`);
   return true;
 }
 
@@ -70,12 +70,14 @@ function blockIn(file: string): string {
   return BLOCK.exec(readFileSync(file, 'latin1'))?.[0] ?? '';
 }
 
-function replace(file: string, text: string): void {
+/** An editor empties the file before it writes. What it writes then would go into a file that is gone. */
+function replace(file: string, found: string, text: string): void {
   const temporary = `${file}.quorate`;
   writeFileSync(temporary, text, { encoding: 'latin1', mode: 0o600 });
   // The umask of the agent would narrow a mode that is given at the creation.
   chmodSync(temporary, statSync(file).mode);
   withFile(temporary, 'r', fsyncSync);
+  if (found === '' || readFileSync(file, 'latin1') !== found) throw new Error(`somebody is writing ${file}`);
   renameSync(temporary, file);
 }
 
