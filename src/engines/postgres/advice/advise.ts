@@ -95,9 +95,8 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
   if (peer === undefined && others.size > 0)
     return [{ problem: `has another database than ${[...others.keys()].join(' and ')}`, hint: empty }];
   if (readPidFile(site) === null) return [{ problem: 'does not run', hint: `start it; or, ${empty}` }];
-  const full = isDiskFull(site)
-    ? [{ problem: 'has a disk that is nearly full', hint: `make room for ${dataDir}` }]
-    : [];
+  // With a full disk it may admit no session.
+  if (isDiskFull(site)) return [{ problem: 'has a disk that is nearly full', hint: `make room for ${dataDir}` }];
   return using(openLocal(site), async (session) => {
     const [own] = await session.query(
       'select pg_is_in_recovery() or exists (select from pg_stat_replication) as is_known',
@@ -110,10 +109,6 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
           hint: `if that is the data of the group, name this server first; ${empty}`,
         },
       ];
-    return [
-      ...full,
-      ...(await planOf(site, session, { servers, voters })),
-      ...(await risksOf(site, session, peer ?? null)),
-    ];
+    return [...(await planOf(site, session, { servers, voters })), ...(await risksOf(site, session, peer ?? null))];
   });
 }
