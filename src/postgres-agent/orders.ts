@@ -8,6 +8,7 @@ import { copyLostRows } from './lost-rows/copy-lost-rows.js';
 import { compareWith } from './rejoin/compare.js';
 import type { Comparison } from './rejoin/compare.js';
 import { linkTo } from './server/files.js';
+import { endReceiver } from './server/promotion.js';
 import type { LeftMs } from './server/writes.js';
 import type { Parts } from './upkeep/parts.js';
 import { syncNamesOf } from './upkeep/standbys.js';
@@ -36,7 +37,7 @@ export async function promote(parts: Parts, call: Call): Promise<void> {
   if (!(await awaitFacts(parts, call)).is_standby) return;
   const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(parts) };
   await sessions.set({ ...sync, primary_conninfo: '' });
-  while ((await sessions.facts()).sender !== null && call.leftMs() > 0) await pause(site.timers, 1);
+  await endReceiver(parts, call.leftMs() / 2);
 }
 
 /** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */

@@ -61,6 +61,16 @@ describe('the traps of PostgreSQL', () => {
     await expectSound(lab);
   });
 
+  it('a WAL receiver that hangs does not keep its server from being promoted', async () => {
+    await lab.startWriters(master, { isHostile: false });
+    const sinceMs = lab.noteLapse(master);
+    for (const standby of lab.others(master)) signalOne(standby, 'SIGSTOP', /walreceiver/);
+    await master.agent.stop(3000);
+    master.server.signal('SIGKILL');
+    await replaced(lab, master, sinceMs);
+    await expectSound(lab);
+  });
+
   it('two standbys that are promoted from the same place get different timelines, and one is rewound', async () => {
     const [first, second] = lab.others(master);
     await lab.awaitSameRows(master);

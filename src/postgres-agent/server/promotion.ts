@@ -10,6 +10,7 @@ import { offsetOf } from '../../engines/postgres/sql/timeline.js';
 import { pause } from '../../platform/timers.js';
 import { flush, historyFile, reserveTimelines } from './files.js';
 import type { Gate } from './gate.js';
+import { signal } from './processes.js';
 import type { Sessions } from './sessions.js';
 
 /** What a promotion needs. */
@@ -55,6 +56,27 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
     writeFileSync(`${historyFile(site, timeline).replace(/[^/]+$/, 'archive_status/$&')}.ready`, '');
   void Promise.all(skipped.map((timeline) => flush(historyFile(site, timeline)))).catch(() => undefined);
 }
+
+/**
+ * Ends the process that receives WAL. PostgreSQL does not end it while a reader holds up the replay, and a promotion would
+ * wait for ever for one that hangs. If it has to be killed, the server recovers as after a crash, and this rejects.
+ */
+export async function endReceiver(
+  { site, sessions }: Pick<Promotion, 'site' | 'sessions'>,
+  limitMs: number,
+): Promise<void> {
+  const beganAtMs = site.timers.nowMs();
+  for (;;) {
+    const pid = firstValue(await sessions.quick().query(RECEIVER));
+    if (pid === null) return;
+    const waitedMs = site.timers.nowMs() - beganAtMs;
+    signal(Number(pid), waitedMs > limitMs ? 'SIGKILL' : 'SIGTERM');
+    if (waitedMs > limitMs) throw new Error('had a WAL receiver that hung, and recovers after it was killed');
+    await pause(site.timers, 1 + waitedMs / 20);
+  }
+}
+
+const RECEIVER = "select pid from pg_stat_get_activity(null) where backend_type = 'walreceiver'";
 
 /** Whether this run of the server was told to end its recovery. That cannot be taken back. */
 export function wasPromoted(site: Site, running: PidFile): boolean {
