@@ -164,10 +164,7 @@ export class Agent {
       if (waitedMs >= EXIT_MS) return this.#status('runs');
       await pause(site.timers, 2);
     }
-    // A new postmaster has no PID file at first. It must not be killed as a remnant of the old one.
-    if (postmaster.isStarting) return this.#status(postmaster.hasProcesses() ? 'runs' : 'none');
-    await postmaster.kill();
-    return this.#status('none');
+    return this.#status((await postmaster.endOrphans()) ? 'none' : 'runs');
   }
 
   #status(process: AgentStatus['process']): AgentStatus {

@@ -5,7 +5,7 @@ import { reasonOf } from '../../engines/postgres/sql/session.js';
 import type { Log } from '../../platform/log.js';
 import { pause } from '../../platform/timers.js';
 import { clearTheWay, fitSettings, startByPgCtl } from './launch.js';
-import { SERVER_PROGRAMS, killAll, processesIn, signal, worksIn } from './processes.js';
+import { SERVER_PROGRAMS, killAll, processesIn, signal, titleOf, worksIn } from './processes.js';
 import { readControl } from './run-program.js';
 
 export interface PostmasterOptions {
@@ -69,8 +69,12 @@ export class Postmaster {
     return found !== null && worksIn(found.pid, site.dataDir, SERVER_PROGRAMS) ? found : null;
   }
 
-  hasProcesses(): boolean {
-    return processesIn(this.#options.site.dataDir, SERVER_PROGRAMS).length > 0;
+  /** Kills the children of a postmaster that has ended. False if a new one runs: it has no PID file at first. */
+  async endOrphans(): Promise<boolean> {
+    const titles = processesIn(this.#options.site.dataDir, SERVER_PROGRAMS).map(titleOf);
+    if (titles.some((title) => title !== '' && !title.startsWith('postgres: '))) return false;
+    if (titles.length > 0) await this.kill();
+    return true;
   }
 
   /** The server has answered. */
