@@ -32,6 +32,11 @@ describe('the engines', () => {
     expect(names).to.deep.equal([...new Set(names)]);
   });
 
+  it('refuse more acknowledgements than there are standbys', () => {
+    const keys = NEEDED['postgres']?.replace('data_dir', 'acknowledgements: 2, data_dir');
+    expect(() => load('postgres', keys)).to.throw('postgres.acknowledgements: is larger than the number of replicas');
+  });
+
   it('refuse the keys of other engines', () => {
     const text = 'groups[0].replica_timeout: has no meaning for the engine app (found "5s"); remove it';
     expect(() => load('app', '    replica_timeout: 5s\n')).to.throw(text);

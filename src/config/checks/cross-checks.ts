@@ -114,16 +114,6 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
     const hint = `1 to ${voters}: this monitor and its peers`;
     issues.push({ path: [...group, 'quorum'], problem: 'is larger than the number of voters', hint });
   }
-  const replicas = entries(data, [...group, 'servers']).length - 1;
-  const minHealthy = valueAt(data, [...group, 'min_healthy_replicas']);
-  if (typeof minHealthy === 'number' && replicas >= 0 && minHealthy > replicas) {
-    const path = [...group, 'min_healthy_replicas'];
-    issues.push({
-      path,
-      problem: 'is larger than the number of replicas, so the master would refuse all writes',
-      hint: `0 to ${replicas}`,
-    });
-  }
   const patience: Kind<number> = duration('100ms', '24h');
   const rebootAfter = valueOf(patience, valueAt(data, [...group, 'reboot_after']));
   const downAfter = valueOf(patience, valueAt(data, [...group, 'down_after']) ?? '5s');
@@ -133,12 +123,25 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
   }
   return [
     ...issues,
+    ...replicaIssues(data, group),
     ...foreignKeys(data, group),
     ...missingKeys(data, group),
     ...watchedIssues(data, group),
     ...authIssues(data, [...group, 'auth']),
     ...tlsIssues(data, [...group, 'tls']),
   ];
+}
+
+/** Keys that ask for more replicas than there are. */
+function replicaIssues(data: unknown, group: Path): Issue[] {
+  const replicas = entries(data, [...group, 'servers']).length - 1;
+  const problem = 'is larger than the number of replicas, so the master would refuse all writes';
+  return [['min_healthy_replicas'], ['postgres', 'acknowledgements']].flatMap((key) => {
+    const [path, wanted] = [[...group, ...key], valueAt(data, [...group, ...key])];
+    return typeof wanted === 'number' && replicas >= 0 && wanted > replicas
+      ? [{ path, problem, hint: `0 to ${replicas}` }]
+      : [];
+  });
 }
 
 /** Keys that only another engine has. */
