@@ -47,7 +47,7 @@ describe('a lost row', () => {
   });
 
   it('is a statement that no value and no column can break out of', () => {
-    const table = { name: 'public."T"', is_catalog: false, columns: ['a"b', 'c'], most_rows: 1 };
+    const table = { name: 'public."T"', columns: ['a"b', 'c'] };
     expect(insertLine(table, ["\\'); drop table t; --", null])).to.equal(
       `INSERT INTO public."T" ("a""b", "c") OVERRIDING SYSTEM VALUE VALUES ('\\''); drop table t; --', NULL) ON CONFLICT DO NOTHING;\n`,
     );

@@ -11,6 +11,7 @@ import { freshHost } from '../kit/servers/loopback.js';
 import { waitFor } from '../kit/wait-for.js';
 import { useAgentGroups } from './kit/agent-group.js';
 import type { AgentHost } from './kit/agent-host.js';
+import { copyInto } from '../integration/copy/copy-bed.js';
 
 const DONE = { kind: 'done' };
 
@@ -87,6 +88,34 @@ describe('the agent', () => {
     }
     expect(await master.ask({ kind: 'resume' })).to.deep.equal(DONE);
     expect(await master.write('after')).to.equal(true);
+  });
+
+  it('keeps the rows that a standby has not replayed yet, and moves their sequence', async () => {
+    const group = groupOf();
+    const master = await group.startMaster(
+      'create table public.orders (id serial, item text) partition by range (id); create table public.part partition of public.orders default',
+    );
+    const [next, ahead] = [
+      await group.beginClone(group.hosts[1], master),
+      await group.beginClone(group.hosts[2], master),
+    ];
+    for (const host of [next, ahead]) await host.answers();
+    await promote(next);
+    await ahead.files.sql('select pg_wal_replay_pause()');
+    await master.files.sql("insert into public.orders (item) values ('late')");
+    const [{ end = '' } = {}] = await master.files.sql('select pg_current_wal_flush_lsn() as end');
+    const query = `select where pg_last_wal_receive_lsn() >= '${end}'`;
+    await waitFor('the WAL', async () => (await ahead.files.sql(query)).length > 0);
+    await master.close();
+    const [files, server] = [new Map<string, Buffer>(), ahead.attach()];
+    const copied = copyInto(files, server, { master: next.id }).finally(() => void server.close());
+    await ahead.files.sql('select pg_sleep(1), pg_wal_replay_resume()');
+    await copied;
+    const [, ...statements] = String(files.get('1-postgres.public.part.sql')).split('\n');
+    await next.files.sql(statements.join('\n'));
+    expect(await next.files.sql("select id, item, nextval('public.orders_id_seq') from public.orders")).to.deep.equal([
+      { id: '1', item: 'late', nextval: '2' },
+    ]);
   });
 
   it('kills all processes of a server that hangs', async () => {

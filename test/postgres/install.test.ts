@@ -92,7 +92,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
       `cd / && runuser -u postgres -- psql <<'END'\n${await old.run(`ts lost show ${id} --sql`)}END`,
     );
     expect(await sql(ANY_MASTER, "select count(*) from orders where item = 'alone'")).to.equal('1');
-    await sql(ANY_MASTER, "select setval('orders_id_seq', max(id)) from orders");
+    expect(await sql(ANY_MASTER, "select nextval('orders_id_seq') > max(id) from orders")).to.equal('t');
   });
 
   it('end a master that hangs', async () => {

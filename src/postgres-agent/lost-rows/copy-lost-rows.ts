@@ -12,7 +12,7 @@ import { positionOf } from '../../engines/postgres/sql/timeline.js';
 import type { WalPlace } from '../../engines/postgres/sql/timeline.js';
 import { readCommitted } from './read-wal.js';
 import type { ChangedRelation, Committed } from './read-wal.js';
-import { connectLines, csvLine, describeTable, insertLine, rowsOf } from './table-rows.js';
+import { connectLines, csvLine, describeTable, insertLine, rowsOf, sequenceLines } from './table-rows.js';
 import type { Table } from './table-rows.js';
 
 /** A standby with WAL that its master lacks, and where the copy goes. */
@@ -120,6 +120,7 @@ async function copyTable(
     await sendBytes(order, csv, Buffer.from(piece.map(csvLine).join('')));
     await sendBytes(order, sql, Buffer.from(piece.map((values) => insertLine(table, values)).join('')));
   }
+  await sendBytes(order, sql, Buffer.from(sequenceLines(table)));
   for (const file of [csv, sql]) await order.send({ kind: 'bytes', file, base64: '' });
   return { database, table: table.name, rows, deleted: relation.deleted, csv, sql };
 }

@@ -4,7 +4,13 @@ import type { Session } from '../../engines/postgres/sql/session.js';
 import type { ChangedRelation } from './read-wal.js';
 
 const tableShape = z.nullable(
-  z.object({ name: z.string(), is_catalog: z.boolean(), columns: z.array(z.string()), most_rows: z.number() }),
+  z.object({
+    name: z.string(),
+    is_catalog: z.boolean(),
+    columns: z.array(z.string()),
+    most_rows: z.number(),
+    serials: z.array(z.object({ column: z.string(), sequence: z.string() })),
+  }),
 );
 
 /** A table, with its name as SQL wants it. `columns` lacks those that are computed. */
@@ -19,7 +25,12 @@ export function describeTable(session: Session, { tablespace, filenode }: Change
     `select json_build_object('name', c.oid::regclass::text, 'is_catalog', relnamespace = 'pg_catalog'::regnamespace,
        'most_rows', current_setting('block_size')::int / 28,
        'columns', array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
-                        and attgenerated = '' order by attnum))
+                        and attgenerated = '' order by attnum),
+       'serials', array(select json_build_object('column', attname, 'sequence', seqrelid::regclass::text)
+                        from pg_attribute, pg_sequence where attrelid = c.oid and seqincrement > 0
+                        and atttypid in ('int2'::regtype, 'int4'::regtype, 'int8'::regtype)
+                        and seqrelid = case when attnum > 0 and not attisdropped then
+                          pg_get_serial_sequence(coalesce(pg_partition_root(c.oid), c.oid)::regclass::text, attname)::regclass end))
      from pg_class c where c.oid = pg_filenode_relation(${tablespace}, ${filenode}) and relkind = 'r'`,
     tableShape,
   );
@@ -66,7 +77,16 @@ export function connectLines(database: string): string {
 }
 
 /** A statement that adds the row, unless the table has one with its key: that one may be newer. */
-export function insertLine({ name, columns }: Table, values: Values): string {
+export function insertLine({ name, columns }: Pick<Table, 'name' | 'columns'>, values: Values): string {
   const constants = values.map((value) => (value === null ? 'NULL' : `'${value.replaceAll("'", "''")}'`));
   return `INSERT INTO ${name} (${columns.map(identifier).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${constants.join(', ')}) ON CONFLICT DO NOTHING;\n`;
+}
+
+/** Statements that move the sequences of a table past its keys, and never back. Otherwise later inserts would fail. */
+export function sequenceLines({ name, serials }: Table): string {
+  const lines = serials.map(({ column, sequence }) => {
+    const [key, named] = [`max(${identifier(column)})`, `'${sequence.replaceAll("'", "''")}'`];
+    return `SELECT setval(${named}, ${key}) FROM ${name} HAVING ${key} > coalesce(pg_sequence_last_value(${named}), 0);\n`;
+  });
+  return lines.join('');
 }

@@ -1,5 +1,5 @@
 import { completed, forkOf, serverId } from '../../../sentinel/index.js';
-import type { Position } from '../../../sentinel/index.js';
+import type { Position, ServerId } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import type { CopyResult } from '../../../src/engines/contract/history-copy.js';
 import { answered } from '../../contract/engine-contract.js';
@@ -15,6 +15,7 @@ export async function copyInto(
   files: Copied,
   server: EngineServer,
   given: {
+    master?: ServerId;
     reference?: Position | null;
     /** A position with older ancestors of the server than Redis names. */
     known?: Position;
@@ -27,7 +28,7 @@ export async function copyInto(
   const { reference = null, refusal = null, isLocal = true, mayCopyAll = true, onProgress = () => undefined } = given;
   const { known } = given;
   const result = await server.copyHistory?.({
-    master: serverId('127.0.0.1:1'),
+    master: given.master ?? serverId('127.0.0.1:1'),
     forkOf: (position) => reference && forkOf(reference, known ? completed(position, known) : position),
     isOnThisHost: isLocal,
     mayCopyAll,
