@@ -34,6 +34,9 @@ async function measureFlood(stage: BenchStage, senders: number): Promise<readonl
   const args = ['--import', 'tsx', script, '--senders', String(senders), ...targets];
   const flooder = spawn(process.execPath, args, { stdio: 'inherit' });
   const pid = flooder.pid ?? 0;
+  // After Ctrl-C it would go on, and spoil the next measurement.
+  const end = (): void => void flooder.kill('SIGKILL');
+  process.once('exit', end);
   try {
     const beganMs = timers.nowMs();
     const samples = await measureFault(stage, async (_stage, { server }) => {
@@ -48,6 +51,7 @@ async function measureFlood(stage: BenchStage, senders: number): Promise<readonl
       { metric: 'processor of the flooder, of one core', unit: '%', value: share },
     ];
   } finally {
-    flooder.kill('SIGKILL');
+    process.off('exit', end);
+    end();
   }
 }
