@@ -38,7 +38,9 @@ describe('keeping the history of a returning server', () => {
     expect(lab.wanted('follow')).to.deep.equal([]);
     lab.feed(ended(DONE)).passWell(60);
     expect(lab.announced()).to.include('historyKept');
-    expect(lab.wanted('follow')).to.deep.equal([{ kind: 'follow', server: S(6), master: S(5), keepsClients: false }]);
+    expect(lab.wanted('follow')).to.deep.equal([
+      { kind: 'follow', server: S(6), master: S(5), keepsClients: false, mayDiscard: true },
+    ]);
     expect(lab.wanted('keepHistory')).to.have.length(1);
   });
 
