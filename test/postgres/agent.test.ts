@@ -1,4 +1,5 @@
-import { appendFileSync, chownSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chownSync, closeSync, copyFileSync, openSync, readFileSync } from 'node:fs';
+import { statSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { identifier } from '../../src/engines/postgres/sql/session.js';
@@ -59,6 +60,42 @@ describe('the agent', () => {
       const files = [host.files.logFile, join(host.files.dataDir, 'postgresql.auto.conf')];
       expect(host.agentLog() + files.map((file) => readFileSync(file, 'utf8')).join()).to.not.include(GROUP_PASSWORD);
     }
+  });
+
+  it('calls no fence done that the server has ignored, while a mistake in pg_hba.conf comes and goes', async () => {
+    const master = await groupOf().startMaster();
+    appendFileSync(master.files.hbaFile, '#nonsense\n');
+    const [handle, at] = [openSync(master.files.hbaFile, 'r+'), statSync(master.files.hbaFile).size - 10];
+    let turns = 0;
+    const editor = setInterval(() => writeSync(handle, (turns += 1) % 2 === 0 ? '#' : ' ', at), 1);
+    try {
+      for (let fences = 0; fences < 20; ) {
+        await waitFor('a write', () => master.ask({ kind: 'unfence' }).then(() => master.write('open')));
+        if ((await master.ask({ kind: 'fence' })).kind !== 'done') continue;
+        fences += 1;
+        expect(await master.write('fenced'), `a write after fence ${fences}`).to.equal(false);
+      }
+    } finally {
+      clearInterval(editor);
+      closeSync(handle);
+    }
+  });
+
+  it('does not say that a server is open while a mistake in pg_hba.conf keeps it closed', async () => {
+    const master = await groupOf().startMaster();
+    await master.ask({ kind: 'fence' });
+    appendFileSync(master.files.hbaFile, 'nonsense\n');
+    expect(JSON.stringify(await master.ask({ kind: 'unfence' }))).to.match(/cannot be opened.* a mistake in line/);
+  });
+
+  it('fences a server whose clients have taken all its connections', async () => {
+    const master = await groupOf({ lines: ['max_connections = 8'] }).startMaster();
+    const clients = Array.from({ length: 12 }, () => master.connect('postgres', 'template1'));
+    await Promise.allSettled(clients.map(({ ready }) => ready));
+    expect(await master.write('full')).to.equal(false);
+    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(await master.write('fenced')).to.equal(false);
+    for (const client of clients) client.close();
   });
 
   it('does not say that there is nothing to keep before the new master has forked', async () => {

@@ -1,5 +1,6 @@
 import * as z from 'zod/mini';
 import { readPidFile } from '../../engines/postgres/host/data-directory.js';
+import { isFenceInForce } from '../../engines/postgres/host/fence-test.js';
 import { isHbaClosed, rulesOf, writeHba } from '../../engines/postgres/host/hba.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { AGENT_NAME } from '../../engines/postgres/sql/facts.js';
@@ -18,6 +19,8 @@ export interface GateOptions {
 
 /** Which sessions are ended at this moment, as a condition of SQL; throws to give up. */
 export type Ending = (waitedMs: number) => string;
+
+const MOST_TRIES = 3;
 
 const processesShape = z.array(z.object({ pid: z.number(), is_client: z.boolean() }));
 
@@ -52,9 +55,14 @@ export class Gate {
     if (this.#write(this.#isClosed)) await this.#options.sessions.reload();
   }
 
+  /** It stays closed if the server does not read the file. */
   async open(): Promise<void> {
     this.#write(false);
     await this.#options.sessions.reload();
+    if (!(await isFenceInForce(this.#options.site))) return;
+    this.#write(true);
+    await this.#refuseMistakes('opened');
+    throw new Error(`cannot be opened, because it does not read ${this.#file}: see its log`);
   }
 
   /** Closes it for the next start of the server. The running one is not told. */
@@ -65,17 +73,18 @@ export class Gate {
 
   /** Resolves when no client is left, and none can come. */
   async close(ending: Ending): Promise<void> {
-    const { sessions } = this.#options;
+    const { site, sessions } = this.#options;
     this.#write(true);
-    await sessions.reload();
-    const mistake = firstValue(
-      await sessions
-        .quick()
-        .query(`select 'line ' || line_number || ': ' || error from pg_hba_file_rules where type is null`),
-    );
-    if (mistake !== null)
-      throw new Error(`cannot be closed, because it ignores ${this.#file} for a mistake in ${mistake}`);
-    await this.dismiss(ending);
+    for (let tries = 1; ; tries += 1) {
+      await sessions.reload();
+      const isInForce = await isFenceInForce(site);
+      if (!isInForce) await this.#refuseMistakes('closed');
+      // The test also fails while clients have taken all connections.
+      await this.dismiss(ending);
+      if (isInForce) return;
+      if (tries === MOST_TRIES)
+        throw new Error(`cannot be closed, because it does not read ${this.#file}: see its log`);
+    }
   }
 
   /** Whether background workers may write, such as those of a subscription. They come again, and pass no gate. */
@@ -114,6 +123,13 @@ export class Gate {
       processesShape,
     );
     return new Map(found.map(({ pid, is_client }) => [pid, is_client]));
+  }
+
+  async #refuseMistakes(wanted: 'opened' | 'closed'): Promise<void> {
+    const query = `select 'line ' || line_number || ': ' || error from pg_hba_file_rules where type is null`;
+    const mistake = firstValue(await this.#options.sessions.quick().query(query));
+    if (mistake !== null)
+      throw new Error(`cannot be ${wanted}, because it ignores ${this.#file} for a mistake in ${mistake}`);
   }
 
   #write(isClosed: boolean): boolean {

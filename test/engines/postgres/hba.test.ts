@@ -12,8 +12,10 @@ describe('the rules for pg_hba.conf', () => {
       'host postgres,replication "quorate" 10.0.0.1/32 scram-sha-256',
       'host postgres,replication "quorate" fd00::2/128 scram-sha-256',
       'host postgres,replication "quorate" 10.1.0.0/16 scram-sha-256',
+      '#local all quorate_fence_test password',
       '#local all all reject',
       '#host all all all reject',
+      'local all quorate_fence_test reject',
       'local all "postgres" peer',
     ]);
   });

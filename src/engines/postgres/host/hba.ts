@@ -18,6 +18,8 @@ import type { Site } from './site.js';
 const BEGIN = '# BEGIN Quorate. It rewrites these lines; put your own below them.';
 const END = '# END Quorate';
 const FENCE = ['local all all reject', 'host all all all reject'];
+/** No such role exists. The server asks it for a password only while the fence is in force. */
+export const FENCE_TEST_USER = 'quorate_fence_test';
 const BLOCK = /^# BEGIN Quorate.*?^# END Quorate\n/ms;
 
 /** The rules that let the agent, the monitors and the standbys in. `members` have the form `host:port`. */
@@ -33,7 +35,8 @@ export function rulesOf({ owner, login, settings }: Site, members: readonly stri
   return [
     `local postgres ${identifier(owner)} peer`,
     ...networks.map((network) => `${type} postgres,replication ${identifier(login.user)} ${network} scram-sha-256`),
-    ...FENCE.map((rule) => `#${rule}`),
+    ...[`local all ${FENCE_TEST_USER} password`, ...FENCE].map((rule) => `#${rule}`),
+    `local all ${FENCE_TEST_USER} reject`,
     `local all ${identifier(owner)} peer`,
   ];
 }
@@ -50,7 +53,7 @@ export function hasRules(file: string, rules: readonly string[]): boolean {
 
 /**
  * Makes the file begin with the rules. If `isClosed`, two of them refuse all clients. To open or close, only
- * two characters are changed in place: that works on a full disk, waits for no disk, and can never leave half a file.
+ * three characters are changed in place: that works on a full disk, waits for no disk, and can never leave half a file.
  * @returns whether the file was changed
  */
 export function writeHba(file: string, rules: readonly string[], isClosed: boolean): boolean {
