@@ -70,7 +70,7 @@ describe('hosts that are not as PostgreSQL needs them', function () {
     const [pid] = first.server.pids();
     await lab.shows(first, /It needs a restart for listen_addresses, wal_log_hints.*allow_restart/);
     expect(await check(first)).to.match(
-      /wal_log_hints = on \(without it an old master cannot be rewound.*restart the server then/,
+      /wal_log_hints = on \(without it an old master cannot be rewound.*restart it afterwards/,
     );
     expect(first.server.pids()[0]).to.equal(pid);
     await first.server.run(

@@ -70,11 +70,12 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
 
   it('refuses writes without a majority, answers reads again after a while, and is opened again', async () => {
     for (const { monitor } of lab.others(master)) monitor.kill('SIGKILL');
+    const killedMs = sharedNowMs();
     const isStandby = async () => (await master.server.sql('select pg_is_in_recovery() as is', APP))[0]?.['is'] === 't';
     await waitFor('reads', isStandby);
     const sinceMs = sharedNowMs();
     expect(
-      lab.writers.writes().filter(({ outcome, endedMs }) => outcome === 'acknowledged' && endedMs > sinceMs - 5000),
+      lab.writers.writes().filter(({ outcome, endedMs }) => outcome === 'acknowledged' && endedMs > killedMs + 2000),
     ).to.deep.equal([]);
     await lab.mend();
     await lab.writers.acknowledged('following', ({ endedMs }) => endedMs > sinceMs);

@@ -28,6 +28,7 @@ export class AgentGroup {
     );
     await host.startAgent();
     await host.answers();
+    await host.isPrepared();
     expect(await host.ask({ kind: 'unfence' })).to.deep.equal({ kind: 'done' });
     return host;
   }

@@ -101,6 +101,14 @@ export class AgentHost implements ContractServer {
     }).finally(() => void server.close());
   }
 
+  /** Waits until the agent has nothing left to prepare. */
+  async isPrepared(): Promise<void> {
+    await waitFor(`${this.id} to be prepared`, async () => {
+      const status = await this.ask({ kind: 'status', group: this.#note });
+      return status.kind === 'status' && status.problem === null;
+    });
+  }
+
   async kill(name: NodeJS.Signals): Promise<void> {
     this.files.signal(name);
     if (name === 'SIGKILL') await waitFor('the end', () => (this.files.signal(name), this.files.pids().length === 0));
