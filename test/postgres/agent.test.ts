@@ -1,5 +1,14 @@
-import { appendFileSync, chownSync, closeSync, copyFileSync, openSync, readFileSync } from 'node:fs';
-import { statSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  appendFileSync,
+  chownSync,
+  closeSync,
+  copyFileSync,
+  openSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { identifier } from '../../src/engines/postgres/sql/session.js';

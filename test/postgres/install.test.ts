@@ -73,9 +73,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   it('replace a master that is killed, and take it back as a standby', async () => {
     await site.follow(`${GUIDE}#The first failover`);
     expect((await master()).address).to.not.equal('10.0.0.6');
-    // The server answers before systemd has noticed it.
-    const state = () => site.host('10.0.0.6').run('systemctl is-active postgresql@15-main');
-    await waitFor('the unit of the server', async () => (await state()) === 'active\n');
+    expect(await site.host('10.0.0.6').run('systemctl is-active postgresql@15-main')).to.equal('active\n');
   });
 
   it('keep the rows that only an old master has, and rewind it', async () => {
