@@ -25,14 +25,16 @@ export interface Cluster {
 export interface Contestant {
   readonly name: string;
   readonly hasPooler: boolean;
-  open(given: { readonly isPooled: boolean }): Promise<Cluster>;
+  /** `isStock`: with the default times, where the supervisor has others for the faults. */
+  open(given: { readonly isPooled: boolean; readonly isStock: boolean }): Promise<Cluster>;
 }
 
-/** `down_after` is 1 s. */
+/** `down_after` is 1 s, and the default at rest. */
 export function quorate(name: string, postgres: PostgresLabOptions['postgres']): Contestant {
-  const open: Contestant['open'] = async ({ isPooled }) => {
+  const open: Contestant['open'] = async ({ isPooled, isStock }) => {
+    const group = isStock ? { down_after: '5s' } : {};
     const lab = await openPostgresLab(
-      isPooled ? { ...POOLED, postgres: { ...POOLED.postgres, ...postgres } } : { postgres: { ...postgres } },
+      isPooled ? { ...POOLED, postgres: { ...POOLED.postgres, ...postgres } } : { group, postgres: { ...postgres } },
     );
     const master = await lab.settle();
     if (isPooled) await startPgbouncer(lab);

@@ -56,7 +56,7 @@ process.exit(failures === 0 ? 0 : 1);
 async function rowsOf(scenario: Scenario, contestant: Contestant): Promise<string[][]> {
   const runs: Figures[] = [];
   for (let run = 0; run < Number(options.runs); run += 1) {
-    const cluster = await contestant.open({ isPooled: scenario.isPooled === true });
+    const cluster = await contestant.open({ isPooled: scenario.isPooled === true, isStock: scenario.name === 'rest' });
     const figures = await scenario
       .measure(cluster)
       .catch(String)
