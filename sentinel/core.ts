@@ -82,6 +82,8 @@ export function create(config: CoreConfig, start: Start): State {
     untoldSwitch: null,
     isOdown: false,
     isToldOdown: false,
+    toldOdownAtMs: 0,
+    isDrained: false,
     lasting: { lookedAtMs: start.now, refusal: null, isPaused: false },
     nextHeartbeatAtMs: start.now,
     isHeartbeatDue: true,
@@ -202,6 +204,10 @@ function onInput(state: State, input: Input): void {
       return onPersistFailed(state, input.reason);
     case 'connectionLost':
       return probeSoon(state, input.server);
+    case 'drained':
+      state.isDrained = input.isDrained;
+      state.isHeartbeatDue = true;
+      return;
     case 'clockSet':
       state.unixOffsetMs = input.unixOffsetMs;
       return;

@@ -8,7 +8,7 @@ export { forkOf } from './repair/fork.js';
 export type { Fork } from './repair/fork.js';
 export { smallGroup } from './model/config.js';
 export { completed } from './model/position.js';
-export { healthyReport, MOST_ANCESTORS } from './model/report.js';
+export { healthyReport, MOST_ANCESTORS, MOST_CONCERNS } from './model/report.js';
 export { epoch, hostOf, monitorId, serverId } from './model/ids.js';
 export type { Epoch, MonitorId, ServerId } from './model/ids.js';
 export type { VirtualAddressResult, Input } from './model/input.js';
@@ -25,6 +25,7 @@ export { HISTORY_RETRY_MS } from './repair/keep-history.js';
 export type { DurableRecord } from './model/record.js';
 export type {
   Ancestor,
+  Concern,
   CopyProgress,
   Details,
   Fault,
@@ -50,6 +51,7 @@ export type { Rule } from './model/switchable-rules.js';
 export { leastReplicas, serversOf, votersOf } from './members/members.js';
 export { MOST_MEMBERS } from './model/table.js';
 export type { Pause, Phase, Table } from './model/table.js';
+export { holdsLease, leaseEndMs } from './lease/lease.js';
 export { actionLimitMs } from './members/pace.js';
 export { endWrite, newPipeline, pushEffects } from './pipeline.js';
 export type { OutgoingEffect, Performer, Pipeline } from './pipeline.js';

@@ -1,3 +1,4 @@
+import { isFailoverAllowed } from '../detection/confirmation.js';
 import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
 import type { Campaigning, Cause, Looking } from '../state/leadership.js';
@@ -126,7 +127,7 @@ function causeToStand(state: State): Cause | null {
   if (table.phase === 'stable' && !isPaused && relief(state) !== null) return 'relieve';
   if (!isFencedHere(state, table.master)) return null;
   if (table.phase !== 'stable') return 'resume';
-  return !isPaused && state.isOdown && canBeAgreed(state, table.master) ? 'failover' : null;
+  return isFailoverAllowed(state) && state.isOdown && canBeAgreed(state, table.master) ? 'failover' : null;
 }
 
 /**

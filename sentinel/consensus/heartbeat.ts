@@ -55,6 +55,7 @@ function heartbeat(state: State): Heartbeat {
     obstacle: obstacleHere(state),
     muted: promiseLack(state),
     virtualAddressNotes: virtualAddressNotes(state),
+    ...(state.isDrained ? { isDrained: true } : {}),
   };
 }
 

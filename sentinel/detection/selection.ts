@@ -17,6 +17,8 @@ export interface Candidate {
   readonly isActedOn: boolean;
   /** Whether its keeper is present and can get a lease, to open it; always true without leases. */
   readonly isGuarded: boolean;
+  /** Whether an operator is about to restart its host. */
+  readonly isDrained?: boolean;
 }
 
 /** The conditions that a successor must meet. */
@@ -29,6 +31,8 @@ export interface Rules {
   readonly maxLinkDownMs: number;
   /** Too few servers answer to be sure that one of them has every acknowledged write. */
   readonly isUnconfirmed?: boolean;
+  /** The former master that waits for an operator. */
+  readonly failed?: ServerId | null;
 }
 
 /** Why a server cannot be the successor, and the limit that it breaks, if the reason has one. */
@@ -56,6 +60,7 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
   const { report, isReachable, isActedOn } = candidate;
   if (!isReachable || report === null) return 'unreachable';
   if (!isActedOn) return 'no-monitor';
+  if (candidate.server === rules.failed) return 'failed';
   if (report.priority === 0) return 'priority-0';
   if (hasNeverSynced(report, rules.floor)) return 'never-synced';
   if (missingBytes(report, rules.floor) > rules.maxLagBytes) return 'too-far-behind';
@@ -64,8 +69,8 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
 }
 
 /**
- * The servers that can be promoted, best first. First come those that clients can reach, that accept writes and that
- * have a keeper; then priority, position, place in the order and id decide.
+ * The servers that can be promoted, best first. First come those that clients can reach, that accept writes, that
+ * have a keeper and that are not drained; then priority, position, place in the order and id decide.
  */
 export function rank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
   const rules = rulesAmong(candidates, given);
@@ -106,6 +111,7 @@ function compare(a: Candidate, b: Candidate, latest: Position | null): number {
     Number(b.isWellReached) - Number(a.isWellReached) ||
     Number(isRefusing(a)) - Number(isRefusing(b)) ||
     Number(b.isGuarded) - Number(a.isGuarded) ||
+    Number(a.isDrained === true) - Number(b.isDrained === true) ||
     priorityOf(a) - priorityOf(b) ||
     reachOf(b, latest) - reachOf(a, latest) ||
     a.place - b.place ||

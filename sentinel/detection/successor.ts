@@ -14,6 +14,7 @@ import { healthOf } from '../state/server-health.js';
 import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
 import { lacksData, probePeriodMs } from './probe.js';
 import { neededWitnesses } from './witnesses.js';
+import { failedServer, isDrained } from '../state/pause.js';
 
 /** A replica's link may have been down for this many times `downAfter`, plus the time that the master has been down. */
 const LINK_DOWN_FACTOR = 10;
@@ -21,6 +22,8 @@ const LINK_DOWN_FACTOR = 10;
 interface Allowance {
   /** How many bytes of writes the operator has agreed to lose. */
   readonly acceptLossBytes: number;
+  /** An operator asks, so a server that has failed may be chosen, too. */
+  readonly takesFailed?: true;
 }
 
 /** The servers that could take the master's place, best first. */
@@ -196,13 +199,14 @@ export function presentMaster(state: State): ServerId | null {
 
 /**
  * The master of a group that has no table yet: the only server that reports to be a master while a majority of the
- * servers answers. Else null: if several do, the operator must choose.
+ * servers answers. Else null: if several do, the operator must choose. Servers without data need no such care.
  */
 export function soleMaster(state: State): ServerId | null {
   const servers = serversOf(state);
   const reachable = servers.filter((server) => isReachable(state, server));
   const masters = reachable.filter((server) => healthOf(state, server).report?.role === 'master');
   const [master] = masters;
+  if (state.config.picksFirstMaster === true) return master ?? null;
   return masters.length === 1 && reachable.length * 2 > servers.length ? (master ?? null) : null;
 }
 
@@ -224,6 +228,7 @@ function candidatesOf(state: State): readonly Candidate[] {
       isWellReached: isReachable && mayBeWellReached(state, server),
       isActedOn: canActOn(state, server) && !isFaultyAtHome(state, server),
       isGuarded: state.config.lease === null || (keeper !== null && hearsEnough(state, keeper)),
+      isDrained: keeper !== null && isDrained(state, keeper),
     });
   }
   return candidates;
@@ -261,6 +266,7 @@ function rulesOf(state: State, allowance: Allowance): Rules {
     maxLagBytes: isRuleOn(state.config, 'floor') ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,
     isUnconfirmed: allowance.acceptLossBytes === 0 && lacksWitnesses(state),
+    failed: allowance.takesFailed === true ? null : failedServer(state),
   };
 }
 

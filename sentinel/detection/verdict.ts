@@ -91,6 +91,8 @@ export function judgeMaster(state: State): void {
   if (!state.isOdown && toldDownAtMs !== null) return;
   state.isToldOdown = state.isOdown;
   if (!state.isOdown) return announce(state, { kind: 'masterUp', server: master });
+  state.toldOdownAtMs = state.now;
+  const { confirmDelayMs = 0 } = state.config;
   announce(state, {
     kind: 'masterDown',
     server: master,
@@ -98,5 +100,6 @@ export function judgeMaster(state: State): void {
     quorum: quorumOf(state),
     ...(answeredAtMs === null ? {} : { silentMs: Math.round(state.now - answeredAtMs) }),
     isPaused: currentPause(state) !== null,
+    ...(confirmDelayMs === 0 ? {} : { confirmMs: confirmDelayMs }),
   });
 }

@@ -10,7 +10,7 @@ import { loneWitness } from '../detection/reach.js';
 import type { Change } from '../model/request.js';
 import { nextTable, startWrite } from '../consensus/table-write.js';
 import type { TableChange } from '../consensus/table-write.js';
-import { currentPause } from '../state/pause.js';
+import { isFailoverAllowed } from '../detection/confirmation.js';
 import { endRequests } from './request-answers.js';
 import { announce } from '../state/state.js';
 import type { State } from '../state/state.js';
@@ -150,7 +150,7 @@ function intendedTask(state: State, leadership: Campaigning): Task | null {
   if (requested !== null) return requested;
   // The master may have been lost during the election, whatever the election was for.
   const isConfirmed = intent.kind === 'confirm' && confirmedMaster(state) !== null;
-  if (!isConfirmed && canReplace(state) && currentPause(state) === null) {
+  if (!isConfirmed && canReplace(state) && isFailoverAllowed(state)) {
     return failoverTo(state, chooseSuccessor(state, []), 'master-down');
   }
   const successor = intent.kind === 'relieve' ? relief(state) : null;
@@ -254,7 +254,7 @@ function pauseTask(state: State, pause: Pause | null, request: string): Task | n
 
 /** Gives the master's role to the best replica: by a handover while the master lives, by a failover when it is lost. */
 function moveTask(state: State, acceptLossBytes: number, request: string): Task | null {
-  const target = chooseSuccessor(state, [], { acceptLossBytes });
+  const target = chooseSuccessor(state, [], { acceptLossBytes, takesFailed: true });
   const { table } = state.record;
   if (target === null || table === null) return null;
   if (canReplace(state)) return { ...lostMasterTask(target), request };

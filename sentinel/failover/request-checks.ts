@@ -208,7 +208,7 @@ function impossible(state: State, change: Change): Outcome | null {
   if (table === null) return { kind: 'noMaster' };
   const { master } = table;
   if (!state.isOdown && healthOf(state, master).isDown) return { kind: 'masterDoubtful', master };
-  const fit = successors(state, change);
+  const fit = successors(state, { ...change, takesFailed: true });
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
   if (table.order.length === 1) return { kind: 'onlyServer', server: master };
   return { kind: 'noReplica', replicas: judgedReplicas(state) };

@@ -40,6 +40,8 @@ type TableEvent =
 type GroupEvent =
   /** The host of this monitor was removed. */
   | { readonly kind: 'hostRemoved'; readonly monitor: MonitorId; readonly removal: Removal }
+  /** A problem of a watched group has begun, or is over. */
+  | { readonly kind: 'problemFound' | 'problemEnded'; readonly text: string }
   /** Drop-in mode: servers and monitors that do not answer were forgotten. */
   | { readonly kind: 'groupReset' };
 
@@ -57,6 +59,8 @@ type ServerEvent =
       readonly silentMs?: number;
       /** Whether automatic failovers are paused. */
       readonly isPaused?: boolean;
+      /** How long the master must stay down before it is replaced. */
+      readonly confirmMs?: number;
     }
   | { readonly kind: 'masterUp'; readonly server: ServerId }
   /** The master has answered, but refused writes, for some time. */

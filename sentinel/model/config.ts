@@ -34,6 +34,16 @@ export interface CoreConfig {
   readonly acknowledgements?: number;
   /** How many times as often as the others the server on the own host is probed. Absent: 10. */
   readonly ownProbes?: number;
+  /** How long the quorum must find the master down before it is replaced automatically. Absent: not at all. */
+  readonly confirmDelayMs?: number;
+  /** `manual`: the first server of the order stays out after a failover, until the order is changed. */
+  readonly rejoin?: 'automatic' | 'manual';
+  /** The servers hold no data, so the first one that answers may become the first master. */
+  readonly picksFirstMaster?: boolean;
+  /** For a watched group: how many of its servers must work. Absent: only the master. */
+  readonly leastWorking?: number;
+  /** For a watched group: all servers work, and none is the master. */
+  readonly isActiveActive?: boolean;
   /** How many replicas are pointed at a new master at the same time; they may answer slowly while they copy. */
   readonly parallelSyncs: number;
   /** Drop-in mode: servers and monitors that are discovered are added automatically. */

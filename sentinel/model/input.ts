@@ -48,6 +48,8 @@ export type Input =
   | { readonly kind: 'persistFailed'; readonly reason: string }
   /** The server closed the connection that the probes use: the earliest sign that its process ended. */
   | { readonly kind: 'connectionLost'; readonly server: ServerId }
+  /** An operator is about to restart this host, or has finished. */
+  | { readonly kind: 'drained'; readonly isDrained: boolean }
   /** Somebody has set the clock of the host; see `unixOffsetMs` of the state. */
   | { readonly kind: 'clockSet'; readonly unixOffsetMs: number }
   /**

@@ -1,7 +1,7 @@
 import type { ActionResult, AskedAction } from './action.js';
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { ActRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
-import type { Fault, Position, WriteRefusal } from './report.js';
+import type { Concern, Fault, Position, WriteRefusal } from './report.js';
 import type { Change } from './request.js';
 import type { Table, Version } from './table.js';
 
@@ -97,6 +97,8 @@ export interface Heartbeat {
   readonly muted: MuteCause | null;
   /** What is wrong with the virtual addresses on the sender's host. */
   readonly virtualAddressNotes: readonly VirtualAddressNote[];
+  /** An operator is about to restart the sender's host. */
+  readonly isDrained?: true | undefined;
 }
 
 /**
@@ -150,6 +152,8 @@ export interface View {
   readonly answeredAgoMs: number | null;
   /** How this monitor keeps the writes that the server has and the master lacks; null when there is nothing to tell. */
   readonly lostHistory: HistoryProgress | null;
+  /** Those of its last report; absent without any. */
+  readonly concerns?: readonly Concern[] | undefined;
 }
 
 /** Why a server is not a replica yet: it has writes that would be lost. */
@@ -165,6 +169,7 @@ export interface Observation {
   readonly views: readonly View[];
   /** The master, by all that the sender has heard; null before it has found one. */
   readonly master: ElectedMaster | null;
+  readonly isDrained?: true | undefined;
 }
 
 /** The master of a group whose servers elect it themselves. */

@@ -143,6 +143,8 @@ export type Unfit =
   /** Only the monitor on its host could promote it, and that monitor is absent. */
   | 'no-monitor'
   | 'priority-0'
+  /** It has failed as the master, and only an operator may bring it back. */
+  | 'failed'
   | 'never-synced'
   | 'link-down-too-long'
   | 'too-far-behind'

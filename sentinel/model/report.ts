@@ -39,7 +39,24 @@ export type Fault =
   | 'too-old'
   | 'no-agent'
   | 'not-ready'
-  | 'other-cluster';
+  | 'other-cluster'
+  | 'unhealthy'
+  | 'paused'
+  | 'maintenance'
+  | 'bad-script'
+  /** What lies between the monitors and the server is down, so nobody knows how the server is. */
+  | 'no-way';
+
+/** Something that is wrong with a server that answers, or with its cluster. The engine writes the words. */
+export interface Concern {
+  /** A word or two for the status of the server; null if the status stays as it is. */
+  readonly word: string | null;
+  /** What is wrong, and what to do; null if the word is enough. It must not change while the problem lasts. */
+  readonly text: string | null;
+}
+
+/** The most concerns of one server. */
+export const MOST_CONCERNS = 16;
 
 /** What a healthy server says about itself. */
 export interface ServerReport {
@@ -67,6 +84,8 @@ export interface ServerReport {
   readonly isNeverOpened?: true;
   /** More facts, by the names that the engine gives them. They are only shown. */
   readonly details?: Details;
+  /** They are only shown, too. */
+  readonly concerns?: readonly Concern[];
 }
 
 /** Facts of a server by name, such as `timeline`. */

@@ -21,6 +21,7 @@ import type { Table } from '../model/table.js';
 import { hasLostData } from '../detection/probe.js';
 import { isReachable } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
+import { failedServer } from '../state/pause.js';
 
 /** Time after which an order to follow is repeated, in ms. Until then it counts as a copy under way. */
 const ORDER_MS = 5000;
@@ -98,7 +99,7 @@ function noteAgreement(state: State, server: ServerId): void {
 }
 
 function correct(state: State, server: ServerId, table: Table): void {
-  if (enforcerOf(state, server, table) !== state.config.self) return;
+  if (enforcerOf(state, server, table) !== state.config.self || server === failedServer(state)) return;
   const correction = state.corrections.get(server) ?? { sinceMs: state.now, orderedAtMs: null };
   state.corrections.set(server, correction);
   if (state.now - correction.sinceMs < graceMs(state)) return;

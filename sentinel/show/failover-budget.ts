@@ -35,7 +35,7 @@ export function failoverBudget(state: State, master: ServerId): FailoverBudget |
   const boundMs = config.lease === null ? 0 : Math.max(askedLengthMs(after, config.lease), freeAtMs(after) - now);
   const openMs = config.lease === null ? 0 : TELL_LIMIT_MS;
   return {
-    noticeMs: Math.round(noticeMs + positionWaitMs(after)),
+    noticeMs: Math.round(noticeMs + (config.confirmDelayMs ?? 0) + positionWaitMs(after)),
     fenceMs: Math.round(boundMs + positionWaitMs(after)),
     voteMs: Math.round(electionMs(after) + writeMs(after)),
     promoteMs: Math.round(actionLimitMs(after, successor) + writeMs(after) + openMs),

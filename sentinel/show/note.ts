@@ -48,6 +48,14 @@ export type Note =
   /** The servers elect their master themselves. None of them claims to be master, or several do. */
   | { readonly kind: 'mastersElected'; readonly masters: readonly ServerId[] }
   | { readonly kind: 'promotionUnderway'; readonly target: ServerId | null; readonly master: ServerId }
+  /** The master is down, and is replaced if it stays down for `delayMs`. */
+  | { readonly kind: 'lossUnconfirmed'; readonly master: ServerId; readonly delayMs: number }
+  /** The preferred master was replaced, and waits for an operator. */
+  | { readonly kind: 'serverFailed'; readonly server: ServerId; readonly master: ServerId }
+  /** An operator is about to restart the host of the monitor. */
+  | { readonly kind: 'hostDrained'; readonly monitor: MonitorId }
+  /** The engine has found a problem. */
+  | { readonly kind: 'concern'; readonly problem: string }
   /** The only server of the group is down. */
   | { readonly kind: 'onlyServerDown'; readonly server: ServerId }
   /** The master is down. `isLossEnough`: a replica could be promoted if a loss of writes were accepted. */

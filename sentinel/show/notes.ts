@@ -1,7 +1,8 @@
 import { isImpossible } from '../consensus/epoch-check.js';
 import type { MonitorId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
-import { currentPause } from '../state/pause.js';
+import { isLossUnconfirmed } from '../detection/confirmation.js';
+import { currentPause, failedServer, isDrained } from '../state/pause.js';
 import { lostSync, writeStop } from '../fencing/write-stop.js';
 import { mostLengthMs } from '../lease/lease-length.js';
 import { hasQuorum, isMember, liveVoters, mutedReason, ownRemoval, serversOf, votersOf } from '../members/members.js';
@@ -15,6 +16,7 @@ import { betterOff, isReachable, soleMaster, successors, whyUnfit } from '../det
 import { healthOf } from '../state/server-health.js';
 import type { FirstStart, Note } from './note.js';
 import { voterCounts } from './voter-count.js';
+import { concernNotes } from './concerns.js';
 
 /** What the operator should know besides the table; empty when all is well. */
 export function notesOf(state: State): readonly Note[] {
@@ -22,6 +24,7 @@ export function notesOf(state: State): readonly Note[] {
   return [
     ...memberNotes(state),
     ...pauseNotes(state),
+    ...waitingNotes(state),
     ...quorumNotes(state),
     ...writeNotes(state),
     ...syncNotes(state),
@@ -31,6 +34,7 @@ export function notesOf(state: State): readonly Note[] {
     ...startNotes(state),
     ...failoverNotes(state),
     ...faultNotes(state),
+    ...concernNotes(serversOf(state).flatMap((server) => viewsOf(state, server).map(({ view }) => view))),
     ...lostHistoryNotes(state),
     ...allAddressNotes(state),
   ];
@@ -49,6 +53,17 @@ function memberNotes(state: State): readonly Note[] {
 function pauseNotes(state: State): readonly Note[] {
   const pause = currentPause(state);
   return pause === null ? [] : [{ kind: 'paused', ...pause, isMasterDown: state.isOdown }];
+}
+
+/** What waits for an operator, or for the end of `confirmDelayMs`. */
+function waitingNotes(state: State): readonly Note[] {
+  const drained = votersOf(state).filter((voter) => isDrained(state, voter));
+  const notes = drained.toSorted().map((monitor): Note => ({ kind: 'hostDrained', monitor }));
+  const [master, server] = [state.record.table?.master, failedServer(state)];
+  if (master === undefined) return notes;
+  if (server !== null) notes.push({ kind: 'serverFailed', server, master });
+  const delayMs = state.config.confirmDelayMs ?? 0;
+  return !isLossUnconfirmed(state) ? notes : [...notes, { kind: 'lossUnconfirmed', master, delayMs }];
 }
 
 function quorumNotes(state: State): readonly Note[] {

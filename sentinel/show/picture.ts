@@ -42,6 +42,8 @@ export interface GroupPicture {
   readonly writeStop: WriteStop | null;
   /** The state of the group's virtual addresses on this host; null where the group has none. */
   readonly virtualAddress: 'unknown' | 'claiming' | 'held' | 'releasing' | 'free' | null;
+  /** For a watched group that needs several of its servers. `isActiveActive`: all of them work as masters. */
+  readonly workers?: { readonly working: number; readonly needed: number; readonly isActiveActive: boolean };
   /** What the operator should know; empty when all is well. Monitors that see the same have the same notes. */
   readonly notes: readonly Note[];
 }
@@ -79,6 +81,8 @@ export interface ServerPicture {
   readonly instance: string | null;
   /** What else its engine reports; absent where that is nothing. */
   readonly details?: Details | undefined;
+  /** In an active-active group: Unix time in ms at which this monitor saw it fail or come back. */
+  readonly sinceUnixMs?: number | undefined;
   /** What each live monitor sees. */
   readonly views: readonly { readonly monitor: MonitorId; readonly view: View }[];
 }

@@ -7,6 +7,7 @@ import type { State } from '../state/state.js';
 import { lostSync, writeStop } from '../fencing/write-stop.js';
 import type { WriteStop } from '../fencing/write-stop.js';
 import { healthOf } from '../state/server-health.js';
+import { failedServer } from '../state/pause.js';
 
 /**
  * The status of one server, as data. Monitors that have heard the same show the same status. `src/texts/status-text.ts`
@@ -23,6 +24,8 @@ export type Status =
   | { readonly kind: 'keepingHistory'; readonly percent: number | null }
   /** It gets the data of the master, and serves no client until then. */
   | ({ readonly kind: 'copying' } & CopyProgress)
+  /** Its engine has found a problem, and has this word for it. */
+  | { readonly kind: 'concern'; readonly word: string }
   | { readonly kind: PlainStatus };
 
 /** The kinds that need no more fields. */
@@ -40,6 +43,9 @@ export type PlainStatus =
   | 'degraded'
   /** The master acknowledges writes that fewer replicas have than the configuration asks for. */
   | 'syncLost'
+  /** The preferred master was replaced, and waits for an operator. The other server works in its place. */
+  | 'failed'
+  | 'takeover'
   | 'followsAnother'
   | 'syncing'
   | 'linkDown'
@@ -47,6 +53,7 @@ export type PlainStatus =
 
 /** The status of a server, from what all monitors see. */
 export function statusOf(state: State, server: ServerId): Status {
+  if (server === failedServer(state)) return { kind: 'failed' };
   const views = viewsOf(state, server);
   const doubtful = views.filter(isDoubtful);
   const down = doubtful.filter(({ view }) => view.isDown);
@@ -85,6 +92,7 @@ function masterStatus(state: State, master: ServerId): PlainStatus {
     const keeper = keeperOf(state, master);
     if (keeper !== null && !isPresent(state, keeper)) return 'unguarded';
   }
+  if (failedServer(state) !== null) return 'takeover';
   if (lostSync(state, master) !== null) return 'syncLost';
   return isLastStand(state, master) ? 'degraded' : 'ok';
 }

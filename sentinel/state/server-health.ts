@@ -32,6 +32,7 @@ export function viewOf(state: Pick<State, 'now' | 'lostHistories'>, health: Serv
     faultDetail: health.fault?.detail ?? null,
     answeredAgoMs: health.answeredAtMs === null ? null : Math.max(0, Math.round(state.now - health.answeredAtMs)),
     lostHistory: historyProgressOf(state, health.server),
+    ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
   };
 }
 

@@ -63,6 +63,10 @@ export interface State {
   isOdown: boolean;
   /** Whether the last announcement said so. */
   isToldOdown: boolean;
+  /** When that was last announced. */
+  toldOdownAtMs: number;
+  /** Whether an operator is about to restart this host. */
+  isDrained: boolean;
   readonly lasting: Lasting;
   nextHeartbeatAtMs: number;
   /** Something in the views changed: peers hear it at the end of this step. */

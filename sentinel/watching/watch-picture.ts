@@ -10,6 +10,7 @@ import type { ServerHealth } from '../state/detector.js';
 import { claimants, isAgreedDown, isReached } from './merge.js';
 import { freshObservations } from './watch-state.js';
 import type { HeardObservation, Watch } from './watch-state.js';
+import { concernNotes, concernsIn } from '../show/concerns.js';
 
 /** A watched group in the same form as every other group. */
 export function watchPicture(known: Watch): GroupPicture {
@@ -20,11 +21,11 @@ export function watchPicture(known: Watch): GroupPicture {
     self: config.self,
     epoch: 0 as Epoch,
     version: master?.version ?? 0,
-    phase: master === null ? 'unsettled' : 'stable',
+    phase: master === null && config.isActiveActive !== true ? 'unsettled' : 'stable',
     master: master?.server ?? null,
     clientMaster: master?.server ?? null,
     target: null,
-    order: config.servers,
+    order: orderOf(watch),
     sinceUnixMs: master?.sinceUnixMs ?? null,
     // One monitor is enough to watch a group.
     quorum: 1,
@@ -44,8 +45,27 @@ export function watchPicture(known: Watch): GroupPicture {
     },
     virtualAddress: null,
     writeStop: writeStop(watch),
+    ...workersOf(watch),
     notes: notesOf(watch),
   };
+}
+
+/** Servers that elect among themselves keep the order as their priorities. */
+function orderOf(watch: SeenWatch): readonly ServerId[] {
+  const { servers, leastWorking } = watch.config;
+  const rank = (server: ServerId): number =>
+    watch.serverHealth.get(server)?.report?.priority || Number.MAX_SAFE_INTEGER;
+  return leastWorking === undefined ? servers : servers.toSorted((a, b) => rank(a) - rank(b));
+}
+
+function workersOf(watch: SeenWatch): Pick<GroupPicture, 'workers'> {
+  const { servers, leastWorking: needed, isActiveActive = false } = watch.config;
+  if (needed === undefined) return {};
+  const working = servers.filter((server) => {
+    const view = bestView(viewsOf(watch, server));
+    return view?.fault === null && !view.isSyncing && !isAgreedDown(watch.observations, server);
+  });
+  return { workers: { working: working.length, needed, isActiveActive } };
 }
 
 /** What this monitor knows, and what is seen at this moment. */
@@ -69,10 +89,11 @@ function serverPicture(watch: SeenWatch, health: ServerHealth): ServerPicture {
   const views = viewsOf(watch, server);
   const master = watch.master?.server ?? null;
   const position = report?.position ?? null;
+  const isActive = watch.config.isActiveActive === true;
   const reference = master === null ? null : (watch.serverHealth.get(master)?.report?.position ?? null);
   return {
     server,
-    role: master === null ? null : server === master ? 'master' : 'replica',
+    role: isActive || server === master ? 'master' : master === null ? null : 'replica',
     status: statusOf(watch, server, views),
     keeper: null,
     priority: report?.priority ?? null,
@@ -84,6 +105,8 @@ function serverPicture(watch: SeenWatch, health: ServerHealth): ServerPicture {
     sdownForMs: health.downSinceMs === null ? null : watch.now - health.downSinceMs,
     answeredAgoMs: health.answeredAtMs === null ? null : watch.now - health.answeredAtMs,
     instance: report?.instance ?? null,
+    ...(report?.details === undefined ? {} : { details: report.details }),
+    ...(isActive ? { sinceUnixMs: watch.changedUnixMs.get(server) } : {}),
     views,
   };
 }
@@ -94,11 +117,13 @@ function statusOf(watch: SeenWatch, server: ServerId, views: readonly SeenView[]
   if (isAgreedDown(watch.observations, server)) return { kind: 'down', evidence };
   const view = bestView(views);
   if (view === null) return doubtful.length > 0 ? { kind: 'suspect', evidence } : { kind: 'unknown' };
-  if (view.fault !== null) return { kind: 'faulty', fault: view.fault };
+  if (view.fault !== null) return view.fault === 'no-way' ? { kind: 'unknown' } : { kind: 'faulty', fault: view.fault };
   const stop = server === watch.master?.server ? writeStop(watch) : null;
   if (stop !== null) return { kind: 'writesRefused', stop };
   if (doubtful.length > 0) return { kind: 'suspect', evidence };
-  return { kind: roleStatus(watch, view) };
+  const word = concernsIn(view).find((concern) => concern.word !== null)?.word ?? null;
+  if (word !== null) return { kind: 'concern', word };
+  return { kind: watch.config.isActiveActive === true ? 'ok' : roleStatus(watch, view) };
 }
 
 /** The status of a server that answers, by what it says of its role. */
@@ -122,9 +147,12 @@ function bestView(views: readonly SeenView[]): View | null {
 
 /** Why clients cannot write to the master, as the master reports it. */
 function writeStop(watch: SeenWatch): WriteStop | null {
-  const master = watch.master?.server;
-  const view = master === undefined ? null : bestView(viewsOf(watch, master));
-  if (master === undefined || view?.role !== 'master' || view.refusal === null) return null;
+  const masters = watch.config.isActiveActive === true ? watch.config.servers : [watch.master?.server ?? []].flat();
+  const view = masters
+    .map((server) => bestView(viewsOf(watch, server)))
+    .find((each) => each?.role === 'master' && each.refusal !== null);
+  if (view === undefined || view === null || view.refusal === null) return null;
+  const master = view.server;
   if (view.refusal !== 'few-replicas') return { cause: view.refusal };
   const linked = [...watch.serverHealth.values()].filter(({ report }) => report?.upstream?.isLinked === true).length;
   const told = watch.serverHealth.get(master)?.report?.shortage ?? { linked, needed: linked + 1 };
@@ -153,9 +181,14 @@ function notesOf(watch: SeenWatch): readonly Note[] {
     const seen = viewsOf(watch, server).find(({ view }) => view.faultDetail !== null);
     return seen === undefined ? [] : [{ server, seenBy: seen.monitor, detail: seen.view.faultDetail ?? '' }];
   });
+  const drained = config.voters.filter((voter) =>
+    voter === config.self ? watch.isDrained : watch.peers.get(voter)?.observation?.isDrained === true,
+  );
   return [
-    ...(masters.length === 1 ? [] : [{ kind: 'mastersElected', masters } as const]),
+    ...drained.toSorted().map((monitor) => ({ kind: 'hostDrained', monitor }) as const),
+    ...(masters.length === 1 || config.isActiveActive === true ? [] : [{ kind: 'mastersElected', masters } as const]),
     ...absent.map((monitor) => ({ kind: 'monitorAbsent', monitor }) as const),
     ...faults.map((fault) => ({ kind: 'serverFaulty', ...fault }) as const),
+    ...concernNotes(observations.flatMap(({ views }) => views)),
   ];
 }

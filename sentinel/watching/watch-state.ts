@@ -17,6 +17,11 @@ export interface Watch {
   master: ElectedMaster | null;
   /** Whether a majority finds the master down. */
   isMasterDown: boolean;
+  isDrained: boolean;
+  /** When each server was last found down, or up again: Unix time in ms. */
+  readonly changedUnixMs: Map<ServerId, number>;
+  /** The problems of the group that have been announced. */
+  problems: readonly string[];
   /** What the peers were told last, and when. */
   told: Observation | null;
   toldAtMs: number;
@@ -55,9 +60,9 @@ export function freshObservations(watch: Watch): readonly HeardObservation[] {
 }
 
 /** What this monitor sees, as it tells the others. */
-export function ownObservation({ master, now, serverHealth }: Watch): Observation {
+export function ownObservation({ master, now, serverHealth, isDrained }: Watch): Observation {
   const views = [...serverHealth.values()].map((health) => viewOf({ now, lostHistories: new Map() }, health));
-  return { kind: 'observation', views, master };
+  return { kind: 'observation', views, master, ...(isDrained ? { isDrained } : {}) };
 }
 
 function isFresh({ now }: Watch, { heardAtMs, isLinked }: WatchingPeer): boolean {

@@ -10,6 +10,7 @@ import type { ServerHealth } from '../state/detector.js';
 import { agreementOnDown, electedMaster, isAgreedDown } from './merge.js';
 import { freshObservations, ownObservation, TELL_PERIOD_MS } from './watch-state.js';
 import type { Watch, WatchConfig, WatchEffect } from './watch-state.js';
+import { concernsIn } from '../show/concerns.js';
 
 /** Begins to watch a group whose servers elect their master themselves. */
 export function createWatch(config: WatchConfig, now: number): Watch {
@@ -23,6 +24,9 @@ export function createWatch(config: WatchConfig, now: number): Watch {
     peers: new Map(others.map((peer) => [peer, { isLinked: false, heardAtMs: null, observation: null }])),
     master: null,
     isMasterDown: false,
+    isDrained: false,
+    changedUnixMs: new Map(config.servers.map((server) => [server, Math.round(now + config.unixOffsetMs)])),
+    problems: [],
     told: null,
     toldAtMs: now,
     effects: others.map((peer) => ({ kind: 'link', peer, isFormer: false })),
@@ -37,7 +41,8 @@ export function stepWatch(watch: Watch, input: Input | null, clock: WatchClock):
   passTime(watch, clock);
   if (input !== null) onInput(watch, input);
   for (const health of watch.serverHealth.values()) judgeServer(watch, health);
-  findMaster(watch);
+  if (watch.config.isActiveActive !== true) findMaster(watch);
+  if (input?.kind === 'probed') tellProblems(watch);
   for (const health of watch.serverHealth.values()) maybeProbe(watch, health);
   maybeTell(watch);
   const { effects } = watch;
@@ -76,6 +81,10 @@ function onInput(watch: Watch, input: Input): void {
     case 'linked':
     case 'unlinked':
       return onLink(watch, input.peer, input.kind === 'linked');
+    case 'drained':
+      watch.isDrained = input.isDrained;
+      watch.told = null;
+      return;
     case 'requested': {
       const outcome = { kind: 'onlyWatched', group: watch.config.group } as const;
       return void watch.effects.push({ kind: 'answer', id: input.id, outcome });
@@ -122,6 +131,7 @@ function judgeServer(watch: Watch, health: ServerHealth): void {
   judge(health, { ...STANDPOINT, isKeeper }, watch);
   if (health.isDown === wasDown) return;
   const { evidence, isDown, server } = health;
+  watch.changedUnixMs.set(server, Math.round(watch.now + watch.unixOffsetMs));
   announce(
     watch,
     isDown ? { kind: 'serverDown', server, evidence: evidence ?? 'silent' } : { kind: 'serverUp', server },
@@ -152,6 +162,19 @@ function findMaster(watch: Watch): void {
     announce(watch, isDown ? down : { kind: 'masterUp', server });
   }
   watch.isMasterDown = isDown;
+}
+
+/** All monitors keep the list, and the first one announces its changes. */
+function tellProblems(watch: Watch): void {
+  const observations = freshObservations(watch);
+  const views = observations.flatMap((each) => each.views);
+  const faults = views.flatMap(({ server, faultDetail }) => (faultDetail === null ? [] : `${server}: ${faultDetail}`));
+  const concerns = views.flatMap(concernsIn).flatMap(({ text }) => text ?? []);
+  const [before, present] = [watch.problems, [...new Set([...faults, ...concerns])]];
+  watch.problems = present;
+  if (observations[0]?.monitor !== watch.config.self) return;
+  for (const text of before) if (!present.includes(text)) announce(watch, { kind: 'problemEnded', text });
+  for (const text of present) if (!before.includes(text)) announce(watch, { kind: 'problemFound', text });
 }
 
 function maybeProbe(watch: Watch, health: ServerHealth): void {

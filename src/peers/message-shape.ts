@@ -32,7 +32,7 @@ import {
   voteRefusalShape as voteRefusal,
   writeRefusalShape as refusal,
 } from './request-shape.js';
-import { MOST_MEMBERS } from '../../sentinel/index.js';
+import { MOST_CONCERNS, MOST_MEMBERS } from '../../sentinel/index.js';
 
 /** Longer than any lease that can be configured. Longer ones are refused, because a voter would keep such a promise. */
 const MAX_LEASE_MS = 3_600_000;
@@ -73,6 +73,11 @@ const fault: z.ZodMiniType<Fault> = z.enum([
   'no-agent',
   'not-ready',
   'other-cluster',
+  'unhealthy',
+  'paused',
+  'maintenance',
+  'bad-script',
+  'no-way',
 ]);
 const lostHistory: z.ZodMiniType<HistoryProgress> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('underway'), percent: z.nullable(count) }),
@@ -93,6 +98,9 @@ const view: z.ZodMiniType<View> = z.object({
   faultDetail: z.nullable(text),
   answeredAgoMs: z.nullable(timeMs),
   lostHistory: z.nullable(lostHistory),
+  concerns: z.optional(
+    z.array(z.object({ word: z.nullable(name), text: z.nullable(text) })).check(z.maxLength(MOST_CONCERNS)),
+  ),
 });
 
 /** Whether the value is a valid view in a heartbeat. */
@@ -150,6 +158,7 @@ export const MESSAGE_SHAPES: { readonly [K in Message['kind']]: z.ZodMiniType<Ex
     obstacle: z.nullable(text),
     muted: z.nullable(muteCause),
     virtualAddressNotes: list(addressNote),
+    isDrained: z.optional(z.literal(true)),
   }),
   table: z.object({ kind: z.literal('table'), table }),
   leased: z.object({ kind: z.literal('leased'), seq: count }),
@@ -196,5 +205,6 @@ export const MESSAGE_SHAPES: { readonly [K in Message['kind']]: z.ZodMiniType<Ex
     kind: z.literal('observation'),
     views: list(view),
     master: z.nullable(z.object({ server, version: count, sinceUnixMs: timeMs })),
+    isDrained: z.optional(z.literal(true)),
   }),
 };

@@ -42,6 +42,7 @@ const unfit = z.enum([
   'unreachable',
   'no-monitor',
   'priority-0',
+  'failed',
   'never-synced',
   'link-down-too-long',
   'too-far-behind',

@@ -12,6 +12,8 @@ export function eventNames(): readonly string[] {
 
 const NAMES: Readonly<Record<Happening['kind'], string>> = {
   serverDown: 'server-down',
+  problemFound: 'problem-found',
+  problemEnded: 'problem-ended',
   serverUp: 'server-up',
   masterDown: 'master-down',
   masterUp: 'master-up',

@@ -1,6 +1,7 @@
 import type { FailoverSummary, Happening } from '../../sentinel/index.js';
 import { announcementText } from './announcement-text.js';
 import { causeText } from './write-stop-text.js';
+import { durationText } from '../values/measure-text.js';
 
 type Kind = Happening['kind'];
 
@@ -27,9 +28,12 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   groupReset: (_event, by) => `${by} has forgotten the servers and monitors that do not answer`,
 
   serverDown: ({ server, evidence }, by) => `${by} finds ${server} down (${evidence})`,
+  problemFound: ({ text }) => text,
+  problemEnded: ({ text }) => `this is over: ${text}`,
   serverUp: ({ server }, by) => `${by} finds ${server} up again`,
-  masterDown: ({ server, agreeing, quorum }) =>
-    `the master ${server} is down (monitors that agree: ${agreeing}, needed: ${quorum})`,
+  masterDown: ({ server, agreeing, quorum, confirmMs }) =>
+    `the master ${server} is down (monitors that agree: ${agreeing}, needed: ${quorum})` +
+    (confirmMs === undefined ? '' : `; it is replaced if it stays down for ${durationText(confirmMs)}`),
   masterUp: ({ server }) => `the master ${server} is up again`,
   writesRefused: ({ server, cause }) => `the master ${server} refuses writes: ${causeText(cause)}`,
   writesResumed: ({ server }) => `the master ${server} takes writes again`,

@@ -21,6 +21,7 @@ export function unfitText(unfit: Exclusion['unfit']): string {
 const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
   unreachable: 'it does not answer',
   'no-monitor': 'only the monitor on its host could promote it, and that one is absent or cannot',
+  failed: 'it has failed as the master, and waits for ts init',
   'priority-0': 'its priority is 0',
   'never-synced': "it has no copy of the master's data",
   'link-down-too-long': 'it lost the master too long ago',

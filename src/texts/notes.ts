@@ -7,6 +7,7 @@ import { acceptLossText, replicasText } from './exclusion-text.js';
 import { muteText } from './vote-refusal-text.js';
 import { voterCountText } from './voter-count-text.js';
 import { writeStopText } from './write-stop-text.js';
+import { durationText } from '../values/measure-text.js';
 
 type NoteOf<K extends Note['kind']> = Extract<Note, { readonly kind: K }>;
 
@@ -38,6 +39,8 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
         `The group has ${note.most} servers or monitors, the most that are possible: others are ignored. ` +
         `SENTINEL RESET ${note.group} forgets those that do not answer.`
       );
+    case 'concern':
+      return `${note.problem}.`;
     case 'mastersElected':
       return electedText(note.masters);
     case 'monitorAbsent':
@@ -46,6 +49,7 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
     case 'monitorLate':
     case 'leaseTooLong':
     case 'doubleIdentity':
+    case 'hostDrained':
       return monitorText(note);
     case 'channelFailing':
       return `Monitor ${note.monitor} cannot send events to ${note.channel}: ${note.reason}. ts show events says how many wait.`;
@@ -78,7 +82,13 @@ function quorumAdvice(start: FirstStart | null): string {
 }
 
 type MonitorNote = NoteOf<
-  'monitorAbsent' | 'monitorIgnored' | 'monitorMuted' | 'monitorLate' | 'leaseTooLong' | 'doubleIdentity'
+  | 'monitorAbsent'
+  | 'monitorIgnored'
+  | 'monitorMuted'
+  | 'monitorLate'
+  | 'leaseTooLong'
+  | 'doubleIdentity'
+  | 'hostDrained'
 >;
 
 function monitorText(note: MonitorNote): string {
@@ -86,6 +96,10 @@ function monitorText(note: MonitorNote): string {
   switch (note.kind) {
     case 'monitorAbsent':
       return `Monitor ${monitor} does not answer: start quorated on that host.`;
+    case 'hostDrained': {
+      const { host } = splitAddress(monitor);
+      return `Host ${host} is drained for a restart. After that: ts undrain ${host}.`;
+    }
     case 'monitorIgnored':
       return `Monitor ${monitor} is ignored: it claims epoch ${note.epoch}, which cannot be. Stop quorated there, remove its state file, and start it.`;
     case 'monitorMuted':
@@ -107,6 +121,8 @@ type ServerNote = NoteOf<
   | 'noMaster'
   | 'promotionUnderway'
   | 'onlyServerDown'
+  | 'lossUnconfirmed'
+  | 'serverFailed'
   | 'serverFaulty'
   | 'syncLost'
   | 'historyNotKept'
@@ -128,6 +144,10 @@ function serverText(note: ServerNote): string {
         `${note.target ?? '?'} is being promoted in the place of ${note.master}, and is not master yet. ` +
         'If it takes long, its own log has the reason.'
       );
+    case 'lossUnconfirmed':
+      return `The master ${note.master} is down. It is replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay). To replace it now: ts failover.`;
+    case 'serverFailed':
+      return `${note.server} has failed, and ${note.master} works in its place. Repair it, start it, and then run: ts init.`;
     case 'onlyServerDown':
       return `The server ${note.server} is down and there is no other: start it again.`;
     case 'syncLost':

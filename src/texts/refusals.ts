@@ -26,6 +26,8 @@ export type RefusalCode = Extract<
   | 'E_NOT_READY'
   | 'E_NOT_MEMBER'
   | 'E_ONLY_WATCHED'
+  | 'E_NOT_STEERED'
+  | 'E_UNSAFE'
   | 'E_WENT_BACK'
   | 'E_TIMEOUT'
 >;

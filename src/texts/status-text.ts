@@ -12,6 +12,8 @@ export function statusText(status: Status): string {
       return `refuses writes (${stopText(status.stop)})`;
     case 'keepingHistory':
       return status.percent === null ? 'keeping history' : `keeping history ${status.percent} %`;
+    case 'concern':
+      return status.word;
     case 'copying':
       return `${status.way} ${status.percent} %`;
     default:
@@ -36,8 +38,22 @@ const TEXTS: Readonly<Record<PlainStatus, string>> = {
   unguarded: 'unguarded',
   degraded: 'degraded, no further failure allowed',
   syncLost: 'sync lost',
+  failed: 'failed',
+  takeover: 'takeover',
   followsAnother: 'follows another',
   syncing: 'syncing',
   linkDown: 'link down',
   historyNotKept: 'history not kept',
 };
+
+/** The operator's own words for roles and statuses. */
+export type Labels = {
+  readonly [Word in 'master' | 'replica' | 'ok' | 'inactive' | 'failed' | 'takeover']?: string | undefined;
+};
+
+/** Which of these words stands for a status; null if the status has none. */
+export function labelFor({ kind }: Status): keyof Labels | null {
+  if (kind === 'ok' || kind === 'failed' || kind === 'takeover') return kind;
+  const isInactive = kind === 'noQuorum' || kind === 'waiting' || kind === 'unknown';
+  return isInactive ? 'inactive' : null;
+}

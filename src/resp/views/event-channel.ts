@@ -12,6 +12,8 @@ export function eventChannels(): readonly string[] {
 
 const CHANNELS: Readonly<Record<Happening['kind'], string>> = {
   serverDown: '+sdown',
+  problemFound: '+problem',
+  problemEnded: '-problem',
   serverUp: '-sdown',
   masterDown: '+odown',
   masterUp: '-odown',

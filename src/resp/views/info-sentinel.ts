@@ -32,7 +32,9 @@ function groupLine({ supervisor }: Context, group: string, place: number): InfoF
   if (picture === undefined) return [];
   const master = picture.servers.find((one) => one.server === picture.clientMaster);
   const { host, port } = wireAddress(picture.clientMaster);
-  const status = master === undefined || master.isOdown ? 'odown' : master.isSdown ? 'sdown' : 'ok';
+  const { workers } = picture;
+  const isDown = workers?.isActiveActive === true ? workers.working < workers.needed : (master?.isOdown ?? true);
+  const status = isDown ? 'odown' : master?.isSdown === true ? 'sdown' : 'ok';
   const replicas = picture.servers.length - (master === undefined ? 0 : 1);
   const address = joinAddress(host, port);
   const value = `name=${group},status=${status},address=${address},slaves=${replicas},sentinels=${picture.monitors.length}`;

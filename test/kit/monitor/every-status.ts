@@ -12,6 +12,8 @@ const PLAIN = namesOf<PlainStatus>({
   unguarded: 1,
   degraded: 1,
   syncLost: 1,
+  failed: 1,
+  takeover: 1,
   followsAnother: 1,
   syncing: 1,
   linkDown: 1,
@@ -25,6 +27,11 @@ const FAULTS = namesOf<Fault>({
   'no-agent': 1,
   'not-ready': 1,
   'other-cluster': 1,
+  unhealthy: 1,
+  paused: 1,
+  maintenance: 1,
+  'bad-script': 1,
+  'no-way': 1,
 });
 /** A server that is only fenced is neither down nor suspect. */
 const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'not-opened'>>({

@@ -52,6 +52,13 @@ export function createFakeSupervisor(
       fake.requests.push({ group, change });
       return fake.answer;
     },
+    host: {
+      check: () => ({ monitor: fake.monitor, is_drained: false, is_safe: true, groups: [] }),
+      mark: async () => undefined,
+      drain: async () => fake.answer,
+      undrain: async () => fake.answer,
+      rebalance: async () => fake.answer,
+    },
     reset: () => undefined,
     listenToRungs: () => () => undefined,
     listen: (listener) => {

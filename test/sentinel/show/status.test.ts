@@ -33,6 +33,15 @@ function fewReplicas(): Lab {
   return lab.meet({ views }, { views });
 }
 
+/** Server 6 has taken the place of server 5, which still says that it is a master. */
+function replaced(): Lab {
+  const lab = new Lab({ record: recordOf({ table: tableOf({ master: S(6) }) }), settings: { rejoin: 'manual' } });
+  return lab
+    .meet({ views: [], master: S(6) }, { views: [], master: S(6) })
+    .see(5, reportOf('master'))
+    .see(6, reportOf('master'));
+}
+
 /** The time that `ts` needs to start. */
 const TS_STARTS_MS = 150;
 
@@ -55,6 +64,11 @@ describe('the status of a server', () => {
     ['unguarded', 5, () => Lab.well({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true })],
     ['degraded, no further failure allowed', 5, () => settled().see(6, reportOf('replica', linkDown))],
     ['sync lost', 5, () => Lab.well().see(5, reportOf('master', { shortage: { linked: 0, needed: 1, isSync: true } }))],
+    ['failed', 5, replaced],
+    ['takeover', 6, replaced],
+    ...(['unhealthy', 'paused', 'maintenance', 'bad-script', 'no-way'] as const).map(
+      (fault): [string, number, () => Lab] => [fault.replace('-', ' '), 7, () => faulty(fault)],
+    ),
     ['no agent', 7, () => faulty('no-agent')],
     ['not ready', 7, () => faulty('not-ready')],
     ['other cluster', 7, () => faulty('other-cluster')],
