@@ -142,7 +142,8 @@ describe('the borders', () => {
 
   it('let only one file use the timers of Node', () => {
     const files = SHELL.filter(
-      ({ path, code }) => !path.startsWith('src/page/') && /\bset(?:Timeout|Interval|Immediate)\b/.test(code),
+      ({ path, code }) =>
+        !/^(?:src\/page|packages\/client)\//.test(path) && /\bset(?:Timeout|Interval|Immediate)\b/.test(code),
     );
     expect(files.map(({ path }) => path)).to.deep.equal(['src/platform/timers.ts']);
   });
@@ -154,6 +155,7 @@ describe('the tests', () => {
     'bench',
     'bin',
     'browser',
+    'clusters',
     'contract',
     'docker',
     'install',

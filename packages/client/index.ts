@@ -1,0 +1,5 @@
+export { Connection, Refusal } from './connection.js';
+export { Member } from './member.js';
+export type { MemberOptions } from './member.js';
+export { every } from './schedule.js';
+export type { Schedule } from './schedule.js';
