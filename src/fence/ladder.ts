@@ -132,11 +132,12 @@ async function act(ladder: LadderOptions, rung: Step['rung'], limitMs: number): 
       return result.isDone ? done('the clients are disconnected') : failed(result.reason);
     }
     case 'block':
+      if (engineServer.isUnblockable === true) return skipped('a blocked port would not stop its work');
       return portBlock.block(engineServer.server, limitMs);
     case 'stop': {
       const result = await engineServer.stop?.(limitMs);
       if (result === undefined) return serverProcess.stop(limitMs);
-      return result.isDone ? done('all its processes are killed') : failed(result.reason);
+      return result.isDone ? done(result.text ?? 'all its processes are killed') : failed(result.reason);
     }
   }
 }

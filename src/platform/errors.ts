@@ -27,6 +27,8 @@ export const ERROR_CODES = [
   'E_NOT_READY',
   'E_NOT_MEMBER',
   'E_ONLY_WATCHED',
+  'E_NOT_STEERED',
+  'E_UNSAFE',
   'E_WENT_BACK',
   'E_TIMEOUT',
   'E_KEEPALIVED',

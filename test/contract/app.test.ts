@@ -21,7 +21,10 @@ const running = new Set<ContractServer>();
 
 const fixture: EngineFixture = {
   createEngine: () =>
-    appKind.open({ auth: null, tls: null, engineKeys: {} }, { clientName: 'quorate-test', timers: systemTimers }),
+    appKind.open(
+      { auth: null, tls: null, engineKeys: { app: { protocol: 'role' } } },
+      { clientName: 'quorate-test', timers: systemTimers },
+    ),
   startMaster: () => startProcess({ works: true }),
   startReplica: ({ id }) => startProcess({ role: 'standby', follows: id }),
   stopAll: async () => {

@@ -1,41 +1,53 @@
-import { createSecureContext } from 'node:tls';
-import { AppError } from '../../platform/errors.js';
-import type { LedKind, Tls } from '../contract/engine-kind.js';
-import { createHttpRequests } from './requests.js';
-import { createAppServer } from './server.js';
-import { createAppClient } from './app-client.js';
+import * as z from 'zod/mini';
+import { withDefault } from '../../values/key.js';
+import { oneOf } from '../../values/word.js';
+import type { LedKind } from '../contract/engine-kind.js';
+import { prepareTls } from '../http/prepare-tls.js';
+import { createMemberEngine } from '../member/member-engine.js';
+import { compareMembers } from './identities.js';
+import { LeasedProgram } from './leased-program.js';
+import { createAppClient } from './role/app-client.js';
+import { createHttpRequests } from './role/requests.js';
+import { createAppServer } from './role/server.js';
 
-/** If no monitor asks an active process for so long, it stops its work by itself (docs/reference/app.md), in ms. */
+/** With the protocol `role` a process stops its work by itself if no monitor asks it for so long, in ms. */
 const UNASKED_MS = 10_000;
 
-/** Application processes that have a role and no data: one is active, the others stand by. They speak HTTP. */
-export const appKind: LedKind<'app', Record<never, never>> = {
+const KEYS = {
+  app: z.optional(
+    z.strictObject({
+      protocol: withDefault(
+        oneOf('lease', 'role'),
+        'lease',
+        '`lease`: each program asks the monitor of its host, as `ts run` does. `role`: the monitors ask each program at its port.',
+      ),
+    }),
+  ),
+};
+
+/** Application processes that have a role and no data: one leads, the others stand by. */
+export const appKind: LedKind<'app', typeof KEYS> = {
   name: 'app',
   defaultPort: 8080,
   elects: 'monitors',
-  actsFrom: 'anywhere',
+  actsFrom: 'own-host',
   hasData: false,
+  picksFirstMaster: true,
   heldWrites: 'wait',
-  keys: {},
-  // Clocks may run at rates that differ by a tenth.
-  unguardedMs: () => 1.1 * UNASKED_MS,
-  open: ({ auth, tls }, { clientName, timers }) => {
-    const rules = { auth, tls: tls === null ? null : prepareTls(tls), clientName };
+  keys: KEYS,
+  actionLimitMs: 5000,
+  ownProbes: 1,
+  // Clocks may run at rates that differ by a tenth. The lease of a program ends before that of its monitor.
+  unguardedMs: ({ app }) => (app?.protocol === 'role' ? 1.1 * UNASKED_MS : 0),
+  open: (settings, caller) => {
+    if (settings.engineKeys.app?.protocol !== 'role') {
+      const complete = compareMembers(caller.home);
+      return createMemberEngine({ settings, caller, createOwn: (place) => new LeasedProgram(place), complete });
+    }
+    const rules = { auth: settings.auth, tls: prepareTls(settings.tls, 'app'), clientName: caller.clientName };
     return {
-      attach: (server) => createAppServer(server, createAppClient(createHttpRequests(server, rules), timers)),
+      attach: (server) => createAppServer(server, createAppClient(createHttpRequests(server, rules), caller.timers)),
       limitsWith: () => ({}),
     };
   },
 };
-
-function prepareTls({ ca, cert, key, isVerified }: Tls) {
-  const pem = { ca: ca ?? undefined, cert: cert ?? undefined, key: key ?? undefined };
-  try {
-    return { secureContext: createSecureContext(pem), rejectUnauthorized: isVerified };
-  } catch (cause) {
-    throw new AppError('E_CONFIG', 'the TLS certificate, key or CA of the app engine cannot be read', {
-      hint: 'Give PEM texts, and a key that belongs to the certificate.',
-      cause,
-    });
-  }
-}

@@ -18,8 +18,13 @@ interface AnyKind<Name extends string, Keys extends EngineKeys> {
 }
 
 /** Servers that elect their master themselves, so that Quorate only watches them. */
-interface WatchedKind<Name extends string = string, Keys extends EngineKeys = EngineKeys> extends AnyKind<Name, Keys> {
+export interface WatchedKind<Name extends string = string, Keys extends EngineKeys = EngineKeys>
+  extends AnyKind<Name, Keys> {
   readonly elects: 'servers';
+  /** Whether all servers work at the same time, and none is the master. */
+  readonly isActiveActive: boolean;
+  /** How many of so many servers must work. */
+  leastWorking(values: ValuesOf<Keys>, servers: number): number;
   /** Makes the engine of one group. Throws an AppError `E_CONFIG` when a certificate or key cannot be read. */
   open(settings: EngineSettings<Keys>, caller: Caller): WatchedEngine;
 }
@@ -38,6 +43,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   unguardedMs(values: ValuesOf<Keys>): number;
   /** How many replicas must have a write before it is acknowledged. Absent: replication is asynchronous. */
   acknowledgements?(values: ValuesOf<Keys>): number;
+  /** Whether any server that answers may become the first master. Absent: an operator chooses among several. */
+  readonly picksFirstMaster?: true;
   /** The default of `action_limit` in ms, where actions may take longer than a second. */
   readonly actionLimitMs?: number;
   /** How many times as often as the others the server on the own host is probed, where probes are costly. */
@@ -65,6 +72,9 @@ export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends Se
   readonly servers?: readonly ServerId[];
   readonly voters?: readonly MonitorId[];
   readonly virtualAddresses?: readonly { readonly address: string }[];
+  readonly downAfterMs?: number;
+  readonly rejoin?: 'automatic' | 'manual';
+  readonly lease?: { readonly lengthMs: number } | null;
 }
 
 /** How to log in to the servers of a group, and how to encrypt the connections to them. */
@@ -113,12 +123,34 @@ export interface Home {
   /** The monitor's own `data_dir`. */
   readonly directory: string;
   readonly group: string;
+  /** For servers that only the monitor on their own host can ask. */
+  readonly relay?: Relay;
+  /** What the members of all groups have said of themselves, as far as this monitor knows. */
+  readonly identities?: Map<ServerId, Identity>;
+}
+
+/** Passes questions about a server to the monitor on its host, over the link between the monitors. */
+export interface Relay {
+  /** The answer of that monitor; null if none comes in time. */
+  ask(server: ServerId, limitMs: number): Promise<unknown>;
+  /** Sets how this monitor answers. */
+  serve(answer: () => Promise<unknown>): void;
+}
+
+/** What a program says of itself when it joins a group. */
+export interface Identity {
+  readonly group: string;
+  readonly name?: string | undefined;
+  readonly role?: string | undefined;
+  readonly fingerprint?: string | undefined;
 }
 
 /** What the monitor provides for the engine. */
 export interface Caller {
   /** Absent where the group is only watched. */
   readonly home?: Home;
+  /** The address of the monitor; absent where no monitor asks. */
+  readonly address?: string;
   /** The name that the servers show for the connections. */
   readonly clientName: string;
   readonly timers: Timers;

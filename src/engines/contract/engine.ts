@@ -5,6 +5,24 @@ import type { CopyOrder, CopyResult } from './history-copy.js';
 export interface WatchedEngine {
   /** Prepares to talk to a server; opens no connection before the first call. */
   attach(server: ServerId): WatchedServer;
+  /** Absent where the cluster has no means for that. */
+  readonly steering?: Steering;
+}
+
+/**
+ * What a cluster that leads itself can be asked for, by its own commands. Only an operator begins these. Each resolves
+ * with a sentence that says what was done, and rejects with the reason why not.
+ */
+export interface Steering {
+  /** What the cluster would lose if the server were stopped now; null for nothing. */
+  whyNeeded(server: ServerId): string | null;
+  /** Whether the server leads something that `drain` would move. */
+  leads(server: ServerId): boolean;
+  drain(server: ServerId): Promise<string>;
+  undrain(server: ServerId): Promise<string>;
+  readonly stepDown?: () => Promise<string>;
+  readonly setOrder?: (order: readonly ServerId[]) => Promise<string>;
+  readonly rebalance?: () => Promise<string>;
 }
 
 /** One server of a group that elects its master itself. */
@@ -39,6 +57,19 @@ export interface Engine extends WatchedEngine {
   limitsWith(leastReplicas: number, own: WriteLimits | null): WriteLimits;
   /** Called at the start, and whenever the table changes. Absent where the servers need not know their group. */
   noteGroup?(group: GroupNote): void;
+  /** Called after each step of the core. For servers that stop by themselves when it ends. */
+  noteLease?(lease: LeaseNote): void;
+  /** For an engine that listens for its server. `start` throws an AppError. */
+  start?(): Promise<void>;
+  close?(): Promise<void>;
+}
+
+/** The lease of this monitor. */
+export interface LeaseNote {
+  /** Until when the server on this host may take writes, by the monitor's clock; 0 without a lease. */
+  readonly untilMs: number;
+  /** Grows with each table, so each later master has a higher one; 0 before the first table. */
+  readonly age: number;
 }
 
 /** The members of a group, as this monitor knows them. */
@@ -83,6 +114,8 @@ export interface EngineServer extends WatchedServer {
   onProcess(listener: (processId: number) => void): void;
   /** Kills all processes of the server. Absent where it has only one: then its PID is enough. */
   stop?(limitMs: number): Promise<ActionResult>;
+  /** It works without clients, too, so a blocked port is no fence. */
+  readonly isUnblockable?: true;
 }
 
 /** A problem that costs time or safety, and its solution: the line to copy, where there is one. */

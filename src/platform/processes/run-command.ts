@@ -25,6 +25,10 @@ export interface CommandStart {
   readonly signal?: AbortSignal | undefined;
   /** Its working directory; default: that of this process. */
   readonly directory?: string;
+  /** Its whole environment; default: that of this process. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
+  /** Whether its standard output is kept; default: it is dropped. */
+  readonly output?: 'keep';
   readonly timers: Timers;
 }
 
@@ -34,24 +38,30 @@ export interface CommandEnd {
   readonly problem: string | null;
   /** Null if a signal ended it; 127 if it could not be started, as in a shell. */
   readonly exitCode: number | null;
+  /** The beginning of what it has printed, if that is kept. */
+  readonly output?: string;
 }
 
 /** Never rejects. */
-export function runToEnd({ command, limitMs, signal, directory, timers }: CommandStart): Promise<CommandEnd> {
+export function runToEnd(start: CommandStart): Promise<CommandEnd> {
+  const { command, limitMs, signal, directory: cwd, env, timers } = start;
   const [program, ...words] = command;
   return new Promise((resolve) => {
     if (program === undefined) return resolve({ problem: 'there is no command', exitCode: 127 });
     if (signal?.aborted === true) return resolve({ problem: `${program}: ${UNWANTED}`, exitCode: null });
     // A process group of its own, so that all of it can be killed. Otherwise a program started by a script would go on
     // alone.
-    const child = spawn(program, words, { stdio: ['ignore', 'ignore', 'pipe'], detached: true, cwd: directory });
+    const stdout = start.output === 'keep' ? 'pipe' : 'ignore';
+    const child = spawn(program, words, { stdio: ['ignore', stdout, 'pipe'], detached: true, cwd, env });
+    let output = '';
     let complaint = '';
     let broken: string | null = null;
     const end = (reason: string | null, exitCode: number | null): void => {
       cancel();
       signal?.removeEventListener('abort', abort);
-      child.stderr.destroy();
-      resolve({ problem: reason === null ? null : `${program}: ${reason}`.slice(0, MAX_REASON_CHARS), exitCode });
+      for (const stream of [child.stdout, child.stderr]) stream?.destroy();
+      const problem = reason === null ? null : `${program}: ${reason}`.slice(0, MAX_REASON_CHARS);
+      resolve({ problem, exitCode, ...(stdout === 'pipe' ? { output } : {}) });
     };
     const breakOff = (reason: string): void => {
       broken ??= killGroup(child.pid) ? reason : `${reason}, and could not be ended`;
@@ -60,7 +70,10 @@ export function runToEnd({ command, limitMs, signal, directory, timers }: Comman
     const abort = (): void => breakOff(UNWANTED);
     const cancel = timers.after(limitMs, () => breakOff(`took longer than ${limitMs} ms`));
     signal?.addEventListener('abort', abort, { once: true });
-    child.stderr.on('data', (piece: Buffer) => {
+    child.stdout?.on('data', (piece: Buffer) => {
+      output = `${output}${String(piece)}`.slice(0, MAX_COMPLAINT_CHARS);
+    });
+    child.stderr?.on('data', (piece: Buffer) => {
       complaint = `${complaint}${String(piece)}`.slice(0, MAX_COMPLAINT_CHARS);
     });
     const conclude = (code: number | null, by: string | null): void =>
@@ -71,7 +84,7 @@ export function runToEnd({ command, limitMs, signal, directory, timers }: Comman
   });
 }
 
-const UNWANTED = 'it was cancelled, because the addresses must be removed';
+const UNWANTED = 'it was cancelled, because the lease is over';
 
 /** False when it has ended meanwhile, or runs with rights that this process does not have. */
 function killGroup(pid: number | undefined): boolean {

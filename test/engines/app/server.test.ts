@@ -22,7 +22,7 @@ describe('an application process', () => {
     await once(http, 'listening');
     const { port } = http.address() as AddressInfo;
     const auth = { user: 'quorate', password: 'secret' };
-    const engine = appKind.open({ auth, tls: null, engineKeys: {} }, CALLER);
+    const engine = appKind.open({ auth, tls: null, engineKeys: { app: { protocol: 'role' } } }, CALLER);
     const server = engine.attach(serverId(`127.0.0.1:${port}`));
     const result = await server.probe(LIMIT_MS);
     await server.close();
@@ -38,7 +38,7 @@ describe('an application process', () => {
 
   it('is faulty when it does not speak HTTP', async () => {
     const stub = await listenAs((socket) => socket.end('-ERR unknown command\r\n'));
-    const engine = appKind.open({ auth: null, tls: null, engineKeys: {} }, CALLER);
+    const engine = appKind.open({ auth: null, tls: null, engineKeys: { app: { protocol: 'role' } } }, CALLER);
     const server = engine.attach(stub.id);
     expect(await server.probe(LIMIT_MS)).to.deep.include({ kind: 'faulty', fault: 'other-engine' });
     await server.close();
@@ -51,7 +51,7 @@ describe('an application process', () => {
     }).listen(0, '127.0.0.1');
     await once(http, 'listening');
     const { port } = http.address() as AddressInfo;
-    const engine = appKind.open({ auth: null, tls: null, engineKeys: {} }, CALLER);
+    const engine = appKind.open({ auth: null, tls: null, engineKeys: { app: { protocol: 'role' } } }, CALLER);
     const server = engine.attach(serverId(`127.0.0.1:${port}`));
     const losses: string[] = [];
     server.onConnectionLost(() => losses.push('lost'));

@@ -1,7 +1,8 @@
 import * as z from 'zod/mini';
-import { healthyReport, serverId } from '../../../sentinel/index.js';
-import type { Fault, ProbeResult, ServerId, ServerReport } from '../../../sentinel/index.js';
-import { readAddress } from '../../endpoint/host-port.js';
+import { healthyReport, serverId } from '../../../../sentinel/index.js';
+import type { Fault, ProbeResult, ServerId, ServerReport } from '../../../../sentinel/index.js';
+import { readAddress } from '../../../endpoint/host-port.js';
+import { parseJson } from '../../http/read-text.js';
 
 /** An order to a process. A missing field changes nothing. */
 export interface Order {
@@ -58,14 +59,6 @@ export function readStatement({ status, text }: { status: number; text: string }
   return data.role === 'active'
     ? { kind: 'statement', instance, pid, follows: null, works: data.works }
     : { kind: 'statement', instance, pid, follows: serverId(data.follows), works: false };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }
 
 /** Something answers, but it is no application process that this monitor may lead. */

@@ -3,9 +3,10 @@ import type { ClientRequest, RequestOptions } from 'node:http';
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
 import type { Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
-import { splitAddress } from '../../endpoint/host-port.js';
-import type { ServerId } from '../../../sentinel/index.js';
-import type { Auth } from '../contract/engine-kind.js';
+import { splitAddress } from '../../../endpoint/host-port.js';
+import type { ServerId } from '../../../../sentinel/index.js';
+import type { Auth } from '../../contract/engine-kind.js';
+import { readText } from '../../http/read-text.js';
 
 /** How to send requests to the processes of a group. */
 export interface RequestRules {
@@ -55,20 +56,10 @@ function replyTo(sent: ClientRequest): Promise<HttpReply> {
     sent.on('error', fail);
     sent.on('response', (response) => {
       const { socket, statusCode: status = 0 } = response;
-      readText(response).then((text) => resolve({ kind: 'answered', status, text, socket }), fail);
+      readText(response, MOST_BYTES).then((text) => resolve({ kind: 'answered', status, text, socket }), fail);
     });
   });
 }
 
 /** Longest answer that is read, in bytes. */
 const MOST_BYTES = 10_000;
-
-/** A longer text is cut: it is no answer of an application process. */
-async function readText(response: AsyncIterable<Buffer>): Promise<string> {
-  const parts: Buffer[] = [];
-  for await (const part of response) {
-    parts.push(part);
-    if (parts.reduce((sum, { length }) => sum + length, 0) > MOST_BYTES) break;
-  }
-  return Buffer.concat(parts).toString('utf8');
-}

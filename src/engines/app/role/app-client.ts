@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
-import { within } from '../../platform/limit.js';
-import type { Timers } from '../../platform/timers.js';
+import { within } from '../../../platform/limit.js';
+import type { Timers } from '../../../platform/timers.js';
 import type { HttpRequests } from './requests.js';
 import { faulty, readStatement } from './statement.js';
 import type { Failure, Order, Statement } from './statement.js';

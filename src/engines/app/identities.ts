@@ -1,0 +1,46 @@
+import type { Concern, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import type { Home, Identity } from '../contract/engine-kind.js';
+import type { MemberState } from '../member/member-state.js';
+
+type Known = ReadonlyMap<ServerId, Identity>;
+
+/** The function that notes what each program says of itself, and adds to its report where that does not fit the others. */
+export function compareMembers(home: Home | undefined) {
+  return (server: ServerId, state: MemberState, result: ProbeResult): ProbeResult => {
+    if (home?.identities === undefined) return result;
+    const { identities, group } = home;
+    if (state.kind !== 'answered' || result.kind !== 'answered') {
+      identities.delete(server);
+      return result;
+    }
+    const own = { group, name: state.name, role: state.role, fingerprint: state.fingerprint };
+    identities.set(server, own);
+    const texts = [conflictOf(server, own, identities), fingerprintText(group, identities)];
+    const concerns = texts.flatMap((text): Concern[] => (text === null ? [] : [{ word: null, text }]));
+    return concerns.length === 0 ? result : { ...result, concerns };
+  };
+}
+
+/** Why the program does not fit to the others; null when it does. A name counts in all groups. */
+export function conflictOf(server: ServerId, own: Identity, known: Known): string | null {
+  for (const [other, { group, name, role }] of known) {
+    if (other === server) continue;
+    if (name !== undefined && name === own.name)
+      return `${[server, other].toSorted().join(' and ')} both have the name ${name}: give each program its own`;
+    if (group !== own.group || role === own.role) continue;
+    const both = [roleText(server, own), roleText(other, { name, role })].toSorted().join(', but ');
+    return `${both}: all members of the group ${group} must have the same role`;
+  }
+  return null;
+}
+
+function roleText(server: ServerId, { name, role }: Omit<Identity, 'group'>): string {
+  return `${name ?? server} has ${role === undefined ? 'no role' : `the role ${role}`}`;
+}
+
+function fingerprintText(group: string, known: Known): string | null {
+  const members = [...known].filter(([, each]) => each.group === group);
+  if (new Set(members.map(([, { fingerprint }]) => fingerprint)).size <= 1) return null;
+  const list = members.map(([server, { fingerprint = 'none' }]) => `${server} has ${fingerprint}`).toSorted();
+  return `The members have different configurations (${list.slice(0, 10).join(', ')}). Make the files the same, and restart the programs`;
+}

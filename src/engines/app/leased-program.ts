@@ -1,0 +1,210 @@
+import * as z from 'zod/mini';
+import type { ActionResult, ServerId } from '../../../sentinel/index.js';
+import type { Cancel } from '../../platform/timers.js';
+import type { GroupNote, LeaseNote, PromoteOptions, UnfenceOptions } from '../contract/engine.js';
+import { doneAt } from '../member/member-engine.js';
+import type { Actions, MemberPlace, OwnMember } from '../member/member-engine.js';
+import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
+import { identityFields, wordShape } from '../member/member-state.js';
+import type { MemberState } from '../member/member-state.js';
+import { conflictOf } from './identities.js';
+import { Tokens } from './tokens.js';
+
+const statementShape = z.object({
+  instance: wordShape,
+  token: z.nullable(z.int()),
+  process_group: z.optional(z.int().check(z.gt(1), z.lt(2 ** 31))),
+  ...identityFields,
+});
+
+type Statement = z.output<typeof statementShape>;
+
+/** The lease of a program ends earlier by this part of the whole, so that it has time to stop. */
+const STOP_PART = 0.05;
+
+/** The program of a group on this host. It works only while it has a lease, which ends before that of the monitor. */
+export class LeasedProgram implements OwnMember {
+  readonly #place: MemberPlace;
+  readonly #socket: MemberSocket<Statement>;
+  readonly #tokens: Tokens;
+  #lease: LeaseNote = { untilMs: 0, age: 0 };
+  #master: ServerId | null = null;
+  #follows: ServerId | null = null;
+  /** Null while it is fenced. */
+  #token: number | null = null;
+  /** Grows with each fence, so that an opening that is under way can give up. */
+  #fences = 0;
+  #cancelHold: Cancel | null = null;
+  /** Until when the present program may work, by all that it was told. */
+  #grantedUntilMs = 0;
+  /** Whether it was told to stop. Its next request says that it has. */
+  #isToldToStop = false;
+  /** A program that is not connected any more, but may still work. */
+  #former: { readonly untilMs: number; readonly processGroup?: number } | null = null;
+
+  readonly actions: Actions = {
+    isUnblockable: true,
+    promote: (options) => this.#promote(options),
+    unfence: (options) => this.#open(options),
+    fence: async ({ limitMs }) => {
+      const result = await this.#fence(limitMs);
+      return result.isDone ? { ...result, doubt: null } : { ...result, server: 'silent' };
+    },
+    stop: (limitMs) => this.#fence(limitMs),
+    follow: (master, { limitMs }) => {
+      this.#follows = master;
+      return this.#fence(limitMs);
+    },
+    hold: (forMs, limitMs) => {
+      this.#cancelHold?.();
+      this.#cancelHold = this.#place.timers.after(forMs, () => this.#endHold());
+      return this.#awaitStop(limitMs);
+    },
+    resume: () => Promise.resolve((this.#endHold(), doneAt(0))),
+  };
+
+  constructor(place: MemberPlace) {
+    this.#place = place;
+    this.#tokens = new Tokens(place.home);
+    this.#socket = new MemberSocket({
+      ...place,
+      path: memberSocketOf(place.home.directory, place.home.group),
+      shape: statementShape,
+      admit: (statement) => this.#admit(statement),
+      onStatement: () => {
+        if (this.#isToldToStop) this.#grantedUntilMs = 0;
+        return false;
+      },
+      onEnd: (last, isByProgram) => void this.#end(last, isByProgram),
+      answer: (askedAtMs) => this.#answer(askedAtMs),
+    });
+  }
+
+  async start(): Promise<void> {
+    await this.#tokens.read();
+    // The last run of this monitor may have given a lease.
+    if (this.#tokens.last > 0) this.#former = { untilMs: this.#place.timers.nowMs() + this.#place.leaseMs };
+    await this.#socket.listen();
+  }
+
+  close(): void {
+    this.#cancelHold?.();
+    this.#socket.close();
+  }
+
+  noteGroup({ master }: GroupNote): void {
+    this.#master = master;
+    if (master !== null && master !== this.#place.server) this.#former = null;
+  }
+
+  noteLease(lease: LeaseNote): void {
+    const isLonger = lease.untilMs > this.#lease.untilMs;
+    this.#lease = lease;
+    if (isLonger && this.#token !== null) this.#socket.tell();
+  }
+
+  async look(limitMs: number): Promise<MemberState> {
+    if (!(await this.#socket.isHeard(limitMs))) return { kind: 'silent' };
+    if (this.#mayFormerWork()) return { kind: 'loading' };
+    const { statement } = this.#socket;
+    if (statement === null) return { kind: 'refused' };
+    const { instance, name, role, fingerprint } = statement;
+    const token = this.#token ?? undefined;
+    const state = { follows: this.#follows, isLinked: true, isFenced: token === undefined, offset: 0, token };
+    return { kind: 'answered', instance, name, role, fingerprint, ...state };
+  }
+
+  #admit(statement: Statement): string | null {
+    const { server, home, onChange, timers } = this.#place;
+    const conflict = conflictOf(server, { ...statement, group: home.group }, home.identities ?? new Map());
+    if (conflict !== null) return conflict;
+    this.#follows = this.#master === server || !this.#place.joinsAsStandby ? null : this.#master;
+    this.#isToldToStop = false;
+    if (statement.token === this.#tokens.last && this.#former !== null) {
+      // It has led all the time, while the monitor was restarted.
+      [this.#token, this.#follows] = [statement.token, null];
+      [this.#grantedUntilMs, this.#former] = [this.#former.untilMs, null];
+    }
+    timers.after(0, onChange);
+    return null;
+  }
+
+  /** A program that closes its connection has stopped its work, except for the processes that it has named. */
+  async #end({ process_group: processGroup }: Statement, isByProgram: boolean): Promise<void> {
+    if (!isByProgram) this.#former ??= { untilMs: this.#grantedUntilMs };
+    else if (processGroup !== undefined) this.#former ??= { untilMs: this.#grantedUntilMs, processGroup };
+    this.#grantedUntilMs = 0;
+    await this.#fence(this.#place.leaseMs);
+    this.#place.onChange();
+  }
+
+  #answer(askedAtMs: number): object {
+    this.#isToldToStop = this.#token === null || this.#cancelHold !== null;
+    if (this.#isToldToStop) return { role: 'standby', leader: this.#follows };
+    this.#grantedUntilMs = Math.max(this.#grantedUntilMs, this.#lease.untilMs);
+    const validMs = this.#lease.untilMs - askedAtMs - STOP_PART * this.#place.leaseMs;
+    return { role: 'leader', token: this.#token, valid_ms: Math.max(0, Math.floor(validMs)) };
+  }
+
+  async #promote({ limitMs, isReturn }: PromoteOptions): Promise<ActionResult> {
+    if (isReturn === true && this.#follows === null) return doneAt(0);
+    const isThere = (await this.#socket.isHeard(limitMs)) && this.#socket.statement !== null;
+    if (!isThere) return this.#failed('has no program that answers');
+    this.#follows = null;
+    return doneAt(0);
+  }
+
+  async #open({ isWanted }: UnfenceOptions): Promise<ActionResult> {
+    if (this.#token !== null) return doneAt(0);
+    const isReady = (): boolean => this.#socket.statement !== null && this.#follows === null && !this.#mayFormerWork();
+    if (!isReady()) return this.#failed('has no program that could lead');
+    const fences = this.#fences;
+    const token = await this.#tokens.next(this.#lease.age).catch(String);
+    if (typeof token === 'string') return this.#failed(`gets no token: ${token}`);
+    if (fences !== this.#fences || !isReady() || isWanted?.() === false) return this.#failed('was fenced meanwhile');
+    this.#token = token;
+    this.#socket.tell();
+    return doneAt(0);
+  }
+
+  #fence(limitMs: number): Promise<ActionResult> {
+    this.#fences += 1;
+    this.#token = null;
+    this.#cancelHold?.();
+    this.#cancelHold = null;
+    return this.#awaitStop(limitMs);
+  }
+
+  async #awaitStop(limitMs: number): Promise<ActionResult> {
+    this.#socket.tell();
+    const hasStopped = (): boolean => this.#place.timers.nowMs() >= this.#grantedUntilMs && !this.#mayFormerWork();
+    return (await this.#socket.until(hasStopped, limitMs))
+      ? { ...doneAt(0), text: 'it has stopped its work, or its lease is over' }
+      : this.#failed(`has not stopped its work within ${Math.round(limitMs)} ms`);
+  }
+
+  #endHold(): void {
+    this.#cancelHold?.();
+    this.#cancelHold = null;
+    this.#socket.tell();
+  }
+
+  #mayFormerWork(): boolean {
+    const { untilMs = 0, processGroup } = this.#former ?? {};
+    if (this.#place.timers.nowMs() >= untilMs || (processGroup !== undefined && !exists(processGroup)))
+      this.#former = null;
+    return this.#former !== null;
+  }
+
+  #failed(reason: string): ActionResult {
+    return { isDone: false, reason: `${this.#place.server} ${reason}` };
+  }
+}
+
+function exists(processGroup: number): boolean {
+  try {
+    return process.kill(-processGroup, 0);
+  } catch (error) {
+    return !(error instanceof Error && 'code' in error && error.code === 'ESRCH');
+  }
+}

@@ -1,0 +1,172 @@
+import { randomUUID } from 'node:crypto';
+import { Connection, Refusal } from 'quorate-client';
+import type * as z from 'zod/mini';
+import { oneByOne } from '../../platform/one-by-one.js';
+import { runToEnd } from '../../platform/processes/run-command.js';
+import { pause } from '../../platform/timers.js';
+import type { Timers } from '../../platform/timers.js';
+import { parseJson } from '../http/read-text.js';
+import type { CommandSettings } from './keys.js';
+import { agentAnswerShape, checkShape, positionShape } from './messages.js';
+import type { AgentStatement, Order, Sight } from './messages.js';
+
+export interface CommandAgentOptions {
+  readonly socket: string;
+  readonly settings: CommandSettings;
+  readonly leaseMs: number;
+  /** The environment of the programs. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly timers: Timers;
+  readonly say: (text: string) => void;
+  /** Ends the agent. */
+  readonly signal: AbortSignal;
+}
+
+const RETRY_MS = 100;
+/** An agent that starts beside an open server fences it unless the monitor gives a lease within this time, in ms. */
+const FIRST_ANSWER_MS = 250;
+
+/** Runs the operator's programs for the monitor of this host. It fences the server by itself when the lease ends. */
+export class CommandAgent {
+  readonly #options: CommandAgentOptions;
+  readonly #instance = randomUUID();
+  readonly #inOrder = oneByOne();
+  #sight: Sight = { kind: 'unclear', reason: 'its check has not run yet' };
+  #done: AgentStatement['done'] = null;
+  #orderId = '';
+  /** Cancels the program that runs, unless it is a fence. */
+  #running = new AbortController();
+  #untilMs = 0;
+  #mayBeOpen = false;
+  #isFencing = false;
+  #said = '';
+
+  constructor(options: CommandAgentOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves after the signal, and leaves the server as it is. Rejects with a Refusal of the monitor. */
+  async run(): Promise<void> {
+    const { settings, signal } = this.#options;
+    const connection = new Connection(this.#options.socket);
+    const end = new AbortController();
+    const ended = AbortSignal.any([signal, end.signal]);
+    signal.addEventListener('abort', () => connection.close());
+    await this.#look();
+    this.#untilMs = this.#options.timers.nowMs() + FIRST_ANSWER_MS;
+    void this.#repeat(ended, settings.check_every, () => this.#inOrder(() => this.#look()));
+    void this.#repeat(ended, Math.min(RETRY_MS, this.#options.leaseMs / 40), () => this.#guard());
+    try {
+      while (!signal.aborted) await this.#ask(connection);
+    } finally {
+      end.abort();
+      connection.close();
+    }
+  }
+
+  async #repeat(signal: AbortSignal, periodMs: number, work: () => Promise<void>): Promise<void> {
+    for (await pause(this.#options.timers, periodMs); !signal.aborted; await pause(this.#options.timers, periodMs))
+      await work();
+  }
+
+  async #ask(connection: Connection): Promise<void> {
+    const { timers, signal } = this.#options;
+    const sentAtMs = timers.nowMs();
+    try {
+      const statement = { instance: this.#instance, sight: this.#sight, done: this.#done };
+      const { valid_ms, order } = agentAnswerShape.parse(await connection.ask(statement));
+      this.#untilMs = Math.max(this.#untilMs, sentAtMs + valid_ms);
+      if (order !== null && order.id !== this.#orderId) void this.#obey(order);
+    } catch (error) {
+      if (error instanceof Refusal) throw error;
+      if (!signal.aborted) this.#say(`the monitor does not answer: ${String(error)}`);
+      await pause(timers, RETRY_MS);
+    }
+  }
+
+  async #obey(order: Order): Promise<void> {
+    this.#orderId = order.id;
+    if (order.kind === 'fence') this.#running.abort();
+    await this.#inOrder(async () => {
+      if (order.id !== this.#orderId) return;
+      const problem = await this.#carryOut(order);
+      await this.#look();
+      this.#done = { id: order.id, problem };
+    });
+  }
+
+  async #guard(): Promise<void> {
+    if (!this.#mayBeOpen || this.#options.timers.nowMs() < this.#untilMs) return;
+    this.#say('the server has no lease, so it is fenced');
+    this.#running.abort();
+    await this.#inOrder(async () => {
+      await this.#carryOut({ kind: 'fence' });
+      await this.#look();
+    });
+    await pause(this.#options.timers, RETRY_MS);
+  }
+
+  /** @returns why it has failed */
+  async #carryOut({ kind, master }: Omit<Order, 'id'>): Promise<string | null> {
+    if (kind === 'unfence' && this.#options.timers.nowMs() >= this.#untilMs) return 'it has no lease';
+    if (kind === 'unfence' && (this.#sight.kind !== 'seen' || this.#sight.check.role !== 'master'))
+      return 'its check does not say that it is a master';
+    const unfenced =
+      (kind === 'follow' || kind === 'promote') && this.#mayBeOpen ? await this.#carryOut({ kind: 'fence' }) : null;
+    if (unfenced !== null) return unfenced;
+    this.#mayBeOpen ||= kind === 'unfence';
+    this.#isFencing = kind === 'fence';
+    const { problem } = await this.#start(this.#options.settings[kind], master);
+    this.#isFencing = false;
+    if (kind === 'fence' && problem === null) this.#mayBeOpen = false;
+    this.#say(`${[kind, master ?? []].flat().join(' ')}: ${problem ?? 'done'}`);
+    return problem;
+  }
+
+  async #look(): Promise<void> {
+    const { check: command, position } = this.#options.settings;
+    const check = await this.#read('check', command, checkShape);
+    const place =
+      'kind' in check || position.length === 0 ? { offset: 0 } : await this.#read('position', position, positionShape);
+    // A check that was cancelled for a fence says nothing about the server.
+    if (this.#running.signal.aborted) return;
+    this.#sight = 'kind' in check ? check : 'kind' in place ? place : { kind: 'seen', check, offset: place.offset };
+    if (this.#sight.kind === 'seen') this.#mayBeOpen ||= this.#sight.check.writable;
+    else this.#say(this.#sight.reason);
+  }
+
+  async #read<T extends object>(
+    name: string,
+    command: readonly string[],
+    shape: z.ZodMiniType<T>,
+  ): Promise<T | Trouble> {
+    const { problem, exitCode, output = '' } = await this.#start(command);
+    const isDown = name === 'check' && exitCode !== null && exitCode < NOT_STARTED;
+    if (problem !== null) return { kind: isDown ? 'down' : 'unclear', reason: `its ${name} has failed: ${problem}` };
+    const reason = `its ${name} prints ${JSON.stringify(output.trim().slice(0, 60))}, which is not the JSON that it should print`;
+    return shape.safeParse(parseJson(output)).data ?? { kind: 'unclear', reason };
+  }
+
+  #start(command: readonly string[], master?: string) {
+    const { settings, timers, env } = this.#options;
+    this.#running = new AbortController();
+    const signal = this.#isFencing ? undefined : this.#running.signal;
+    return runToEnd({
+      command,
+      limitMs: settings.limit,
+      timers,
+      signal,
+      env: { ...env, QUORATE_MASTER: master },
+      output: 'keep',
+    });
+  }
+
+  #say(text: string): void {
+    if (text !== this.#said) this.#options.say((this.#said = text));
+  }
+}
+
+type Trouble = Exclude<Sight, { kind: 'seen' }>;
+
+/** A shell ends with this code or a higher one if it cannot run a program. */
+const NOT_STARTED = 126;

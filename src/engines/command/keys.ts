@@ -1,0 +1,29 @@
+import * as z from 'zod/mini';
+import { optionalList, requiredList, withDefault } from '../../values/key.js';
+import { duration } from '../../values/quantity.js';
+import { text } from '../../values/word.js';
+
+const argument = text('an argument');
+
+const command = z.strictObject({
+  check: requiredList(
+    argument,
+    'Prints the state of the server as JSON: `role`, `writable`, and on a replica `follows`. Fails if the server is down.',
+  ),
+  position: optionalList(
+    argument,
+    'Prints `{"offset": N}`: how many bytes of writes the server has. Without it all servers count as equal.',
+  ),
+  promote: requiredList(argument, 'Makes the server a master that takes no writes yet.'),
+  follow: requiredList(argument, 'Makes the server a replica of the one in `QUORATE_MASTER`.'),
+  fence: requiredList(argument, 'Ends all writes to the server. It must also work when the server is down.'),
+  unfence: requiredList(argument, 'Lets the master take writes.'),
+  check_every: withDefault(duration('50ms', '1m'), '500ms', 'Time between two runs of `check` and `position`.'),
+  limit: withDefault(duration('100ms', '10m'), '3s', 'How long each of these programs may run. Then it is killed.'),
+});
+
+/** The keys of a group with `engine: command`. */
+export const COMMAND_KEYS = { command: z.optional(command) };
+
+/** The values below `command:`. */
+export type CommandSettings = z.output<typeof command>;

@@ -1,0 +1,48 @@
+import * as z from 'zod/mini';
+import { addressShape, wordShape } from '../member/member-state.js';
+
+const reason = z.string().check(z.maxLength(500));
+
+/** What the program `check` prints. */
+export const checkShape = z.union([
+  z.object({ role: z.literal('master'), writable: z.boolean() }),
+  z.object({
+    role: z.literal('replica'),
+    writable: z.boolean(),
+    follows: addressShape,
+    linked: z.optional(z.boolean()),
+  }),
+]);
+
+/** What the program `position` prints. */
+export const positionShape = z.object({ offset: z.int().check(z.gte(0)) });
+
+const sightShape = z.union([
+  z.object({ kind: z.literal('seen'), check: checkShape, offset: z.int().check(z.gte(0)) }),
+  /** `down`: the check has failed. `unclear`: a program hangs, or has printed nonsense. */
+  z.object({ kind: z.enum(['down', 'unclear']), reason }),
+]);
+
+/** What the agent has found last. */
+export type Sight = z.output<typeof sightShape>;
+
+/** A request of the agent. `done`: the last order that it has finished; `sight` is from after that. */
+export const agentStatementShape = z.object({
+  instance: wordShape,
+  sight: sightShape,
+  done: z.nullable(z.object({ id: wordShape, problem: z.nullable(reason) })),
+});
+
+export type AgentStatement = z.output<typeof agentStatementShape>;
+
+const orderShape = z.object({
+  id: wordShape,
+  kind: z.enum(['promote', 'follow', 'fence', 'unfence']),
+  master: z.optional(addressShape),
+});
+
+/** A program that the agent is to run. */
+export type Order = z.output<typeof orderShape>;
+
+/** The answer of the monitor. `valid_ms`: how long the server may take writes, from the time of the request. */
+export const agentAnswerShape = z.object({ valid_ms: z.number(), order: z.nullable(orderShape) });

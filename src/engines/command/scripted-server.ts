@@ -1,0 +1,199 @@
+import { randomUUID } from 'node:crypto';
+import type { ActionResult } from '../../../sentinel/index.js';
+import type { Cancel } from '../../platform/timers.js';
+import type { GroupNote, LeaseNote } from '../contract/engine.js';
+import { doneAt } from '../member/member-engine.js';
+import type { Actions, MemberPlace, OwnMember } from '../member/member-engine.js';
+import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
+import type { MemberState } from '../member/member-state.js';
+import { agentStatementShape } from './messages.js';
+import type { AgentStatement, Order, Sight } from './messages.js';
+
+/** While an order is carried out the agent is asked this often for its result, in ms. */
+const BUSY_PERIOD_MS = 5;
+
+interface Job {
+  readonly order: Order;
+  /** How many actions wait for it. If none does, it is not sent any more. */
+  waiting: number;
+  end: AgentStatement | null;
+}
+
+/** The server on this host, as its agent sees and changes it. */
+export class ScriptedServer implements OwnMember {
+  readonly #place: MemberPlace;
+  readonly #socket: MemberSocket<AgentStatement>;
+  /** Null until the group runs. */
+  #lease: LeaseNote | null = null;
+  #isMaster = false;
+  /** Whether a check has worked since the start of this monitor. */
+  #hasSeen = false;
+  /** The latest order, until it is done. */
+  #job: Job | null = null;
+  /** Grows with each fence, so that an order that waits for its turn can give up. */
+  #fences = 0;
+  #hold: { readonly cancel: Cancel; readonly wasOpen: boolean } | null = null;
+
+  readonly actions: Actions = {
+    promote: ({ limitMs, isReturn }) =>
+      isReturn === true && this.#seen()?.check.role === 'master'
+        ? Promise.resolve(doneAt(this.#seen()?.offset ?? 0))
+        : this.#run({ kind: 'promote' }, limitMs),
+    follow: (master, { limitMs }) => (this.#forgetHold(), this.#run({ kind: 'follow', master }, limitMs)),
+    fence: async ({ limitMs }) => {
+      const result = await this.#fence(limitMs);
+      return result.isDone ? { ...result, doubt: null } : { ...result, server: 'silent' };
+    },
+    stop: (limitMs) => this.#fence(limitMs),
+    unfence: ({ limitMs, isWanted }) => {
+      if (isWanted?.() === false) return Promise.resolve(this.#failed('stays fenced: opening it is no longer wanted'));
+      if (this.#hold === null) return this.#run({ kind: 'unfence' }, limitMs);
+      this.#hold = { ...this.#hold, wasOpen: true };
+      return Promise.resolve(doneAt(this.#seen()?.offset ?? 0));
+    },
+    hold: (forMs, limitMs) => {
+      const wasOpen = this.#forgetHold() || this.#seen()?.check.writable === true;
+      this.#hold = { wasOpen, cancel: this.#place.timers.after(forMs, () => void this.#resume(limitMs)) };
+      return this.#run({ kind: 'fence' }, limitMs);
+    },
+    resume: ({ limitMs }) => this.#resume(limitMs),
+  };
+
+  constructor(place: MemberPlace) {
+    this.#place = place;
+    const { home, timers, onChange } = place;
+    this.#socket = new MemberSocket({
+      ...place,
+      path: memberSocketOf(home.directory, home.group),
+      shape: agentStatementShape,
+      admit: () => (timers.after(0, onChange), null),
+      onStatement: (statement) => {
+        if (this.#job !== null && statement.done?.id === this.#job.order.id)
+          [this.#job.end, this.#job] = [statement, null];
+        if (this.#wanted() !== null) timers.after(BUSY_PERIOD_MS, () => this.#socket.tell());
+        return false;
+      },
+      onEnd: onChange,
+      answer: (askedAtMs) => ({
+        // Before the first table nobody can have replaced the server.
+        valid_ms: this.#lease?.age === 0 ? place.leaseMs : Math.max(0, (this.#lease?.untilMs ?? 0) - askedAtMs),
+        order: this.#wanted(),
+      }),
+    });
+  }
+
+  start(): Promise<void> {
+    return this.#socket.listen();
+  }
+
+  close(): void {
+    this.#forgetHold();
+    this.#socket.close();
+  }
+
+  noteGroup({ master }: GroupNote): void {
+    this.#isMaster = master === this.#place.server;
+  }
+
+  noteLease(lease: LeaseNote): void {
+    const isLonger = this.#lease === null || lease.untilMs > this.#lease.untilMs;
+    this.#lease = lease;
+    if (isLonger) this.#socket.tell();
+  }
+
+  async look(limitMs: number): Promise<MemberState> {
+    this.#socket.tell();
+    const isHeard = await this.#socket.isHeard(limitMs / 2);
+    const { statement } = this.#socket;
+    if (!isHeard || statement === null) return { kind: 'faulty', fault: 'no-agent', detail: `it ${this.#noAgent()}` };
+    const { sight, instance } = statement;
+    // A master that this monitor has never seen gets no lease. So it is fenced, and must be replaced.
+    if (sight.kind === 'down' || (sight.kind === 'unclear' && this.#isMaster && !this.#hasSeen))
+      return { kind: 'silent' };
+    if (sight.kind !== 'seen') return { kind: 'faulty', fault: 'bad-script', detail: sight.reason };
+    this.#hasSeen = true;
+    const { check, offset } = sight;
+    const link = check.role === 'replica' ? { follows: check.follows, isLinked: check.linked !== false } : null;
+    // A hold or a demotion is no fence: the monitor would end it.
+    const isFenced = !check.writable && this.#hold?.wasOpen !== true && this.#wanted()?.kind !== 'follow';
+    return { kind: 'answered', instance, follows: null, isLinked: false, ...link, isFenced, offset };
+  }
+
+  #fence(limitMs: number): Promise<ActionResult> {
+    this.#forgetHold();
+    return this.#run({ kind: 'fence' }, limitMs);
+  }
+
+  #resume(limitMs: number): Promise<ActionResult> {
+    return this.#forgetHold()
+      ? this.#run({ kind: 'unfence' }, limitMs)
+      : Promise.resolve(doneAt(this.#seen()?.offset ?? 0));
+  }
+
+  /** @returns whether the hold has stopped an open server */
+  #forgetHold(): boolean {
+    const hold = this.#hold;
+    hold?.cancel();
+    this.#hold = null;
+    return hold?.wasOpen === true;
+  }
+
+  /** Only a fence overtakes another order. An equal one that is under way is not given again: it would never end. */
+  async #run(wanted: Omit<Order, 'id'>, limitMs: number): Promise<ActionResult> {
+    const { timers } = this.#place;
+    const [untilMs, fences] = [timers.nowMs() + limitMs, (this.#fences += Number(wanted.kind === 'fence'))];
+    const isEqual = (): boolean => this.#job?.order.kind === wanted.kind && this.#job.order.master === wanted.master;
+    const hasTurn = await this.#socket.until(
+      () => wanted.kind === 'fence' || isEqual() || this.#wanted() === null,
+      limitMs,
+    );
+    if (!hasTurn || (wanted.kind === 'unfence' && fences !== this.#fences))
+      return this.#failed(`is too busy to ${wanted.kind}`);
+    const job = (this.#job = (isEqual() ? this.#job : null) ?? {
+      order: { ...wanted, id: randomUUID() },
+      waiting: 0,
+      end: null,
+    });
+    job.waiting += 1;
+    this.#socket.tell();
+    await this.#socket.until(() => this.#job !== job || this.#socket.statement === null, untilMs - timers.nowMs());
+    job.waiting -= 1;
+    if (job.end === null)
+      return this.#failed(
+        this.#socket.statement === null ? this.#noAgent() : `has not finished ${wanted.kind} in time`,
+      );
+    const problem = job.end.done?.problem ?? whyNotDone(job.order, job.end.sight);
+    if (problem !== null) return this.#failed(`cannot ${wanted.kind}: ${problem}`);
+    return { ...doneAt(this.#seen()?.offset ?? 0), text: `its program ${wanted.kind} has succeeded` };
+  }
+
+  #wanted(): Order | null {
+    return this.#job !== null && this.#job.waiting > 0 ? this.#job.order : null;
+  }
+
+  #seen(): Extract<Sight, { kind: 'seen' }> | null {
+    const sight = this.#socket.statement?.sight;
+    return sight?.kind === 'seen' ? sight : null;
+  }
+
+  #noAgent(): string {
+    return `has no agent that answers: run systemctl restart quorate-command@${this.#place.home.group} there`;
+  }
+
+  #failed(reason: string): ActionResult {
+    return { isDone: false, reason: `${this.#place.server} ${reason}` };
+  }
+}
+
+/** A program that has succeeded is believed only if `check` agrees. A server that is down can be fenced, too. */
+function whyNotDone({ kind, master }: Order, sight: Sight): string | null {
+  if (sight.kind !== 'seen') return kind === 'fence' ? null : sight.reason;
+  const { check } = sight;
+  const isDone = {
+    fence: !check.writable,
+    unfence: check.writable,
+    promote: check.role === 'master' && !check.writable,
+    follow: check.role === 'replica' && check.follows === master,
+  }[kind];
+  return isDone ? null : `the program has succeeded, but check prints ${JSON.stringify(check)}`;
+}
