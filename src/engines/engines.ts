@@ -1,4 +1,8 @@
 // All engines. A new one is a folder beside this file and a line here.
 export { appKind as app } from './app/app-kind.js';
+export { commandKind as command } from './command/command-kind.js';
+export { httpKind as http } from './http/http-kind.js';
+export { mongodbKind as mongodb } from './mongodb/mongodb-kind.js';
 export { postgresKind as postgres } from './postgres/postgres-kind.js';
+export { rabbitmqKind as rabbitmq } from './rabbitmq/rabbitmq-kind.js';
 export { redisKind as redis } from './redis/redis-kind.js';

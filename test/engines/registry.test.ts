@@ -9,6 +9,8 @@ const SURROUNDINGS = {
 
 /** What a group of an engine must have. */
 const NEEDED: Readonly<Record<string, string>> = {
+  command: '    command: { check: [a], promote: [a], follow: [a], fence: [a], unfence: [a] }\n',
+  rabbitmq: '    auth: { password: x }\n',
   postgres: '    auth: { password: x }\n    postgres: { data_dir: /srv/data, bin_dir: /srv/bin }\n',
 };
 

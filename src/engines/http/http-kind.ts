@@ -1,0 +1,64 @@
+import * as z from 'zod/mini';
+import { healthyReport } from '../../../sentinel/index.js';
+import type { ProbeResult } from '../../../sentinel/index.js';
+import { splitAddress } from '../../endpoint/host-port.js';
+import { withDefault } from '../../values/key.js';
+import type { Kind } from '../../values/reading.js';
+import { wholeNumber } from '../../values/word.js';
+import type { WatchedKind } from '../contract/engine-kind.js';
+import { prepareTls } from './prepare-tls.js';
+import { createWebClient, faulty } from './web-client.js';
+import type { WebAnswer } from './web-client.js';
+
+const urlPath: Kind<string> = {
+  form: 'a path of a URL',
+  read: (input) =>
+    typeof input === 'string' && /^\/[!-~]{0,1000}$/.test(input)
+      ? { value: input }
+      : { problem: 'is not the path of a URL', hint: 'a path without spaces that begins with /, such as /health' },
+};
+
+const KEYS = {
+  http: z.optional(
+    z.strictObject({
+      path: withDefault(
+        urlPath,
+        '/',
+        'A member is healthy if it answers a GET of this path with a status from 200 to 399.',
+      ),
+      min_working: withDefault(wholeNumber(1, 64), 1, 'How many members must work, or the service counts as down.'),
+    }),
+  ),
+};
+
+/** Web servers that all work at the same time. */
+export const httpKind: WatchedKind<'http', typeof KEYS> = {
+  name: 'http',
+  defaultPort: 80,
+  elects: 'servers',
+  isActiveActive: true,
+  keys: KEYS,
+  leastWorking: ({ http }) => http?.min_working ?? 1,
+  open: (settings, { clientName, timers }) => {
+    const options = { auth: settings.auth, tls: prepareTls(settings.tls, 'http'), clientName, timers, mostBytes: 1e6 };
+    const path = settings.engineKeys.http?.path ?? '/';
+    return {
+      attach: (server) => {
+        const client = createWebClient({ ...options, address: splitAddress(server) });
+        return {
+          probe: async (limitMs) => resultOf(await client.ask(path, limitMs), path),
+          onConnectionLost: () => undefined,
+          close: () => Promise.resolve(client.close()),
+        };
+      },
+    };
+  },
+};
+
+function resultOf(answer: WebAnswer, path: string): ProbeResult {
+  if (answer.kind !== 'page') return answer;
+  if (answer.status >= 200 && answer.status < 400) return healthyReport('-', null);
+  const detail = `it answers GET ${path} with the status ${answer.status}`;
+  if (answer.status === 401) return faulty('wrong-password', `${detail}: check auth`);
+  return faulty(answer.status === 403 ? 'no-permission' : 'unhealthy', detail);
+}

@@ -1,0 +1,17 @@
+import { connect } from 'node:net';
+import type { Address } from '../../endpoint/host-port.js';
+import type { Timers } from '../../platform/timers.js';
+
+/** Whether something listens at the address. The connection is closed at once. */
+export function portState(address: Address, limitMs: number, timers: Timers): Promise<'open' | 'refused' | 'silent'> {
+  return new Promise((resolve) => {
+    const end = (state: 'open' | 'refused' | 'silent'): void => {
+      cancel();
+      socket.destroy();
+      resolve(state);
+    };
+    const socket = connect(address, () => end('open'));
+    const cancel = timers.after(limitMs, () => end('silent'));
+    socket.on('error', (error) => end('code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'silent'));
+  });
+}

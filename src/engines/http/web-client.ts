@@ -1,0 +1,86 @@
+import { Agent as PlainAgent, request as requestPlain } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { Agent as TlsAgent, request as requestTls } from 'node:https';
+import type { Fault, ProbeResult } from '../../../sentinel/index.js';
+import type { Address } from '../../endpoint/host-port.js';
+import type { Timers } from '../../platform/timers.js';
+import type { Auth } from '../contract/engine-kind.js';
+import type { PreparedTls } from './prepare-tls.js';
+import { readText } from './read-text.js';
+
+/** A probe that has brought no report. */
+export type NoReport = Exclude<ProbeResult, { readonly kind: 'answered' | 'alive' }>;
+
+/** The answer of a web server, or why there is none. */
+export type WebAnswer = { readonly kind: 'page'; readonly status: number; readonly text: string } | NoReport;
+
+/** Asks one web server, over connections that stay open. */
+export interface WebClient {
+  /** Never rejects. */
+  ask(path: string, limitMs: number, method?: 'GET' | 'POST'): Promise<WebAnswer>;
+  close(): void;
+}
+
+export interface WebClientOptions {
+  readonly address: Address;
+  readonly auth: Auth | null;
+  readonly tls: PreparedTls | null;
+  readonly clientName: string;
+  readonly timers: Timers;
+  /** A longer answer is cut. */
+  readonly mostBytes: number;
+}
+
+/** Opens no connection before the first question. */
+export function createWebClient({ address, auth, tls, clientName, timers, mostBytes }: WebClientOptions): WebClient {
+  const agent = tls === null ? new PlainAgent({ keepAlive: true }) : new TlsAgent({ keepAlive: true, ...tls });
+  const target = {
+    ...address,
+    agent,
+    headers: { 'user-agent': clientName },
+    ...(auth === null ? {} : { auth: `${auth.user ?? ''}:${auth.password ?? ''}` }),
+  };
+  const askOnce = async (path: string, limitMs: number, method: string): Promise<WebAnswer | Error> => {
+    const sent = (tls === null ? requestPlain : requestTls)({ ...target, path, method });
+    const cancel = timers.after(limitMs, () => sent.destroy(new Error('late')));
+    try {
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        // After an answer that changes the protocol there is only `close`.
+        sent.on('close', () => reject(new Error('closed')));
+        sent.on('response', resolve).on('error', reject).end();
+      });
+      return { kind: 'page', status: response.statusCode ?? 0, text: await readText(response, mostBytes) };
+    } catch (error) {
+      return error instanceof Error ? error : new Error(String(error));
+    } finally {
+      cancel();
+    }
+  };
+  return {
+    ask: async (path, limitMs, method = 'GET') => {
+      const untilMs = timers.nowMs() + limitMs;
+      let answer = await askOnce(path, limitMs, method);
+      // The server may have closed an idle connection just now.
+      if (answer instanceof Error && codeOf(answer) === 'ECONNRESET' && timers.nowMs() < untilMs)
+        answer = await askOnce(path, untilMs - timers.nowMs(), method);
+      return answer instanceof Error ? failureOf(answer) : answer;
+    },
+    close: () => agent.destroy(),
+  };
+}
+
+/** The server answers, but cannot be supervised. */
+export function faulty(fault: Fault, detail: string): NoReport {
+  return { kind: 'faulty', fault, detail: detail.slice(0, 500) };
+}
+
+function failureOf(error: Error): NoReport {
+  const code = codeOf(error);
+  if (code === 'ECONNREFUSED') return { kind: 'refused' };
+  const isSilence = code === '' || code === 'ECONNRESET' || ('syscall' in error && code !== 'EPROTO');
+  return isSilence ? { kind: 'silent' } : faulty('other-engine', `it cannot be asked by HTTP (${code})`);
+}
+
+function codeOf(error: Error): string {
+  return 'code' in error ? String(error.code) : '';
+}

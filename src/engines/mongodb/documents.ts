@@ -1,0 +1,64 @@
+import * as z from 'zod/mini';
+
+const name = z.string().check(z.maxLength(300));
+
+const memberShape = z.object({
+  name,
+  stateStr: z.string().check(z.maxLength(40)),
+  self: z.optional(z.boolean()),
+  optimeDate: z.optional(z.date()),
+  configVersion: z.optional(z.number()),
+});
+
+/** The answer to `replSetGetStatus`. */
+export const statusShape = z.object({ set: name, term: z.optional(z.number()), members: z.array(memberShape) });
+
+export type SetStatus = z.output<typeof statusShape>;
+
+/** The answer to `replSetGetConfig`. Unknown fields stay, because the document is sent back. */
+export const configShape = z.object({
+  config: z.looseObject({
+    version: z.number(),
+    members: z.array(
+      z.looseObject({
+        host: name,
+        votes: z.number(),
+        priority: z.number(),
+        secondaryDelaySecs: z.optional(z.number()),
+      }),
+    ),
+  }),
+});
+
+export type SetConfig = z.output<typeof configShape>['config'];
+
+/** The answer to a search for one entry of the oplog. */
+export const oplogShape = z.object({ cursor: z.object({ firstBatch: z.array(z.object({ wall: z.date() })) }) });
+
+/** What one member has said last. */
+export interface MemberView {
+  readonly status: SetStatus;
+  readonly config: SetConfig;
+  /** Its own entry in the status. */
+  readonly own: SetStatus['members'][number];
+}
+
+/** By how many seconds the member is behind the primary; null if that is not known. */
+export function lagSecondsOf({ members }: SetStatus, member: string): number | null {
+  const primary = members.find(({ stateStr }) => stateStr === 'PRIMARY')?.optimeDate;
+  const own = members.find((each) => each.name === member)?.optimeDate;
+  return primary === undefined || own === undefined ? null : Math.max(0, (primary.getTime() - own.getTime()) / 1000);
+}
+
+const helloShape = z.object({ secondary: z.boolean(), primary: z.optional(name), setVersion: z.number() });
+
+/** Whether the answer to `hello` shows the same state, primary and configuration as the view. */
+export function isAsBefore(answer: unknown, { own, status, config }: MemberView): boolean {
+  const { data: hello } = helloShape.safeParse(answer);
+  const primary = status.members.find(({ stateStr }) => stateStr === 'PRIMARY')?.name;
+  return (
+    hello?.secondary === (own.stateStr === 'SECONDARY') &&
+    hello.primary === primary &&
+    hello.setVersion === config.version
+  );
+}

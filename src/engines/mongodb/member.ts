@@ -1,0 +1,170 @@
+import { healthyReport } from '../../../sentinel/index.js';
+import type { Concern, Details, ProbeResult, ServerId, ServerReport } from '../../../sentinel/index.js';
+import { durationText } from '../../values/measure-text.js';
+import type { WatchedServer } from '../contract/engine.js';
+import { faulty } from '../http/web-client.js';
+import { DirectClient, Unanswered } from './client.js';
+import type { Access } from './client.js';
+import { configShape, isAsBefore, lagSecondsOf, oplogShape, statusShape } from './documents.js';
+import type { MemberView, SetConfig } from './documents.js';
+
+/** What the members of one group have in common. */
+export interface ReplicaSet extends Access {
+  readonly servers: readonly ServerId[];
+  readonly members: Map<ServerId, MongoMember>;
+}
+
+const REPORT_MS = 10_000;
+const OPLOG_PERIOD_MS = 60_000;
+/** The priorities of MongoDB go up to this, and the higher one is preferred. In Quorate the lower one is. */
+const MOST_PRIORITY = 1000;
+const USUAL_STATES = new Set(['PRIMARY', 'SECONDARY', 'ARBITER']);
+
+/** One mongod. */
+export class MongoMember implements WatchedServer {
+  readonly server: ServerId;
+  readonly client: DirectClient;
+  /** Its name in the replica set; null until it has answered once. */
+  name: string | null = null;
+  /** Null while it does not answer. */
+  view: MemberView | null = null;
+  readonly #set: ReplicaSet;
+  #report: { readonly result: ServerReport; readonly untilMs: number } | null = null;
+  #unusualSinceMs: number | null = null;
+  #oplog: { readonly seconds: number | null; readonly dueAtMs: number } = { seconds: null, dueAtMs: 0 };
+
+  constructor(server: ServerId, set: ReplicaSet) {
+    this.server = server;
+    this.#set = set;
+    this.client = new DirectClient(server, set);
+  }
+
+  /** While `hello` says the same, the last report is good for some seconds. */
+  async probe(limitMs: number): Promise<ProbeResult> {
+    const { timers } = this.#set;
+    const [view, report] = [this.view, this.#report];
+    if (view === null || report === null || timers.nowMs() >= report.untilMs) return this.look(limitMs);
+    const hello = await this.client.run({ hello: 1 }, limitMs).catch((error: unknown) => error);
+    if (hello instanceof Unanswered) return ((this.view = null), hello.result);
+    return isAsBefore(hello, view) ? report.result : this.look(limitMs);
+  }
+
+  /** Reads the whole state now. */
+  async look(limitMs: number): Promise<ProbeResult> {
+    const { timers, settings } = this.#set;
+    try {
+      const view = await this.#read(limitMs);
+      [this.view, this.name] = [view, view.own.name];
+      if (timers.nowMs() >= this.#oplog.dueAtMs) void this.#readOplog();
+      const result = this.#reportOf(view);
+      // The first reports of a replica may not know its primary by its address yet.
+      const isSettled = result.role === 'master' || result.upstream !== null;
+      this.#report = { result, untilMs: isSettled ? timers.nowMs() + Math.min(REPORT_MS, settings.stuck_after) : 0 };
+      return this.#report.result;
+    } catch (error) {
+      this.view = null;
+      return error instanceof Unanswered ? error.result : { kind: 'loading' };
+    }
+  }
+
+  /** Null if its replica set has the members that the configuration has. */
+  membersProblem(): string | null {
+    const { servers, members } = this.#set;
+    const hosts = this.view?.config.members.map(({ host }) => host).toSorted();
+    const known = [...members.values()].flatMap(({ name }) => name ?? []);
+    if (hosts === undefined || (hosts.length === servers.length && known.every((name) => hosts.includes(name))))
+      return null;
+    return `The replica set ${this.view?.status.set} has the members ${hosts.slice(0, 10).join(', ')}, and these are not the ${servers.length} servers of the group. Compare servers with rs.conf()`;
+  }
+
+  onConnectionLost(): void {}
+
+  close(): Promise<void> {
+    return this.client.close();
+  }
+
+  async #read(limitMs: number): Promise<MemberView> {
+    const { data: status } = statusShape.safeParse(await this.client.run({ replSetGetStatus: 1 }, limitMs));
+    const own = status?.members.find(({ self }) => self === true);
+    if (status === undefined || own === undefined)
+      throw new Unanswered(faulty('other-engine', 'it does not tell its state'));
+    const wanted = this.#set.settings.replica_set ?? status.set;
+    if (status.set !== wanted)
+      throw new Unanswered(faulty('other-cluster', `its replica set has the name ${status.set}, not ${wanted}`));
+    const known = this.view?.config;
+    return {
+      status,
+      own,
+      config: known !== undefined && known.version === own.configVersion ? known : await this.readConfig(limitMs),
+    };
+  }
+
+  /** Rejects as `run` of its client. */
+  async readConfig(limitMs: number): Promise<SetConfig> {
+    return configShape.parse(await this.client.run({ replSetGetConfig: 1 }, limitMs)).config;
+  }
+
+  /** An arbiter has no oplog, and the user may lack the right to read it. */
+  async #readOplog(): Promise<void> {
+    const dueAtMs = this.#set.timers.nowMs() + OPLOG_PERIOD_MS;
+    this.#oplog = { ...this.#oplog, dueAtMs };
+    const timeAt = async (end: 1 | -1): Promise<number> => {
+      const search = {
+        find: 'oplog.rs',
+        sort: { $natural: end },
+        limit: 1,
+        singleBatch: true,
+        projection: { wall: 1 },
+      };
+      const { cursor } = oplogShape.parse(await this.client.run(search, OPLOG_PERIOD_MS, 'local'));
+      return cursor.firstBatch[0]?.wall.getTime() ?? Number.NaN;
+    };
+    const seconds = await timeAt(1)
+      .then(async (oldest) => Math.round(((await timeAt(-1)) - oldest) / 1000))
+      .catch(() => Number.NaN);
+    this.#oplog = { dueAtMs, seconds: Number.isNaN(seconds) ? null : seconds };
+  }
+
+  #reportOf(view: MemberView): ServerReport {
+    const { own, status, config } = view;
+    const { votes = 0, priority = 0 } = config.members.find(({ host }) => host === own.name) ?? {};
+    const isPrimary = own.stateStr === 'PRIMARY';
+    const primaryName = status.members.find(({ stateStr }) => stateStr === 'PRIMARY')?.name;
+    const master = [...this.#set.members.values()].find(({ name }) => name === primaryName)?.server;
+    const lag = own.stateStr === 'SECONDARY' ? lagSecondsOf(status, own.name) : null;
+    const details: Details = {
+      member: own.name,
+      state: own.stateStr,
+      replica_set: status.set,
+      term: status.term ?? 0,
+      votes,
+      election_priority: priority,
+      ...(lag === null ? {} : { lag_seconds: lag }),
+      ...(this.#oplog.seconds === null ? {} : { oplog_window_seconds: this.#oplog.seconds }),
+    };
+    const isSyncing = !USUAL_STATES.has(own.stateStr);
+    return {
+      ...healthyReport(own.name, null),
+      role: isPrimary ? 'master' : 'replica',
+      upstream: isPrimary || master === undefined ? null : { master, isLinked: true, downMs: 0, isSyncing },
+      priority: priority === 0 ? 0 : Math.max(1, Math.round(MOST_PRIORITY + 1 - priority)),
+      details,
+      concerns: this.#concernsOf(view, lag ?? 0),
+    };
+  }
+
+  #concernsOf({ own: { name, stateStr }, config }: MemberView, lagSeconds: number): readonly Concern[] {
+    const { timers, settings } = this.#set;
+    const members = this.membersProblem();
+    const concerns: Concern[] = members === null ? [] : [{ word: 'other members', text: members }];
+    this.#unusualSinceMs = USUAL_STATES.has(stateStr) ? null : (this.#unusualSinceMs ?? timers.nowMs());
+    if (this.#unusualSinceMs !== null) {
+      const isStuck = timers.nowMs() - this.#unusualSinceMs > settings.stuck_after;
+      const text = `${name} has been ${stateStr} for more than ${durationText(settings.stuck_after)}. Read its log; restart it, or let it copy all data again`;
+      concerns.push({ word: stateStr.toLowerCase() || 'unknown', text: isStuck ? text : null });
+    }
+    const wantedSeconds = config.members.find(({ host }) => host === name)?.secondaryDelaySecs ?? 0;
+    const text = `${name} is more than ${durationText(settings.max_delay)} behind the primary. Look at its disk and its network`;
+    return 1000 * (lagSeconds - wantedSeconds) > settings.max_delay ? [...concerns, { word: 'lags', text }] : concerns;
+  }
+}

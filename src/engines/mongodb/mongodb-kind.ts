@@ -1,0 +1,28 @@
+import type { WatchedKind } from '../contract/engine-kind.js';
+import { prepareTls } from '../http/prepare-tls.js';
+import { MONGODB_KEYS, mongodbDefaults } from './keys.js';
+import { MongoMember } from './member.js';
+import type { ReplicaSet } from './member.js';
+import { steerMongodb } from './steering.js';
+
+/** A replica set of MongoDB. It elects its primary itself. */
+export const mongodbKind: WatchedKind<'mongodb', typeof MONGODB_KEYS> = {
+  name: 'mongodb',
+  defaultPort: 27_017,
+  elects: 'servers',
+  isActiveActive: false,
+  keys: MONGODB_KEYS,
+  leastWorking: (_values, servers) => Math.floor(servers / 2) + 1,
+  open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
+    const settings = engineKeys.mongodb ?? mongodbDefaults();
+    const set: ReplicaSet = { ...caller, auth, tls: prepareTls(tls, 'mongodb'), settings, servers, members: new Map() };
+    return {
+      attach: (server) => {
+        const member = new MongoMember(server, set);
+        set.members.set(server, member);
+        return member;
+      },
+      steering: steerMongodb(set),
+    };
+  },
+};

@@ -1,0 +1,131 @@
+import type { ServerId } from '../../../sentinel/index.js';
+import { pause } from '../../platform/timers.js';
+import type { Steering } from '../contract/engine.js';
+import { lagSecondsOf } from './documents.js';
+import type { MemberView } from './documents.js';
+import type { MongoMember, ReplicaSet } from './member.js';
+
+/** How long the primary waits for a successor to catch up, and how long it does not stand again, in seconds. */
+const CATCH_UP_SECONDS = 10;
+const STEP_DOWN_SECONDS = 60;
+/** How long a drained member does not stand for election, unless it is restarted, in seconds. */
+const FREEZE_SECONDS = 3600;
+const COMMAND_LIMIT_MS = 15_000;
+const ELECTION_LIMIT_MS = 35_000;
+
+/** Asks the replica set with its own commands. None of them is forced, and no vote is ever changed. */
+export function steerMongodb(set: ReplicaSet): Steering {
+  const freeze = (server: ServerId, seconds: number) =>
+    set.members.get(server)?.client.run({ replSetFreeze: seconds }, COMMAND_LIMIT_MS);
+  const stateOf = (server: ServerId) => set.members.get(server)?.view?.own.stateStr;
+  return {
+    whyNeeded: (server) => {
+      const primary = primaryOf(set);
+      return typeof primary === 'string' ? primary : whyNeeded(primary.view, set.members.get(server)?.name ?? '');
+    },
+    leads: (server) => stateOf(server) === 'PRIMARY',
+    stepDown: () => stepDown(set),
+    setOrder: (order) => setOrder(set, order),
+    drain: async (server) => {
+      const moved = stateOf(server) === 'PRIMARY' ? `${await stepDown(set)} ` : '';
+      if (stateOf(server) !== 'SECONDARY') return `${moved}${server} cannot become primary.`;
+      await freeze(server, FREEZE_SECONDS);
+      return `${moved}${server} does not stand for election.`;
+    },
+    undrain: async (server) => {
+      if (stateOf(server) === 'SECONDARY') await freeze(server, 0);
+      return `${server} may become primary.`;
+    },
+  };
+}
+
+interface Primary {
+  readonly member: MongoMember;
+  readonly view: MemberView;
+}
+
+/** The one primary, or why nothing may be steered. */
+function primaryOf({ members }: ReplicaSet): Primary | string {
+  const all = [...members.values()];
+  const [problem] = all.flatMap((member) => member.membersProblem() ?? []);
+  const [primary, second] = all.flatMap((member) =>
+    member.view?.own.stateStr === 'PRIMARY' ? [{ member, view: member.view }] : [],
+  );
+  return (
+    problem ?? (second === undefined ? (primary ?? 'no member is primary') : 'two members say that they are primary')
+  );
+}
+
+async function freshPrimary(set: ReplicaSet): Promise<Primary | string> {
+  await Promise.all([...set.members.values()].map((member) => member.look(1000)));
+  return primaryOf(set);
+}
+
+async function demandPrimary(set: ReplicaSet): Promise<Primary> {
+  const primary = await freshPrimary(set);
+  if (typeof primary === 'string') throw new Error(primary);
+  return primary;
+}
+
+/** Writes with `w: majority` need a majority that has data: an arbiter is no help for them. */
+function whyNeeded(view: MemberView, name: string): string | null {
+  const { status, config, own } = view;
+  const voters = config.members.filter(({ votes }) => votes > 0).map(({ host }) => host);
+  const left = status.members.filter(
+    (each) => each.name !== name && voters.includes(each.name) && ['PRIMARY', 'SECONDARY'].includes(each.stateStr),
+  );
+  const needed = Math.floor(voters.length / 2) + 1;
+  if (left.length < needed) return `${left.length} voting members with data would be left, and ${needed} are needed`;
+  return own.name === name && successorsIn(view).length === 0 ? NO_SUCCESSOR : null;
+}
+
+const NO_SUCCESSOR = 'no secondary that may become primary has caught up';
+
+function successorsIn({ status, config }: MemberView): readonly string[] {
+  const isNear = (name: string): boolean => (lagSecondsOf(status, name) ?? 0) <= CATCH_UP_SECONDS;
+  const isElectable = (name: string): boolean =>
+    config.members.some(({ host, priority }) => host === name && priority > 0);
+  return status.members.flatMap(({ name, stateStr }) =>
+    stateStr === 'SECONDARY' && isElectable(name) && isNear(name) ? name : [],
+  );
+}
+
+async function stepDown(set: ReplicaSet): Promise<string> {
+  const { member, view } = await demandPrimary(set);
+  if (successorsIn(view).length === 0) throw new Error(NO_SUCCESSOR);
+  await member.client.run(
+    { replSetStepDown: STEP_DOWN_SECONDS, secondaryCatchUpPeriodSecs: CATCH_UP_SECONDS },
+    COMMAND_LIMIT_MS,
+  );
+  return `${await awaitPrimary(set, (server) => server !== member.server)} is the primary now.`;
+}
+
+/** A member with the priority 0 keeps it. The votes stay as they are, so one change is enough. */
+async function setOrder(set: ReplicaSet, order: readonly ServerId[]): Promise<string> {
+  const { member } = await demandPrimary(set);
+  const names = order.map((server) => set.members.get(server)?.name ?? null);
+  if (new Set(order).size !== set.servers.length || order.length !== set.servers.length)
+    throw new Error(`name each of these servers once: ${set.servers.join(', ')}`);
+  if (names.includes(null)) throw new Error(`${order[names.indexOf(null)]} has never answered`);
+  const config = await member.readConfig(COMMAND_LIMIT_MS);
+  if (config.members.some(({ host, priority }) => host === names[0] && priority === 0))
+    throw new Error(`${order[0]} has the priority 0, so it may not become primary`);
+  const members = config.members.map((each) => ({
+    ...each,
+    priority: each.priority === 0 ? 0 : names.length - names.indexOf(each.host),
+  }));
+  if (members.some(({ priority }, place) => priority !== config.members[place]?.priority))
+    await member.client.run({ replSetReconfig: { ...config, members, version: config.version + 1 } }, COMMAND_LIMIT_MS);
+  await awaitPrimary(set, (server) => server === order[0]);
+  return `The priorities follow the order ${order.join(', ')}; ${order[0]} is the primary.`;
+}
+
+async function awaitPrimary(set: ReplicaSet, isWanted: (server: ServerId) => boolean): Promise<ServerId> {
+  const untilMs = set.timers.nowMs() + ELECTION_LIMIT_MS;
+  while (set.timers.nowMs() < untilMs) {
+    const primary = await freshPrimary(set);
+    if (typeof primary !== 'string' && isWanted(primary.member.server)) return primary.member.server;
+    await pause(set.timers, 50);
+  }
+  throw new Error('it has taken the command, but has not elected that primary yet: see ts show server');
+}

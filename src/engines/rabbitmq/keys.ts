@@ -1,0 +1,51 @@
+import * as z from 'zod/mini';
+import { portNumber } from '../../values/address.js';
+import { optional, optionalList, withDefault } from '../../values/key.js';
+import { duration } from '../../values/quantity.js';
+import type { Kind } from '../../values/reading.js';
+import { text } from '../../values/word.js';
+
+const pattern: Kind<string> = {
+  form: 'a regular expression',
+  read: (input) => {
+    try {
+      return typeof input === 'string' ? { value: new RegExp(input).source } : NO_PATTERN;
+    } catch {
+      return NO_PATTERN;
+    }
+  },
+};
+
+const NO_PATTERN = { problem: 'is not a regular expression', hint: "a pattern in quotes, such as '^orders'" };
+
+const rabbitmq = z.strictObject({
+  management_port: withDefault(portNumber, 15_672, 'Port of the management plugin, on each node.'),
+  distribution_port: withDefault(portNumber, 25_672, 'Port between the nodes. A paused node has only this one open.'),
+  cluster_name: optional(text('a name'), 'any name', 'The name that the cluster must have.'),
+  vhost: withDefault(text('a name'), '/', 'The virtual host in which the canary message is sent.'),
+  queues: withDefault(
+    pattern,
+    '.*',
+    'The queues that must survive the loss of a node. Exclusive and auto-delete queues never count.',
+  ),
+  look_every: withDefault(
+    duration('500ms', '10m'),
+    '10s',
+    'Time between two looks at nodes and queues, and between two canary messages.',
+  ),
+  upgrade_command: optionalList(
+    text('an argument'),
+    'How the monitor runs `rabbitmq-upgrade` for `ts drain`. Without it: `/usr/lib/rabbitmq/bin/rabbitmq-upgrade`.',
+  ),
+});
+
+/** The keys of a group with `engine: rabbitmq`. */
+export const RABBITMQ_KEYS = { rabbitmq: z.optional(rabbitmq) };
+
+/** The values below `rabbitmq:`. */
+export type RabbitmqSettings = z.output<typeof rabbitmq>;
+
+/** The same for a group that has none of them. */
+export function rabbitmqDefaults(): RabbitmqSettings {
+  return rabbitmq.parse({});
+}

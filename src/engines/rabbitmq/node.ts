@@ -1,0 +1,179 @@
+import { readFile } from 'node:fs/promises';
+import { healthyReport } from '../../../sentinel/index.js';
+import type { Concern, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import { splitAddress } from '../../endpoint/host-port.js';
+import { within } from '../../platform/limit.js';
+import type { Auth, Caller } from '../contract/engine-kind.js';
+import type { WatchedServer } from '../contract/engine.js';
+import { portState } from '../http/port-state.js';
+import type { PreparedTls } from '../http/prepare-tls.js';
+import { createWebClient, faulty } from '../http/web-client.js';
+import type { NoReport, WebClient } from '../http/web-client.js';
+import { Canary } from './canary.js';
+import { concernsOf, leadersOn } from './findings.js';
+import type { Expectation } from './findings.js';
+import type { RabbitmqSettings } from './keys.js';
+import { ping, readView } from './management.js';
+import type { ClusterView } from './management.js';
+
+/** What the nodes of one group have in common. */
+export interface Cluster extends Caller {
+  readonly auth: Auth | null;
+  readonly tls: PreparedTls | null;
+  readonly settings: RabbitmqSettings;
+  readonly servers: readonly ServerId[];
+  readonly nodes: Map<ServerId, RabbitNode>;
+}
+
+/** A node that waits for a lost one answers such questions late, in ms. */
+const LOOK_LIMIT_MS = 5000;
+
+const MAINTENANCE = faulty('maintenance', 'it takes no clients: it is drained, or is just starting or stopping');
+
+/** One node. Each probe asks whether it answers; nodes, queues and the canary are looked at less often. */
+export class RabbitNode implements WatchedServer {
+  readonly web: WebClient;
+  /** Null until it has answered once. */
+  name: string | null = null;
+  /** Null while it does not answer. */
+  view: ClusterView | null = null;
+  /** Whether it is known not to serve. */
+  isAway = false;
+  readonly #server: ServerId;
+  readonly #cluster: Cluster;
+  readonly #canary: Canary;
+  #failure: NoReport | null = null;
+  #canaryProblem: string | null = null;
+  #settingProblem: string | null = null;
+  #looking: Promise<void> | null = null;
+  #lookAtMs = 0;
+  #isClosed = false;
+
+  constructor(server: ServerId, cluster: Cluster) {
+    this.#server = server;
+    this.#cluster = cluster;
+    const { management_port: port, vhost } = cluster.settings;
+    const address = splitAddress(server);
+    this.web = createWebClient({ ...cluster, address: { ...address, port }, mostBytes: 20e6 });
+    this.#canary = new Canary({ ...cluster, address, vhost });
+  }
+
+  /** Its view, if its last look has worked. */
+  get freshView(): ClusterView | null {
+    return this.#failure === null ? this.view : null;
+  }
+
+  async probe(limitMs: number): Promise<ProbeResult> {
+    const result = await this.#probe(limitMs);
+    this.isAway =
+      result.kind === 'refused' || (result.kind === 'faulty' && ['maintenance', 'paused'].includes(result.fault));
+    return result;
+  }
+
+  async #probe(limitMs: number): Promise<ProbeResult> {
+    const { timers } = this.#cluster;
+    const silence = await ping(this.web, limitMs);
+    if (silence !== null) {
+      [this.view, this.#lookAtMs] = [null, 0];
+      return silence.kind === 'refused' ? this.#whyRefused(limitMs / 4) : silence;
+    }
+    const looking = timers.nowMs() >= this.#lookAtMs ? this.look() : Promise.resolve();
+    if (this.view === null) await within({ timers, limitMs: limitMs / 4, work: looking, onLimit: () => undefined });
+    if (this.#failure?.kind === 'faulty') return this.#failure;
+    return this.view === null ? { kind: 'loading' } : this.#reportOf(this.view);
+  }
+
+  /** Reads the nodes and queues now, and sends a canary afterwards. */
+  look(): Promise<void> {
+    return (this.#looking ??= this.#look().finally(() => void (this.#looking = null)));
+  }
+
+  expectation(): Expectation {
+    const { servers, nodes, settings } = this.#cluster;
+    const names = [...nodes.values()].flatMap(({ name }) => name ?? []);
+    return { servers: servers.length, names, queues: new RegExp(settings.queues) };
+  }
+
+  onConnectionLost(): void {}
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.web.close();
+    return Promise.resolve(this.#canary.close());
+  }
+
+  async #look(): Promise<void> {
+    const { timers, settings, address } = this.#cluster;
+    const found = await readView(this.web, LOOK_LIMIT_MS);
+    this.#lookAtMs = timers.nowMs() + settings.look_every;
+    this.#failure = found.kind === 'view' ? (this.#otherName(found) ?? (await this.#whyClosed(found))) : found;
+    if (this.#failure?.kind === 'faulty')
+      [this.view, this.#canaryProblem, this.#lookAtMs] = [null, null, timers.nowMs() + 1000];
+    if (found.kind !== 'view' || this.#failure !== null || this.#isClosed) return;
+    this.view = found;
+    if (address === splitAddress(this.#server).host) this.#settingProblem = await settingProblem(found);
+    void this.#canary
+      .send(Math.min(LOOK_LIMIT_MS, 0.9 * settings.look_every))
+      .then((problem) => void (this.#canaryProblem = problem));
+  }
+
+  #otherName({ overview: { cluster_name: name } }: ClusterView): NoReport | null {
+    const wanted = this.#cluster.settings.cluster_name ?? name;
+    return name === wanted ? null : faulty('other-cluster', `its cluster has the name ${name}, not ${wanted}`);
+  }
+
+  /** In maintenance mode a node closes the port of its clients, and may keep that of the management. */
+  async #whyClosed({ overview }: ClusterView): Promise<NoReport | null> {
+    this.name = overview.node;
+    return (await portState(splitAddress(this.#server), 1000, this.#cluster.timers)) === 'refused' ? MAINTENANCE : null;
+  }
+
+  #reportOf(view: ClusterView): ProbeResult {
+    const { node, rabbitmq_version: version, cluster_name: cluster } = view.overview;
+    const own = view.nodes.find(({ name }) => name === node);
+    const isAlarmed = view.nodes.some(({ mem_alarm, disk_free_alarm }) => mem_alarm || disk_free_alarm);
+    const canary = `A canary message does not come through ${node}: ${this.#canaryProblem}`;
+    const late = `${node} does not say how its cluster is: look at it with rabbitmqctl cluster_status`;
+    const concerns: Concern[] = [
+      ...concernsOf(view, this.expectation()),
+      ...(this.#canaryProblem === null
+        ? []
+        : [isAlarmed ? { word: 'blocked', text: null } : { word: 'canary fails', text: canary }]),
+      ...(this.#failure === null ? [] : [{ word: null, text: late }]),
+      ...(this.#settingProblem === null ? [] : [{ word: null, text: this.#settingProblem }]),
+    ];
+    const refusal = own?.mem_alarm === true ? 'memory-full' : own?.disk_free_alarm === true ? 'cannot-save' : null;
+    const details = { node, cluster, version, queue_leaders: leadersOn(view, node) };
+    return { ...healthyReport(node, null), refusal, concerns, details };
+  }
+
+  /** A node that has stopped serving on purpose still has the port on which it hears the others. */
+  async #whyRefused(limitMs: number): Promise<NoReport> {
+    const { timers, settings, nodes } = this.#cluster;
+    const { host, port } = splitAddress(this.#server);
+    if ((await portState({ host, port: settings.distribution_port }, limitMs, timers)) !== 'open')
+      return { kind: 'refused' };
+    if ((await portState({ host, port }, limitMs, timers)) === 'open')
+      return faulty('not-ready', 'its management port is closed: run rabbitmq-plugins enable rabbitmq_management');
+    const isSeenRunning = [...nodes.values()].some(({ view }) =>
+      view?.nodes.some(({ name, running }) => name === this.name && running),
+    );
+    return isSeenRunning
+      ? MAINTENANCE
+      : faulty(
+          'paused',
+          'it runs, but does not serve: it is starting, or waits for a majority of the nodes (pause_minority)',
+        );
+  }
+}
+
+/** The management API does not show this setting. So the monitor on the node's own host reads its files, if it may. */
+async function settingProblem({ overview, nodes }: ClusterView): Promise<string | null> {
+  if (nodes.length < 3 || !overview.rabbitmq_version.startsWith('3.')) return null;
+  const files = nodes.find(({ name }) => name === overview.node)?.config_files ?? [];
+  const texts = await Promise.all(
+    files.filter((file) => /\.conf(?:ig)?$/.test(file)).map((file) => readFile(file, 'utf8').catch(() => null)),
+  );
+  if (texts.length === 0 || texts.some((text) => text === null || /^[^#%\n]*pause_minority/m.test(text))) return null;
+  return `${overview.node} would go on alone in a partition. Set cluster_partition_handling = pause_minority in its rabbitmq.conf`;
+}

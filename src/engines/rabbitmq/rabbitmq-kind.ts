@@ -1,0 +1,29 @@
+import type { WatchedKind } from '../contract/engine-kind.js';
+import { prepareTls } from '../http/prepare-tls.js';
+import { RABBITMQ_KEYS, rabbitmqDefaults } from './keys.js';
+import { RabbitNode } from './node.js';
+import type { Cluster } from './node.js';
+import { steerRabbitmq } from './steering.js';
+
+/** A cluster of RabbitMQ. All its nodes work; it elects a leader for each queue itself. */
+export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
+  name: 'rabbitmq',
+  defaultPort: 5672,
+  elects: 'servers',
+  isActiveActive: true,
+  keys: RABBITMQ_KEYS,
+  neededKeys: ['auth'],
+  leastWorking: (_values, servers) => Math.floor(servers / 2) + 1,
+  open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
+    const settings = engineKeys.rabbitmq ?? rabbitmqDefaults();
+    const cluster: Cluster = { ...caller, auth, tls: prepareTls(tls, 'rabbitmq'), settings, servers, nodes: new Map() };
+    return {
+      attach: (server) => {
+        const node = new RabbitNode(server, cluster);
+        cluster.nodes.set(server, node);
+        return node;
+      },
+      steering: steerRabbitmq(cluster),
+    };
+  },
+};
