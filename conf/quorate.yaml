@@ -92,7 +92,7 @@ groups:
     engine: redis
 
     # true: something else elects the master, such as redis-sentinel, and Quorate only shows the group. Then only servers,
-    # down_after, reboot_after, auth and tls can be set.
+    # down_after, reboot_after, depends_on, labels, auth and tls can be set.
     watch_only: false
 
     # The order: the first is the preferred master. address or address:port (default: 6379).
@@ -146,6 +146,15 @@ groups:
     # A server that comes back stays a replica until you make it master.
     failback: manual
 
+    # How long the master must stay down before it is replaced. If it comes back earlier, nothing happens.
+    confirm_delay: 0s
+
+    # manual: after a failover the first server of the order stays failed, and becomes no replica, until ts init.
+    rejoin: automatic
+
+    # Your own words in the table.
+    #labels: { master: primary, replica: standby, ok: ACTIVE, inactive: INACTIVE, failed: FAILED, takeover: TAKEOVER }
+
     # How to log in at the servers; one of password and password_file.
     #auth:
       #user: quorate                   # default: the default user of Redis
@@ -171,7 +180,7 @@ groups:
       #password_file: /etc/quorate/orders.password
 
     # For every engine: how long one action on a server (promote, follow) may take until it counts as failed.
-    #action_limit: 5s                  # default: 5s for postgres, otherwise 1s
+    #action_limit: 5s                  # default: 5s for postgres, app and command, otherwise 1s
 
     #postgres:
       # If the data directory is empty, the server is cloned from the master.
@@ -195,3 +204,54 @@ groups:
 
       # PgBouncers that are paused during a planned move. address or address:port (default: 6432).
       #pgbouncer: [10.0.0.20:6432]
+
+  # Programs of which one leads: docs/guide/applications.md.
+  #- name: reports
+    #engine: app
+    #servers: [10.0.0.5:8080, 10.0.0.6:8080]
+    #app: { protocol: lease }
+
+  # Anything that your own programs can check and change: docs/guide/commands.md.
+  #- name: volume
+    #engine: command
+    #servers: [10.0.0.5:2049, 10.0.0.6:2049]
+    #command:
+      #check: [/etc/quorate/volume, check]
+      #position: [/etc/quorate/volume, position]
+      #promote: [/etc/quorate/volume, promote]
+      #follow: [/etc/quorate/volume, follow]
+      #fence: [/etc/quorate/volume, fence]
+      #unfence: [/etc/quorate/volume, unfence]
+      #check_every: 500ms
+      #limit: 3s
+
+  # Web servers that all work: docs/guide/active-active.md. depends_on names the group through which they are reached.
+  #- name: web
+    #engine: http
+    #servers: [10.0.0.5:80, 10.0.0.6:80, 10.0.0.7:80]
+    #http: { path: /, min_working: 1 }
+    #depends_on: documents
+
+  # A cluster of RabbitMQ: docs/guide/rabbitmq.md.
+  #- name: broker
+    #engine: rabbitmq
+    #servers: [10.0.0.5:5672, 10.0.0.6:5672, 10.0.0.7:5672]
+    #auth: { user: quorate, password: "change me" }
+    #rabbitmq:
+      #management_port: 15672
+      #distribution_port: 25672
+      #cluster_name: exchange          # default: any name
+      #vhost: /
+      #queues: .*
+      #look_every: 10s
+      #upgrade_command: [/usr/lib/rabbitmq/bin/rabbitmq-upgrade]
+
+  # A replica set of MongoDB: docs/guide/mongodb.md.
+  #- name: documents
+    #engine: mongodb
+    #servers: [10.0.0.5:27017, 10.0.0.6:27017, 10.0.0.7:27017]
+    #mongodb:
+      #replica_set: rs0                # default: any name
+      #auth_source: admin
+      #max_delay: 30s
+      #stuck_after: 5m

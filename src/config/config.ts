@@ -5,6 +5,7 @@ import type { EngineName } from '../engines/registry.js';
 import type { TlsSettings } from '../tls/monitor-tls.js';
 import type { NotificationConfig } from './notifications.js';
 import type { KeepalivedConfig, KeepalivedFileConfig } from './keepalived-config.js';
+import type { Labels } from '../texts/status-text.js';
 
 /**
  * The whole configuration of a monitor, from either kind of file. All values are checked, and all named files are read.
@@ -71,6 +72,11 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
    * server is down.
    */
   readonly quorum: number | null;
+  readonly downAfterMs: number;
+  readonly lease: CoreConfig['lease'];
+  /** The watched group through which the servers are reached. */
+  readonly dependsOn?: string;
+  readonly labels?: Labels;
   /** Addresses that belong on the host where the master takes writes. */
   readonly virtualAddresses: readonly VirtualAddress[];
   /** What moves the addresses. */

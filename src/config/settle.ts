@@ -98,6 +98,7 @@ function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; t
     actionLimitMs: group.action_limit ?? led?.actionLimitMs ?? 1000,
     ...(led?.acknowledgements === undefined ? {} : { acknowledgements: led.acknowledgements(engineKeys) }),
     ...(led?.ownProbes === undefined ? {} : { ownProbes: led.ownProbes }),
+    ...ownRulesOf(group, engineKeys),
     lease: isWatched ? null : settleLease(group, kind.unguardedMs(engineKeys)),
     hasVirtualAddress: group.virtual_addresses.length > 0,
     virtualAddresses: group.virtual_addresses.map(({ address, interface: interfaceName }) => ({
@@ -114,6 +115,21 @@ function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; t
     discovers: false,
     auth: settleAuth(group, around.texts),
     tls: settleTls(group, around.texts),
+  };
+}
+
+/** What most groups do not have. */
+function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Partial<GroupConfig> {
+  const kind = engineOf(group.engine);
+  const { confirm_delay, rejoin, depends_on, labels, servers } = group;
+  return {
+    ...(kind.elects === 'servers'
+      ? { leastWorking: kind.leastWorking(engineKeys, servers.length), isActiveActive: kind.isActiveActive }
+      : kind.picksFirstMaster && { picksFirstMaster: true }),
+    ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
+    ...(rejoin === 'manual' ? { rejoin } : {}),
+    ...(depends_on === undefined ? {} : { dependsOn: depends_on }),
+    ...(labels === undefined ? {} : { labels }),
   };
 }
 

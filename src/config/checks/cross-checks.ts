@@ -9,7 +9,7 @@ import { duration } from '../../values/quantity.js';
 import type { Kind } from '../../values/reading.js';
 import { valueOf } from '../../values/reading.js';
 import type { Path } from '../file/path.js';
-import { watchedIssues } from './watched-checks.js';
+import { dependencyIssues, watchedIssues } from './watched-checks.js';
 
 /**
  * Problems between several keys. Works on the plain data and skips what cannot be read, so that these problems are
@@ -34,6 +34,13 @@ export function crossIssues(data: unknown): Issue[] {
       groups.map(({ path }) => path),
     ),
     ...groups.flatMap(({ path }) => groupIssues(data, path, voters)),
+    ...groups.flatMap(({ path }) =>
+      dependencyIssues(
+        data,
+        path,
+        groups.map((each) => each.path),
+      ),
+    ),
   ];
 }
 

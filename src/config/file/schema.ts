@@ -107,6 +107,18 @@ const addressHooks = z.strictObject({
   verify: requiredList(text('an argument'), 'Command and arguments that succeed when it is here.'),
 });
 
+const label = (what: string, fallback: string) =>
+  optional(text('a word'), fallback, `The word in the table for ${what}.`);
+
+const labels = z.strictObject({
+  master: label('the role of the master', '`master`; `active` where all servers work'),
+  replica: label('the role of a replica', '`replica`'),
+  ok: label('a server that is well', '`ok`'),
+  inactive: label('a server that answers, but has no quorum or no place in the group yet', 'the status itself'),
+  failed: label('a former master that waits for `ts init`', '`failed`'),
+  takeover: label('the server that works in its place', '`takeover`'),
+});
+
 const defaultPorts = Object.values(ENGINES).map(({ name, defaultPort }) => `${defaultPort} for ${name}`);
 
 const group = z.strictObject({
@@ -115,7 +127,7 @@ const group = z.strictObject({
   watch_only: withDefault(
     flag,
     false,
-    'Whether Quorate only shows the group, because something else elects its master, such as redis-sentinel. Then only `servers`, `down_after`, `reboot_after`, `auth` and `tls` can be set.',
+    'Whether Quorate only shows the group, because something else elects its master, such as redis-sentinel. Then only `servers`, `down_after`, `reboot_after`, `depends_on`, `labels`, `auth` and `tls` can be set.',
   ),
   servers: requiredList(
     endpoint,
@@ -160,7 +172,7 @@ const group = z.strictObject({
   ),
   action_limit: optional(
     duration('100ms', '60s'),
-    '`1s`; `5s` for postgres',
+    '`1s`; `5s` for postgres, app and command',
     'How long one action on a server (promote, follow) may take until it counts as failed.',
   ),
   parallel_syncs: optional(
@@ -186,6 +198,22 @@ const group = z.strictObject({
     'manual',
     'A server that comes back stays a replica until you make it master.',
   ),
+  confirm_delay: withDefault(
+    duration('0ms', '24h'),
+    '0s',
+    'How long the master must stay down before it is replaced. If it comes back earlier, nothing happens.',
+  ),
+  rejoin: withDefault(
+    oneOf('automatic', 'manual'),
+    'automatic',
+    '`manual`: after a failover the first server of the order stays `failed`, and becomes no replica, until `ts init`.',
+  ),
+  depends_on: optional(
+    plainName,
+    'none',
+    'For a watched group: the watched group through which its servers are reached. Where that one is down, they are `unknown`, not `down`.',
+  ),
+  labels: z.optional(labels),
   auth: z.optional(auth),
   tls: z.optional(tls),
 });

@@ -1,0 +1,12 @@
+# A master, a slave, and an arbitrator (10.0.0.7) that only votes. The slave takes over after a minute, and the master
+# comes back only by ts init. The same file goes on every host. docs/guide/arbitrator.md
+monitor:
+  peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
+  secret_file: /etc/quorate/secret
+groups:
+  - name: appliance
+    engine: app
+    servers: [10.0.0.5:443, 10.0.0.6:443]
+    confirm_delay: 60s
+    rejoin: manual
+    labels: { master: master, replica: slave, ok: ACTIVE, inactive: INACTIVE, failed: FAILED, takeover: TAKEOVER }

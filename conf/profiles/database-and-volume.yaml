@@ -1,0 +1,31 @@
+# Web servers behind a balancer, PostgreSQL, and a pair of shared volumes. Database and volume each have an address.
+# The same file goes on every host. docs/guide/postgresql.md, docs/guide/commands.md
+monitor:
+  peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
+  secret_file: /etc/quorate/secret
+groups:
+  - name: web
+    engine: http
+    servers: [10.0.0.5:8181, 10.0.0.6:8181]
+  - name: database
+    engine: postgres
+    servers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
+    auth: { password_file: /etc/quorate/postgres-password }
+    virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]
+    labels: { master: primary, replica: standby }
+    postgres:
+      data_dir: /var/lib/postgresql/15/main
+      bin_dir: /usr/lib/postgresql/15/bin
+      config_file: /etc/postgresql/15/main/postgresql.conf
+      start: [systemctl, start, postgresql@15-main]
+  - name: volume
+    engine: command
+    servers: [10.0.0.5, 10.0.0.6]
+    virtual_addresses: [{ address: 10.0.0.101/32, interface: eth0 }]
+    command:
+      check: [/opt/quorate/conf/shared-volume, check, /srv/volumes]
+      position: [/opt/quorate/conf/shared-volume, position, /srv/volumes]
+      promote: [/opt/quorate/conf/shared-volume, promote, /srv/volumes]
+      follow: [/opt/quorate/conf/shared-volume, follow, /srv/volumes]
+      fence: [/opt/quorate/conf/shared-volume, fence, /srv/volumes]
+      unfence: [/opt/quorate/conf/shared-volume, unfence, /srv/volumes]

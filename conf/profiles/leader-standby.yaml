@@ -1,0 +1,14 @@
+# A monitoring system whose roles each have a leader and a standby. Start each program with ts run.
+# The same file goes on every host. docs/guide/applications.md
+monitor:
+  peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
+  secret_file: /etc/quorate/secret
+groups:
+  - name: primary
+    engine: app
+    servers: [10.0.0.5:9100, 10.0.0.6:9100]
+    labels: { master: leader, replica: standby }
+  - name: alerts
+    engine: app
+    servers: [10.0.0.6:9200, 10.0.0.7:9200]
+    labels: { master: leader, replica: standby }
