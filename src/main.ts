@@ -219,6 +219,7 @@ async function loadGroupParts(
     timers: systemTimers,
     log,
     nowUnixMs: Date.now,
+    relayOf: (group) => daemon.relays.of(group),
     onRung: (group, report) => daemon.reportRung(group, report),
     onVirtualAddress: (group, { kind, text }) => {
       log.warn({ group, kind, text }, 'virtual address');

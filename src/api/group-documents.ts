@@ -16,6 +16,8 @@ export function createGroupDocuments(options: {
         ? (supervisor.forecast(picture.group)?.servers ?? [])
         : [],
       engine: supervisor.settings(picture.group)?.engine ?? 'unknown',
+      labels: supervisor.settings(picture.group)?.labels,
+      countsMembers: supervisor.settings(picture.group)?.rejoin === 'manual',
       nowUnixMs: nowUnixMs(),
     });
 }

@@ -15,6 +15,8 @@ import type { ChannelDocument, ChannelTest } from './documents/events/notificati
 import type { Answer } from '../texts/refusals.js';
 import type { EventDocument } from './documents/events/event.js';
 import type { ToldEvent } from './documents/events/told-event.js';
+import type { HostDocument } from './documents/forecast/host.js';
+import type { Labels } from '../texts/status-text.js';
 
 /** What the ports of a monitor (RESP, HTTP, metrics) may read and request. The daemon implements it. */
 export interface Supervisor {
@@ -41,6 +43,7 @@ export interface Supervisor {
   helloAgoMs(monitor: MonitorId): number | null;
   /** Carries out an operator's request; ends within its own time limit, never rejects. */
   request(group: string, change: Change): Promise<Answer>;
+  readonly host: HostControl;
   /** Drop-in mode: forgets the monitors and replicas of a group that do not answer at this moment. */
   reset(group: string): void;
   /** Calls back for every event of every group, in order. Returns a function that stops listening. */
@@ -67,6 +70,19 @@ export interface Supervisor {
   statistics(group: string): GroupStatistics | undefined;
 }
 
+/** Prepares this host for a restart. No method rejects, except `mark` if the disk fails. */
+export interface HostControl {
+  /** What a restart would do to each group now. */
+  check(): HostDocument;
+  /** Tells all groups that this host is drained, or is not any more. Resolves when that is on disk. */
+  mark(isDrained: boolean): Promise<void>;
+  /** Moves what this host leads in the group to other hosts. */
+  drain(group: string): Promise<Answer>;
+  undrain(group: string): Promise<Answer>;
+  /** Lets a cluster spread its leaders over its nodes. */
+  rebalance(group: string): Promise<Answer>;
+}
+
 export type CrashPoint = 'crash-after-election' | 'crash-after-promotion';
 
 /** Configured numbers of a group that the Sentinel protocol shows. */
@@ -78,6 +94,8 @@ export interface GroupSettings {
   /** Null: not configured. */
   readonly failoverTimeoutMs: number | null;
   readonly parallelSyncs: number;
+  readonly labels?: Labels;
+  readonly rejoin?: 'automatic' | 'manual';
   /** Drop-in mode: operators have only the Sentinel commands. */
   readonly discovers: boolean;
 }

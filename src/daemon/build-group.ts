@@ -21,6 +21,9 @@ import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
 import { createAskedPrograms } from '../platform/processes/asked-programs.js';
 import type { AskedPrograms } from '../platform/processes/asked-programs.js';
 import type { Timers } from '../platform/timers.js';
+import type { Caller, Identity, Relay } from '../engines/contract/engine-kind.js';
+import type { ServerId } from '../../sentinel/index.js';
+import { behindWay } from './actions/behind-way.js';
 
 /** The parts with which a group acts on its servers. */
 export interface GroupParts {
@@ -43,6 +46,7 @@ export interface GroupPartsOptions {
   readonly timers: Timers;
   readonly log: Log;
   readonly nowUnixMs: () => number;
+  readonly relayOf: (group: string) => Relay;
   readonly onRung: (group: string, report: RungReport) => void;
   readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
   /** Called with a problem of a group's virtual addresses on this host; null when there is none any more. */
@@ -69,22 +73,30 @@ export async function buildGroupParts(
   }
   const store = await openLostStore(options);
   const parts = new Map<string, GroupParts | WatchedParts>();
-  const caller = { clientName: `quorate-${config.name}`, timers };
+  const caller = { clientName: `quorate-${config.name}`, timers, address: config.address };
+  const identities = new Map<ServerId, Identity>();
   for (const group of config.groups) {
     const kind = engineOf(group.engine);
     if (group.isWatched || kind.elects === 'servers') {
-      parts.set(group.name, { watched: kind.open(group, caller) });
+      parts.set(group.name, { watched: watchedEngineOf(config, group, caller) });
       continue;
     }
     const mover = await moverOf(options, group);
     await mover?.start();
     const home = { address: config.address, directory: dirname(config.stateFile), group: group.name };
-    const engine = kind.open(group, { ...caller, home });
+    const engine = kind.open(group, { ...caller, home: { ...home, relay: options.relayOf(group.name), identities } });
+    await engine.start?.();
     const fencer = await fencerOf(options, group, { engine, portBlock, programs });
     const lostAndFound = kind.hasData ? lostAndFoundOf(options, group, store) : null;
     parts.set(group.name, { engine, fencer, mover, lostAndFound });
   }
   return parts;
+}
+
+function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {
+  const open = (each: GroupConfig): WatchedEngine => engineOf(each.engine).open(each, caller);
+  const way = groups.find(({ name }) => name === group.dependsOn);
+  return way === undefined ? open(group) : behindWay(open(group), { ...way, engine: open(way) });
 }
 
 /**

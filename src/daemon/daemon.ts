@@ -1,10 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import type { DurableRecord, MonitorId } from '../../sentinel/index.js';
-import type { KnownMonitors } from './known-monitors.js';
+import type { Change, DurableRecord, MonitorId } from '../../sentinel/index.js';
 import type { VirtualAddressFinding } from '../virtual-address/mover.js';
 import type { GroupParts, WatchedParts } from './build-group.js';
-import type { GroupConfig, MonitorConfig } from '../config/config.js';
-import type { Credentials } from './credentials.js';
+import type { GroupConfig } from '../config/config.js';
 import { createDoubleIdentities } from './double-identity.js';
 import type { DoubleIdentities } from './double-identity.js';
 import type { RungReport } from '../fence/rung.js';
@@ -12,50 +10,29 @@ import { createEventFunnel } from './event-funnel.js';
 import type { EventFunnel } from './event-funnel.js';
 import { startGroup } from './group.js';
 import type { Group } from './group.js';
-import type { Log } from '../platform/log.js';
 import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
 import { createPeerLinks } from '../peers/links.js';
 import type { PeerLinks } from '../peers/links.js';
-import type { Channel } from '../notifications/channels/channel.js';
-import type { ProgressFile } from '../notifications/progress-file.js';
 import { createWantedPeers } from '../peers/wanted-peers.js';
 import { knownPeers } from './known-peers.js';
-import { createRequests } from './pending-requests.js';
-import type { Store } from '../store/store.js';
+import type { DaemonOptions } from './daemon-options.js';
+import { HostSteering } from './requests/host-control.js';
+import { createRequests } from './requests/pending-requests.js';
+import { createRelays } from './requests/relay.js';
+import type { Relays } from './requests/relay.js';
 import type { Supervisor } from '../api/supervisor.js';
-import type { Timers } from '../platform/timers.js';
 import { watchGroup } from './watched-group.js';
 import type { GroupSurroundings } from './watched-group.js';
 import { remarkOn } from '../api/documents/events/event-remark.js';
 import { requestEvent } from '../api/documents/events/request-event.js';
-import type { EventFile } from '../event-history/event-file.js';
 import { answerOf } from '../texts/refusals.js';
-
-export interface DaemonOptions {
-  readonly config: MonitorConfig;
-  readonly credentials: Credentials;
-  readonly knownMonitors: KnownMonitors;
-  readonly version: string;
-  readonly store: Store;
-  readonly eventFile: EventFile;
-  readonly progressFile: ProgressFile;
-  readonly channels: readonly Channel[];
-  readonly runId: string;
-  readonly timers: Timers;
-  readonly log: Log;
-  readonly random: () => number;
-  /** Unix time in ms. */
-  readonly nowUnixMs: () => number;
-  /** For a group that has no record on disk; null: it has no memory. */
-  readonly firstRecord: DurableRecord | null;
-  /** Ends the process at once, as a crash would. */
-  readonly crash: () => void;
-}
+import type { Answer } from '../texts/refusals.js';
 
 /** A running monitor: its groups, its links to the others, and what its ports may ask of it. */
 export interface Daemon {
   readonly supervisor: Supervisor;
   readonly links: PeerLinks;
+  readonly relays: Relays;
   /** Begins to supervise; to be called when the ports are open. */
   start(parts: ReadonlyMap<string, GroupParts | WatchedParts>): void;
   /** Reports an attempt to keep writes from a server. */
@@ -88,6 +65,7 @@ type RungListener = Parameters<Supervisor['listenToRungs']>[0];
 class RunningDaemon implements Daemon {
   readonly supervisor: Supervisor;
   readonly links: PeerLinks;
+  readonly relays: Relays;
   readonly #options: DaemonOptions;
   readonly #groups = new Map<string, Group>();
   readonly #records: Map<string, DurableRecord>;
@@ -96,6 +74,7 @@ class RunningDaemon implements Daemon {
   readonly #addressDoubts = new Map<string, string | null>();
   readonly #rungListeners = new Set<RungListener>();
   readonly #doubles: DoubleIdentities;
+  readonly #host: HostSteering;
   readonly #requests;
   readonly #wanted;
   readonly #events: EventFunnel;
@@ -114,6 +93,12 @@ class RunningDaemon implements Daemon {
     this.#records = new Map(options.store.records);
     this.#requests = createRequests({ timers: options.timers });
     this.#doubles = createDoubleIdentities(options);
+    this.#host = new HostSteering({ config, groups: this.#groups, askCore: (...given) => this.#askCore(...given) });
+    this.relays = createRelays({
+      timers: options.timers,
+      linkedIn: (group) => this.#votersOf(group).filter((voter) => this.links.isLinked(voter)),
+      send: (to, message) => this.links.sendOnTopic(to, message),
+    });
     this.supervisor = this.#createSupervisor();
     this.links = this.#createLinks();
     this.#wanted = createWantedPeers({ links: this.links });
@@ -128,6 +113,7 @@ class RunningDaemon implements Daemon {
       this.#groups.set(group.name, this.#startGroup(group, own));
       this.reportVirtualAddressDoubt(group.name, this.#addressDoubts.get(group.name) ?? null);
     }
+    this.#host.tellGroups();
     // In drop-in mode the links do not depend on the table.
     if (config.groups.some((group) => group.discovers)) {
       for (const peer of knownPeers(config, this.#records)) this.links.add(peer);
@@ -190,6 +176,17 @@ class RunningDaemon implements Daemon {
     });
   }
 
+  async #askCore(group: string, change: Change): Promise<Answer> {
+    const running = this.#groups.get(group);
+    const outcome = await this.#requests.ask((id) => running?.feed({ kind: 'requested', id, change }));
+    return answerOf(outcome, running?.forecast()?.servers);
+  }
+
+  #votersOf(group: string): readonly MonitorId[] {
+    const table = this.#records.get(group)?.table;
+    return table?.next?.voters ?? table?.voters ?? this.#options.config.peers;
+  }
+
   /** The link may exist already, for another group. */
   #link(group: string, peer: MonitorId, isFormer: boolean): void {
     this.#wanted.want(group, peer, isFormer);
@@ -227,7 +224,7 @@ class RunningDaemon implements Daemon {
       random,
       acceptsUnknown: config.groups.some((group) => group.discovers),
       onMessage: (from, group, message) => this.#groups.get(group)?.feed({ kind: 'received', from, message }),
-      onTopicMessage: (from, message) => this.#events.receive(from, message),
+      onTopicMessage: (from, message) => [this.#events, this.relays].forEach((part) => part.receive(from, message)),
       onDouble: (peer, names) => this.#doubles.found(peer, names),
       onLinked: (peer, info) => {
         this.#options.knownMonitors.meet(peer, info.runId);
@@ -261,11 +258,8 @@ class RunningDaemon implements Daemon {
       settings: (group) => config.groups.find((each) => each.name === group),
       runIdOf: (monitor) => (monitor === config.monitor ? runId : knownMonitors.runIdOf(monitor)),
       helloAgoMs: (monitor) => knownMonitors.helloAgoMs(monitor),
-      request: async (group, change) => {
-        const running = this.#groups.get(group);
-        const outcome = await this.#requests.ask((id) => running?.feed({ kind: 'requested', id, change }));
-        return answerOf(outcome, running?.forecast()?.servers);
-      },
+      request: (group, change) => this.#host.request(group, change),
+      host: this.#host,
       reset: (group) => this.#reset(group),
       listen: (listener) => this.#events.listen(listener),
       notifications: (group) => this.#events.notifier.states(group),

@@ -33,7 +33,7 @@ import type {
   ServerId,
 } from '../../sentinel/index.js';
 import type { VirtualAddressMover, VirtualAddressReport } from '../virtual-address/mover.js';
-import type { Engine, EngineServer } from '../engines/contract/engine.js';
+import type { Engine, EngineServer, Steering } from '../engines/contract/engine.js';
 import type { Fencer } from '../fence/fencer.js';
 import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
 import type { Cancel, Timers } from '../platform/timers.js';
@@ -66,6 +66,7 @@ export interface GroupOptions {
 
 /** One group on this monitor: the core's loop, and the parts that carry out what the core wants. */
 export interface Group {
+  readonly steering?: Steering | undefined;
   /** Hands the core one thing that happened; its effects begin before this returns, unless the core is at work. */
   feed(input: Input): void;
   picture(): GroupPicture;
@@ -151,6 +152,7 @@ class RunningGroup implements Group {
     while (this.#pipeline.writing !== null) await this.#writing;
     await this.#options.fencer?.close();
     await Promise.all([...this.#servers.values()].map((server) => server.close()));
+    await this.#options.engine.close?.();
   }
 
   /** Runs one step for each input, one at a time, and then the effects of all steps. */

@@ -14,12 +14,13 @@ export interface WatchedGroupOptions extends GroupSurroundings {
   readonly engine: WatchedEngine;
 }
 
-/** Starts to watch a group whose servers elect their master themselves. It has no means to change them. */
+/** Starts to watch a group whose servers elect their master themselves. It never changes them by itself. */
 export function watchGroup(options: WatchedGroupOptions): Group {
   return new WatchedGroup(options);
 }
 
 class WatchedGroup implements Group {
+  readonly steering;
   readonly #options: WatchedGroupOptions;
   readonly #watch;
   readonly #servers: ReadonlyMap<ServerId, WatchedServer>;
@@ -29,6 +30,7 @@ class WatchedGroup implements Group {
 
   constructor(options: WatchedGroupOptions) {
     this.#options = options;
+    this.steering = options.engine.steering;
     const { config, engine, timers, unixOffsetMs } = options;
     this.#watch = createWatch({ ...config, lease: null, unixOffsetMs: unixOffsetMs() }, timers.nowMs());
     this.#servers = new Map(config.servers.map((server) => [server, engine.attach(server)]));

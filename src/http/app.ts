@@ -26,6 +26,7 @@ import { refuseOtherKeys } from './requests/query.js';
 import { requireObject, requireText } from './requests/request-body.js';
 import { ROUTE_KEYS, ROUTES } from './routes.js';
 import type { RoutePath } from './routes.js';
+import { createHostHandlers } from './host-handlers.js';
 
 /** The text for a Prometheus scrape. */
 export interface MetricsSource {
@@ -111,6 +112,7 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
   const history = createHistoryHandlers({ supervisor, nowMs });
   const lost = createLostHandlers({ supervisor, nowMs });
   const diagnosis = createDiagnosisHandlers(options);
+  const host = createHostHandlers({ supervisor, nowMs });
   const page = createPageHandlers(options);
   const access = createAccess(options);
   const { begin, admit } = createChangeAudit({ audit, operatorOf: access.operatorOf, nowMs });
@@ -144,6 +146,12 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
     '/api/v1/groups/:name/members/remove': [...change, groups.removeMember],
     '/api/v1/groups/:name/notifications': [diagnosis.notifications],
     '/api/v1/groups/:name/notifications/test': [...change, diagnosis.testNotifications],
+    '/api/v1/groups/:name/drain': [...change, host.inGroup('drain')],
+    '/api/v1/groups/:name/undrain': [...change, host.inGroup('undrain')],
+    '/api/v1/groups/:name/rebalance': [...change, host.inGroup('rebalance')],
+    '/api/v1/host': [host.show],
+    '/api/v1/host/drain': [...change, host.mark(true)],
+    '/api/v1/host/undrain': [...change, host.mark(false)],
     '/api/v1/diagnosis': [access.require, admit, diagnosis.show],
     '/api/v1/nonce': [access.giveNonce],
     '/healthz': [answerHealth(supervisor)],

@@ -1,5 +1,6 @@
 import type { GroupPicture } from '../../sentinel/index.js';
 import type { ReadMetric, Sample } from './sample.js';
+import { groupState } from '../api/documents/group-state.js';
 
 /** The metrics of each group. */
 export const GROUP_METRICS: readonly ReadMetric[] = [
@@ -13,6 +14,16 @@ export const GROUP_METRICS: readonly ReadMetric[] = [
   groupGauge('quorate_monitors', 'Monitors of the group that vote.', ({ monitors }) => monitors.length),
   groupGauge('quorate_has_quorum', '1 while the live monitors suffice to replace a master, else 0.', ({ hasQuorum }) =>
     Number(hasQuorum),
+  ),
+  groupGauge(
+    'quorate_members_may_fail',
+    'How many more members may fail; negative while too few work. Only for the engines http, rabbitmq and mongodb.',
+    ({ workers }) => (workers === undefined ? null : workers.working - workers.needed),
+  ),
+  groupGauge(
+    'quorate_problems',
+    'Problems that the engine has found in the group.',
+    ({ notes }) => notes.filter(({ kind }) => kind === 'concern' || kind === 'serverFaulty').length,
   ),
   groupGauge('quorate_paused', '1 while an operator has switched automatic failovers off, else 0.', ({ notes }) =>
     Number(notes.some(({ kind }) => kind === 'paused')),
@@ -70,7 +81,9 @@ function kindOf(channel: string): string {
 }
 
 /** A monitor that cannot reach the master reports no. The master takes writes if any monitor reports yes. */
-function takesWrites({ master, phase, servers, writeStop }: GroupPicture): boolean {
+function takesWrites(picture: GroupPicture): boolean {
+  const { master, phase, servers, writeStop, workers } = picture;
+  if (workers?.isActiveActive === true) return groupState(picture) !== 'no-writes';
   const holder = servers.find(({ server }) => server === master);
   const isThere = holder !== undefined && !holder.isOdown && !holder.isSdown;
   return isThere && phase !== 'promoting' && writeStop === null;

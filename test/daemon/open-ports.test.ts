@@ -65,6 +65,7 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${WATCHWOR
   daemon.start(
     await buildGroupParts({
       ...surroundings,
+      relayOf: (group) => daemon.relays.of(group),
       onRung: ignore,
       onVirtualAddress: ignore,
       onVirtualAddressDoubt: ignore,

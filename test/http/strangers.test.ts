@@ -100,7 +100,12 @@ describe('an unknown client on the HTTP port', () => {
       const shown = bed.reception.entries.map(({ by, request, group, outcome }) => [by, request, group, outcome]);
       const request = `${method} ${asked}`;
       expect(shown).to.deep.equal(
-        ['E_UNAUTHORIZED', 'E_HOST_NAME', 'E_USAGE'].map((code) => [null, request, 'telemetry', code]),
+        ['E_UNAUTHORIZED', 'E_HOST_NAME', 'E_USAGE'].map((code) => [
+          null,
+          request,
+          path.includes(':name') ? 'telemetry' : null,
+          code,
+        ]),
       );
     });
 

@@ -23,6 +23,8 @@ export function sharedSettings(group: GroupConfig): Settings {
     virtual_addresses: group.virtualAddresses.map((each) => `${virtualAddressText(each)} on ${each.interfaceName}`),
     address_mode: group.addressMode,
     address_conflict: group.virtualAddressConflict,
+    ...(group.confirmDelayMs === undefined ? {} : { confirm_delay: toSeconds(group.confirmDelayMs) }),
+    ...(group.rejoin === undefined ? {} : { rejoin: group.rejoin }),
     engine_keys: numbersIn(group.engineKeys),
   };
 }

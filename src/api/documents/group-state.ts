@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupPicture, ServerPicture } from '../../../sentinel/index.js';
 
 /** The state of a group in one word, for load balancers, exit codes and alerts. */
 export type GroupState = 'ok' | 'degraded' | 'no-writes' | 'no-quorum' | 'no-master';
@@ -6,9 +6,18 @@ export type GroupState = 'ok' | 'degraded' | 'no-writes' | 'no-quorum' | 'no-mas
 /** Uses only what the monitors agree on, never this monitor's own view, so that all of them give the same answer. */
 export function groupState(picture: GroupPicture): GroupState {
   if (!picture.hasQuorum) return 'no-quorum';
-  if (!hasMaster(picture)) return 'no-master';
+  if (picture.workers?.isActiveActive === true) {
+    // A member whose state is unknown may work.
+    const unknown = picture.servers.filter(({ status }) => status.kind === 'unknown').length;
+    if (picture.workers.working + unknown < picture.workers.needed) return 'no-writes';
+  } else if (!hasMaster(picture)) return 'no-master';
   if (picture.writeStop !== null) return 'no-writes';
   return isAllWell(picture) ? 'ok' : 'degraded';
+}
+
+/** Whether the server does what its role asks for. */
+export function isServing({ status }: ServerPicture): boolean {
+  return ['ok', 'degraded', 'takeover', 'syncLost'].includes(status.kind);
 }
 
 function hasMaster({ master, phase, servers }: GroupPicture): boolean {
@@ -23,4 +32,9 @@ function isAllWell({ phase, notes, servers, monitors }: GroupPicture): boolean {
     servers.every(({ status }) => status.kind === 'ok') &&
     monitors.every(({ isLive, muted }) => isLive && muted === null)
   );
+}
+
+/** Whether an operator is about to restart the host of the monitor. */
+export function isDrained({ notes }: GroupPicture, monitor: string): boolean {
+  return notes.some((note) => note.kind === 'hostDrained' && note.monitor === monitor);
 }

@@ -4,7 +4,7 @@ import { factDocument } from './fact.js';
 import type { FactDocument } from './fact.js';
 import { formerDocuments } from './former.js';
 import type { FormerDocument } from './former.js';
-import { groupState } from './group-state.js';
+import { groupState, isServing } from './group-state.js';
 import type { GroupState } from './group-state.js';
 import { monitorDocument } from './monitor.js';
 import { leaseDocument } from './lease.js';
@@ -15,6 +15,7 @@ import { serverDocument } from './server.js';
 import type { ServerDocument } from './server.js';
 import { shownAddresses } from '../../endpoint/shown-address.js';
 import { noteText } from '../../texts/notes.js';
+import type { Labels } from '../../texts/status-text.js';
 
 /**
  * A group as the HTTP interface shows it (docs/reference/http.md). The fields that the table shows are the same on
@@ -38,6 +39,8 @@ export interface GroupDocument {
   readonly has_quorum: boolean;
   /** What the operator should know, and what to do; empty when all is well. */
   readonly notes: readonly FactDocument[];
+  /** One sentence on how many members work; absent where the table says enough. */
+  readonly summary?: string | undefined;
   /** By address. */
   readonly servers: readonly ServerDocument[];
   readonly monitors: readonly MonitorDocument[];
@@ -60,13 +63,18 @@ export interface AskedDocument {
 export interface GroupDocumentSource {
   readonly picture: GroupPicture;
   readonly engine: string;
+  readonly labels?: Labels | undefined;
+  /** Whether the summary counts the members that are ready. */
+  readonly countsMembers?: boolean;
   /** Whether each server would be promoted. Only the note that none can be needs it. */
   readonly prospects?: readonly ServerProspect[];
   readonly nowUnixMs: number;
 }
 
 /** Makes the public document of one group; pure. */
-export function groupDocument({ picture, engine, prospects, nowUnixMs }: GroupDocumentSource): GroupDocument {
+export function groupDocument(source: GroupDocumentSource): GroupDocument {
+  const { picture, engine, prospects, labels, nowUnixMs } = source;
+  const summary = summaryOf(source);
   const shown = shownAddresses(picture.servers.map(({ server }) => server));
   const shownOrNull = (server: string | null) => (server === null ? null : shown(server));
   const lastChangedSeconds = secondsSince(picture.sinceUnixMs, nowUnixMs);
@@ -86,15 +94,31 @@ export function groupDocument({ picture, engine, prospects, nowUnixMs }: GroupDo
     majority: picture.majority,
     has_quorum: picture.hasQuorum,
     notes: picture.notes.map((note) => factDocument(note, noteText(note, prospects))),
+    ...(summary === null ? {} : { summary }),
     servers: picture.servers
       .toSorted((a, b) => compareAddresses(a.server, b.server))
-      .map((server) => serverDocument({ server, picture, shown, lastChangedSeconds })),
+      .map((server) => {
+        const seconds = secondsSince(server.sinceUnixMs ?? picture.sinceUnixMs, nowUnixMs);
+        return serverDocument({ server, picture, shown, labels, lastChangedSeconds: seconds });
+      }),
     next_voters: picture.nextVoters,
     former: formerDocuments(picture),
     lease: leaseDocument(picture),
     monitors: picture.monitors.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(monitorDocument),
     asked: { monitor: picture.self, leadership: picture.leadership, leader: picture.leader },
   };
+}
+
+function summaryOf({ picture, countsMembers }: GroupDocumentSource): string | null {
+  const { workers, servers, monitors } = picture;
+  if (workers !== undefined) {
+    const spare = workers.working - workers.needed;
+    const margin = spare < 0 ? `${workers.needed} must work` : `${spare === 0 ? 'No' : spare} more may fail`;
+    return `Members working: ${workers.working}/${servers.length}. ${margin}.`;
+  }
+  if (countsMembers !== true) return null;
+  const isReady = (monitor: string): boolean => servers.every((each) => each.keeper !== monitor || isServing(each));
+  return `Members ready: ${monitors.filter(({ monitor, isLive }) => isLive && isReady(monitor)).length}/${monitors.length}.`;
 }
 
 /** Clocks of two hosts differ a little: a time in the future counts as now. */

@@ -5,19 +5,22 @@ import type { EvidenceDocument } from './evidence.js';
 import { factDocument } from './fact.js';
 import type { FactDocument } from './fact.js';
 import { splitAddress } from '../../endpoint/host-port.js';
-import { statusText } from '../../texts/status-text.js';
+import type { Labels } from '../../texts/status-text.js';
+import { labelFor, statusText } from '../../texts/status-text.js';
 import { toSeconds } from '../../values/times.js';
 
 /** One server of a group; the fields down to `last_changed_seconds` make its row in the table. */
 export interface ServerDocument {
   readonly server: string;
   readonly role: 'master' | 'replica' | null;
+  /** The word for the role, where the group has its own. */
+  readonly role_label?: string | undefined;
   readonly master: string | null;
   /** On the master: every other server, in the configured order. Empty on the others. */
   readonly replicas: readonly string[];
   readonly status: FactDocument;
   readonly is_ok: boolean;
-  /** Age of the group's last change of master or order: the same for all its servers. */
+  /** Age of the group's last change of master or order: the same for all its servers, unless all of them work. */
   readonly last_changed_seconds: number | null;
   readonly host: string;
   readonly port: number;
@@ -43,16 +46,21 @@ export interface ServerDocumentSource {
   readonly picture: GroupPicture;
   readonly shown: (server: string) => string;
   readonly lastChangedSeconds: number | null;
+  readonly labels?: Labels | undefined;
 }
 
 /** Makes the public document of one server; pure. */
-export function serverDocument({ server, picture, shown, lastChangedSeconds }: ServerDocumentSource): ServerDocument {
+export function serverDocument(source: ServerDocumentSource): ServerDocument {
+  const { server, picture, shown, lastChangedSeconds, labels = {} } = source;
+  const isActive = picture.workers?.isActiveActive === true;
+  const roleLabel = server.role === null ? undefined : (labels[server.role] ?? (isActive ? 'active' : undefined));
   return {
     server: shown(server.server),
     role: server.role,
+    ...(roleLabel === undefined ? {} : { role_label: roleLabel }),
     master: picture.master === null ? null : shown(picture.master),
-    replicas: server.role === 'master' ? replicasOf(server, picture).map(shown) : [],
-    status: factDocument(server.status, statusText(server.status)),
+    replicas: server.role === 'master' && !isActive ? replicasOf(server, picture).map(shown) : [],
+    status: statusDocument(server, labels),
     is_ok: server.status.kind === 'ok',
     last_changed_seconds: lastChangedSeconds,
     ...splitAddress(server.server),
@@ -68,6 +76,12 @@ export function serverDocument({ server, picture, shown, lastChangedSeconds }: S
     answered_seconds: toSeconds(server.answeredAgoMs),
     evidence: server.views.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(evidenceDocument),
   };
+}
+
+function statusDocument({ status }: ServerPicture, labels: Labels): FactDocument {
+  const label = labelFor(status);
+  const word = label === null ? undefined : labels[label];
+  return word === undefined ? factDocument(status, statusText(status)) : { ...factDocument(status, word), label };
 }
 
 function replicasOf(master: ServerPicture, { order }: GroupPicture): string[] {

@@ -42,7 +42,7 @@ function Rows({ servers }: { servers: readonly Row[] }) {
         {servers.map((server) => (
           <tr key={server.server} class={server.role ?? ''}>
             <th scope="row">{server.server}</th>
-            <td>{server.role ?? '–'}</td>
+            <td>{server.role_label ?? server.role ?? '–'}</td>
             <td>
               <Mark tone={toneOfServer(server)} /> {server.status.text}
             </td>

@@ -14,6 +14,8 @@ const BAD: ReadonlySet<string> = new Set([
   'no-quorum',
   'claims-master',
   'not-master',
+  'failed',
+  'takeover',
   'history-not-kept',
 ]);
 

@@ -9,9 +9,9 @@ import type { ServerDocument } from '../server.js';
 export interface GroupOverview
   extends Pick<
     GroupDocument,
-    'group' | 'engine' | 'state' | 'phase' | 'master' | 'target' | 'last_changed_at' | 'notes'
+    'group' | 'engine' | 'state' | 'phase' | 'master' | 'target' | 'last_changed_at' | 'notes' | 'summary'
   > {
-  readonly servers: readonly Pick<ServerDocument, 'server' | 'role' | 'status' | 'is_ok'>[];
+  readonly servers: readonly Pick<ServerDocument, 'server' | 'role' | 'role_label' | 'status' | 'is_ok'>[];
   readonly monitors: readonly Pick<MonitorDocument, 'monitor' | 'is_live'>[];
 }
 
@@ -27,7 +27,14 @@ export function groupOverview(document: GroupDocument): GroupOverview {
     target,
     last_changed_at,
     notes,
-    servers: servers.map(({ server, role, status, is_ok }) => ({ server, role, status, is_ok })),
+    ...(document.summary === undefined ? {} : { summary: document.summary }),
+    servers: servers.map(({ server, role, role_label, status, is_ok }) => ({
+      server,
+      role,
+      ...(role_label === undefined ? {} : { role_label }),
+      status,
+      is_ok,
+    })),
     monitors: monitors.map(({ monitor, is_live }) => ({ monitor, is_live })),
   };
 }

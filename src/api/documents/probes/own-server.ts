@@ -1,6 +1,6 @@
 import { hostOf } from '../../../../sentinel/index.js';
-import type { GroupPicture, ServerPicture, View } from '../../../../sentinel/index.js';
-import { groupState } from '../group-state.js';
+import type { Fault, GroupPicture, ServerPicture, View } from '../../../../sentinel/index.js';
+import { groupState, isDrained } from '../group-state.js';
 
 /** The server on the host of the monitor that is asked. Load balancers ask each monitor about its own server. */
 export interface OwnServer {
@@ -17,8 +17,12 @@ export function findOwnServer(picture: GroupPicture): OwnServer | null {
   return server === undefined || view === undefined || more.length > 0 ? null : { picture, server, view };
 }
 
+/** With these faults a server answers the monitor, but serves no client. */
+const OUT_OF_SERVICE: ReadonlySet<Fault> = new Set<Fault>(['unhealthy', 'paused', 'maintenance', 'no-way']);
+
 /** Whether the server answers. A server that is silent for a moment still counts, until the monitor finds it down. */
 export function isRunning({ view }: OwnServer): boolean {
+  if (view.fault !== null && OUT_OF_SERVICE.has(view.fault)) return false;
   if (view.answeredAgoMs === null || view.evidence === 'loading') return false;
   return !(view.isDown && (view.evidence === 'refused' || view.evidence === 'silent'));
 }
@@ -30,6 +34,8 @@ export function isRunning({ view }: OwnServer): boolean {
 export function takesWrites(own: OwnServer): boolean {
   const { lease, self, writeStop } = own.picture;
   const isAllowed = !lease.isOn || (lease.keeper === self && lease.heldMs !== null);
+  // Where all members work, a balancer can take a drained host out before it is restarted.
+  if (own.picture.workers?.isActiveActive === true) return isMaster(own) && !isDrained(own.picture, self);
   return isMaster(own) && writeStop === null && isAllowed;
 }
 

@@ -1,0 +1,177 @@
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { Change, GroupPicture, Input, Preview, PreviewedChange } from '../../../sentinel/index.js';
+import { ledObstacle, ownServers, serversObstacle } from '../../api/documents/forecast/host.js';
+import type { HostDocument, HostGroupDocument } from '../../api/documents/forecast/host.js';
+import type { HostControl } from '../../api/supervisor.js';
+import type { GroupConfig, MonitorConfig } from '../../config/config.js';
+import type { Steering } from '../../engines/contract/engine.js';
+import { engineOf } from '../../engines/registry.js';
+import { createDurableFile } from '../../platform/files/durable-file.js';
+import { nodeFileSystem } from '../../platform/files/file-system.js';
+import { oneByOne } from '../../platform/one-by-one.js';
+import { answerOf } from '../../texts/refusals.js';
+import type { Answer } from '../../texts/refusals.js';
+import { isServing } from '../../api/documents/group-state.js';
+
+/** What is needed of a group that runs. */
+export interface ControlledGroup {
+  /** Absent where the monitors lead the group, or the cluster cannot be steered. */
+  readonly steering?: Steering | undefined;
+  feed(input: Input): void;
+  picture(): GroupPicture;
+  preview(change: PreviewedChange): Preview;
+}
+
+export interface HostSteeringOptions {
+  readonly config: MonitorConfig;
+  readonly groups: ReadonlyMap<string, ControlledGroup>;
+  /** Gives a request to the core. */
+  readonly askCore: (group: string, change: Change) => Promise<Answer>;
+}
+
+const MOVE = { kind: 'failover', acceptLossBytes: 0 } as const;
+
+/** Carries out what operators ask for: by the core where the monitors lead, and by the cluster's own means elsewhere. */
+export class HostSteering implements HostControl {
+  readonly #options: HostSteeringOptions;
+  readonly #file: string;
+  readonly #inOrder = oneByOne();
+  readonly #busy = new Set<string>();
+  #isDrained: boolean;
+
+  constructor(options: HostSteeringOptions) {
+    this.#options = options;
+    this.#file = join(dirname(options.config.stateFile), 'drained');
+    this.#isDrained = existsSync(this.#file);
+  }
+
+  /** For groups that have just been started. */
+  tellGroups(): void {
+    for (const group of this.#options.groups.values()) group.feed({ kind: 'drained', isDrained: this.#isDrained });
+  }
+
+  request(name: string, change: Change): Promise<Answer> {
+    const { stepDown, setOrder } = this.#options.groups.get(name)?.steering ?? {};
+    if (change.kind === 'failover' && stepDown !== undefined) return this.#steer(name, stepDown);
+    if (change.kind === 'order' && setOrder !== undefined) return this.#steer(name, () => setOrder(change.order));
+    return this.#options.askCore(name, change);
+  }
+
+  check(): HostDocument {
+    const { config } = this.#options;
+    const groups = config.groups.map((group) => this.#judge(group));
+    const is_safe = groups.every(({ leads, obstacle }) => !leads && obstacle === null);
+    return { monitor: config.monitor, is_drained: this.#isDrained, is_safe, groups };
+  }
+
+  mark(isDrained: boolean): Promise<void> {
+    return this.#inOrder(async () => {
+      const file = createDurableFile({ fs: nodeFileSystem, file: this.#file });
+      await (isDrained ? file.prepare().then(() => file.replace('')) : rm(this.#file, { force: true }));
+      this.#isDrained = isDrained;
+      this.tellGroups();
+    });
+  }
+
+  drain(name: string): Promise<Answer> {
+    const { leads = false, obstacle = null } = this.check().groups.find(({ group }) => group === name) ?? {};
+    if (obstacle !== null) return Promise.resolve({ isDone: false, code: 'E_UNSAFE', text: obstacle });
+    const group = this.#options.groups.get(name);
+    // A member that leads nothing now could be elected at any moment.
+    if (group?.steering !== undefined) return this.#steerOwn(name, 'drain');
+    const isManual = this.#options.config.groups.some((each) => each.name === name && each.rejoin === 'manual');
+    const change = (isManual && group !== undefined ? ownLast(group.picture()) : null) ?? (leads ? MOVE : null);
+    return change === null ? Promise.resolve({ isDone: true, text: NOTHING }) : this.#options.askCore(name, change);
+  }
+
+  undrain(name: string): Promise<Answer> {
+    return this.#steerOwn(name, 'undrain');
+  }
+
+  rebalance(name: string): Promise<Answer> {
+    const rebalance = this.#options.groups.get(name)?.steering?.rebalance;
+    if (rebalance !== undefined) return this.#steer(name, rebalance);
+    return Promise.resolve({
+      isDone: false,
+      code: 'E_NOT_STEERED',
+      text: `${name} has no leaders that could be spread`,
+    });
+  }
+
+  #judge(config: GroupConfig): HostGroupDocument {
+    const named = { group: config.name, engine: config.engine };
+    const group = this.#options.groups.get(config.name);
+    if (group === undefined) return { ...named, leads: false, obstacle: 'the monitor is still starting' };
+    const picture = group.picture();
+    const own = ownServers(picture).map(({ server }) => server);
+    const isMaster = own.some((server) => server === picture.master);
+    if (!config.isWatched) {
+      const obstacle = ledObstacle(picture, leastServers(config, picture)) ?? (isMaster ? whyNoMove(group) : null);
+      return { ...named, leads: isMaster, obstacle };
+    }
+    const { steering } = group;
+    const [needed = null] = own.flatMap((server) => steering?.whyNeeded(server) ?? []);
+    const unsteered =
+      isMaster && steering === undefined ? 'its master is on this host: move it with the tool of the cluster' : null;
+    const obstacle = needed ?? unsteered ?? serversObstacle(picture, config.leastWorking ?? 1);
+    return { ...named, leads: own.some((server) => steering?.leads(server) === true), obstacle };
+  }
+
+  #steerOwn(name: string, verb: 'drain' | 'undrain'): Promise<Answer> {
+    const group = this.#options.groups.get(name);
+    const [own] = group === undefined ? [] : ownServers(group.picture());
+    const steering = group?.steering;
+    if (own === undefined || steering === undefined) return Promise.resolve({ isDone: true, text: NOTHING });
+    return this.#steer(name, () => steering[verb](own.server));
+  }
+
+  async #steer(name: string, work: () => Promise<string>): Promise<Answer> {
+    if (this.#busy.has(name)) return { isDone: false, code: 'E_BUSY', text: `${name} is being steered already` };
+    this.#busy.add(name);
+    try {
+      return { isDone: true, text: await work() };
+    } catch (error) {
+      return {
+        isDone: false,
+        code: 'E_NOT_STEERED',
+        text: `${name}: ${error instanceof Error ? error.message : String(error)}`,
+      };
+    } finally {
+      this.#busy.delete(name);
+      // This makes the monitor probe all servers at once.
+      const group = this.#options.groups.get(name);
+      for (const server of group?.picture().order ?? []) group?.feed({ kind: 'connectionLost', server });
+    }
+  }
+}
+
+const NOTHING = 'Nothing to do.';
+
+/** The master, and the replicas without which it refuses writes. */
+function leastServers(
+  { engine, minHealthyReplicas, acknowledgements = 0 }: GroupConfig,
+  { servers }: GroupPicture,
+): number {
+  const kind = engineOf(engine);
+  if (kind.elects === 'servers' || !kind.hasData) return 1;
+  return (
+    1 + Math.max(acknowledgements, minHealthyReplicas ?? (servers.length > 2 ? Math.floor(servers.length / 2) : 0))
+  );
+}
+
+/** As the first of the order it would count as failed after its restart. */
+function ownLast(picture: GroupPicture): Change | null {
+  const { order, master, servers } = picture;
+  const own = ownServers(picture).find(({ server }) => server === order[0])?.server;
+  const isWell = (server: string): boolean => servers.some((each) => each.server === server && isServing(each));
+  const rank = (server: string): number => (server === own ? 3 : server === master ? 0 : isWell(server) ? 1 : 2);
+  return own === undefined ? null : { kind: 'order', order: order.toSorted((a, b) => rank(a) - rank(b)) };
+}
+
+function whyNoMove(group: ControlledGroup): string | null {
+  const preview = group.preview(MOVE);
+  const answer = preview.kind === 'answered' ? answerOf(preview.outcome) : null;
+  return answer === null || answer.isDone ? null : answer.text;
+}

@@ -1,0 +1,37 @@
+import type { RequestHandler } from 'express';
+import type { DoneDocument } from '../api/documents/done.js';
+import type { Supervisor } from '../api/supervisor.js';
+import { createSharedAnswers } from '../clients/shared-answers.js';
+import { doneText, findGroup } from './group-handlers.js';
+import { readNothing } from './requests/request-body.js';
+
+/** The handlers with which a host is drained. */
+export interface HostHandlers {
+  readonly show: RequestHandler;
+  readonly mark: (isDrained: boolean) => RequestHandler;
+  readonly inGroup: (verb: 'drain' | 'undrain' | 'rebalance') => RequestHandler;
+}
+
+export interface HostHandlersOptions {
+  readonly supervisor: Supervisor;
+  readonly nowMs: () => number;
+}
+
+/** Failures are thrown as AppError and answered in one place. */
+export function createHostHandlers({ supervisor, nowMs }: HostHandlersOptions): HostHandlers {
+  const checks = createSharedAnswers({ make: () => Promise.resolve(supervisor.host.check()), nowMs });
+  return {
+    show: async (_request, response) => void response.json(await checks.get('')),
+    mark: (isDrained) => async (request, response) => {
+      readNothing(request.body);
+      await supervisor.host.mark(isDrained);
+      const text = isDrained ? 'This host is marked as drained.' : 'This host is not drained any more.';
+      response.json({ done: true, text } satisfies DoneDocument);
+    },
+    inGroup: (verb) => async (request, response) => {
+      const { group } = findGroup(supervisor, request);
+      readNothing(request.body);
+      response.json({ done: true, text: doneText(await supervisor.host[verb](group)) } satisfies DoneDocument);
+    },
+  };
+}
