@@ -2,7 +2,7 @@ import { buildSync } from 'esbuild';
 
 // Node needs about 1 ms to load each module, so the everyday commands of ts are put into one file. Large commands stay
 // outside, because Node would have to parse them at every start.
-const LARGE_COMMANDS = ['cluster', 'host', 'simulate', 'watch'];
+const LARGE_COMMANDS = ['cluster', 'drain', 'host', 'run', 'simulate', 'watch'];
 
 buildSync({
   entryPoints: ['dist/src/cli/main.js'],

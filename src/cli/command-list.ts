@@ -1,4 +1,5 @@
-import type { OptionName } from './option-list.js';
+import { CHANGE_COMMANDS } from './change-commands.js';
+import type { CommandEntry } from './option-list.js';
 
 /** Everything that `ts` can do, in the order of its help. Help and completion come from here; a test compares ts.md. */
 export const COMMANDS = [
@@ -93,70 +94,7 @@ export const COMMANDS = [
     example: 'ts lost give-up 10.0.0.5 --yes-lose-history',
     options: ['group', 'yes-lose-history'],
   },
-  {
-    name: 'add server',
-    argument: '<addresses...>',
-    summary: 'set the order; the first server becomes master',
-    example: 'ts add server 10.0.0.6 10.0.0.5 10.0.0.7',
-    options: ['group', 'dry-run'],
-    isChange: true,
-  },
-  {
-    name: 'add host',
-    argument: '<address>',
-    summary: 'add a host: a monitor that votes, and a replica',
-    example: 'ts add host 10.0.0.8',
-    options: ['group', 'json'],
-    isChange: true,
-  },
-  {
-    name: 'add arbiter',
-    argument: '<address>',
-    summary: 'add a monitor without a server',
-    example: 'ts add arbiter 10.0.0.9',
-    options: ['group', 'json'],
-    isChange: true,
-  },
-  {
-    name: 'remove host',
-    argument: '<address>',
-    summary: 'remove a host, or an arbiter, from the group',
-    example: 'ts remove host 10.0.0.7',
-    options: ['group', 'json'],
-    isChange: true,
-  },
-  {
-    name: 'replace host',
-    argument: '<old> <new>',
-    summary: 'replace an old host by a new one',
-    example: 'ts replace host 10.0.0.7 10.0.0.8',
-    options: ['group', 'wait', 'json'],
-    isChange: true,
-  },
-  {
-    name: 'failover',
-    argument: '[address]',
-    summary: 'move the master, to the best replica or to this one',
-    example: 'ts failover 10.0.0.6 --at 03:00',
-    options: ['group', 'dry-run', 'at', 'accept-loss'],
-    isChange: true,
-  },
-  {
-    name: 'pause',
-    argument: null,
-    summary: 'no automatic failover for a time',
-    example: "ts pause --for 30m --reason 'new disks'",
-    options: ['group', 'for', 'reason'],
-    isChange: true,
-  },
-  {
-    name: 'resume',
-    argument: null,
-    summary: 'end a pause',
-    example: 'ts resume',
-    options: ['group'],
-    isChange: true,
-  },
+  ...CHANGE_COMMANDS,
   {
     name: 'check quorum',
     argument: null,
@@ -284,17 +222,5 @@ export const COMMANDS = [
     options: [],
   },
 ] as const satisfies readonly CommandEntry[];
-
-/** One command as the help and the shell's completion show it. */
-export interface CommandEntry {
-  readonly name: string;
-  /** As commander writes it: `<required>`, `[optional]`, `<several...>`, or two of them. */
-  readonly argument: string | null;
-  readonly summary: string;
-  readonly example: string;
-  readonly options: readonly OptionName[];
-  /** The monitors may go on with the command when `ts` was interrupted. */
-  readonly isChange?: true;
-}
 
 export type CommandName = (typeof COMMANDS)[number]['name'];

@@ -20,7 +20,17 @@ export const OPTIONS = {
   write: { flags: '--write', summary: "show what changes in this host's file, and write it" },
   reload: { flags: '--reload', summary: 'then make keepalived read it' },
   data: { flags: '--data <json>', summary: 'the body of the request; default {}' },
-  wait: { flags: '--wait <seconds>', summary: 'how long to wait for the copy of the data; default 600' },
+  wait: { flags: '--wait <seconds>', summary: 'how long to wait until all is well; default 600' },
+  check: { flags: '--check', summary: 'only say whether it is safe to restart now' },
+  standby: { flags: '--standby', summary: 'run it on standbys, too; restart it for a new role' },
+  signal: { flags: '--signal <name>', summary: 'tell a standby by this signal that it leads' },
+  hook: { flags: '--hook <program>', summary: 'tell it of each new role by running this' },
+  url: { flags: '--url <url>', summary: 'tell it of each new role by a POST to this' },
+  every: { flags: '--every <duration>', summary: 'run it on the leader at each multiple of this time' },
+  health: { flags: '--health <url>', summary: 'end it if this URL fails for 5 s' },
+  name: { flags: '--name <name>', summary: 'a name that no other member has' },
+  role: { flags: '--role <role>', summary: 'what it is for; the same on all members' },
+  fingerprint: { flags: '--fingerprint <file...>', summary: 'files that must be the same on all members' },
   seeds: { flags: '--seeds <count>', summary: 'how many worlds to simulate; default 100' },
   from: { flags: '--from <seed>', summary: 'the first seed; default 1' },
   seed: { flags: '--seed <seed>', summary: 'only this seed' },
@@ -55,3 +65,15 @@ export const COMMON_OPTIONS = {
 } as const;
 
 export type OptionName = keyof typeof OPTIONS;
+
+/** One command as the help and the shell's completion show it. */
+export interface CommandEntry {
+  readonly name: string;
+  /** As commander writes it: `<required>`, `[optional]`, `<several...>`, or two of them. */
+  readonly argument: string | null;
+  readonly summary: string;
+  readonly example: string;
+  readonly options: readonly OptionName[];
+  /** The monitors may go on with the command when `ts` was interrupted. */
+  readonly isChange?: true;
+}

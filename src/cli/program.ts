@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { AppError } from '../platform/errors.js';
 import { COMMANDS } from './command-list.js';
-import type { CommandEntry } from './command-list.js';
+import type { CommandEntry } from './option-list.js';
 import { COMMON_OPTIONS, OPTIONS } from './option-list.js';
 import type { FailoverOptions } from './client/options.js';
 import { renderHelp } from './help-text.js';

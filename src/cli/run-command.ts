@@ -5,6 +5,8 @@ import type { CommandName } from './command-list.js';
 import type { Io } from './terminal/io.js';
 import type {
   CheckOptions,
+  DrainOptions,
+  RunOptions,
   FailoverOptions,
   PauseOptions,
   LogOptions,
@@ -31,6 +33,8 @@ export interface Invocation {
     LogOptions &
     PrintOptions &
     CheckOptions &
+    DrainOptions &
+    RunOptions &
     ShowServerOptions &
     WatchOptions &
     RequestOptions &
@@ -76,6 +80,14 @@ const RUNS: Readonly<Record<CommandName, (invocation: Invocation) => Promise<num
     (await import('./commands/change/failover.js')).failover(io, words[0], options),
   pause: async ({ io, options }) => (await import('./commands/change/pause.js')).pauseFailovers(io, options),
   resume: async ({ io, options }) => (await import('./commands/change/pause.js')).resumeFailovers(io, options),
+  init: async ({ io, options }) => (await import('./commands/drain/init.js')).init(io, options),
+  rebalance: async ({ io, options }) => (await import('./commands/drain/rebalance.js')).rebalance(io, options),
+  drain: async ({ io, words, options }) =>
+    (await import('./commands/drain/drain.js')).drain(io, words[0] ?? '', options),
+  undrain: async ({ io, words, options }) =>
+    (await import('./commands/drain/drain.js')).undrain(io, words[0] ?? '', options),
+  rolling: async ({ io, words, options }) => (await import('./commands/drain/rolling.js')).rolling(io, words, options),
+  run: async ({ io, words, options }) => (await import('./commands/run/run.js')).run(io, words, options),
   'check quorum': async ({ io, options }) => (await import('./commands/show/check-quorum.js')).checkQuorum(io, options),
   'show events': async ({ io, options }) =>
     (await import('./commands/notifications/show-events.js')).showEvents(io, options),

@@ -19,7 +19,7 @@ describe('ts', () => {
         expect(lines.filter((line) => line.startsWith(`  ${name} `) && line.endsWith(summary))).to.have.length(1);
       }
       for (const { flags } of Object.values(COMMON_OPTIONS)) expect(stdout).to.include(flags);
-      expect(lines.length).to.be.below(66);
+      expect(lines.length).to.be.below(70);
       expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
       expect(exitCode).to.equal(0);
     });

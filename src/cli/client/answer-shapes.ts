@@ -49,6 +49,7 @@ const evidence = fields<EvidenceDocument>({
 const server = fields<ServerDocument>({
   server: text,
   role,
+  role_label: optional(text),
   master: nullable(text),
   replicas: list(text),
   status: fact,
@@ -96,6 +97,7 @@ export const groupAnswer = fields<GroupDocument>({
   majority: number,
   has_quorum: flag,
   notes: list(fact),
+  summary: optional(text),
   servers: list(server),
   monitors: list(monitor),
   next_voters: nullable(list(text)),

@@ -36,6 +36,29 @@ export async function readHostConfig(file: string): Promise<HostConfig | null> {
   }
 }
 
+/** What `ts run` needs. It reads no secret, so it can run as the user of an application. Throws AppError. */
+export async function readGroupPlace(file: string, name: string): Promise<{ dataDir: string; engine: string }> {
+  const { parseDocument } = await import('yaml');
+  const content = await readIfPossible(file);
+  if (content === null)
+    throw new AppError('E_CONFIG_FILE', `cannot read ${file}`, {
+      hint: 'Check the name and the permissions of the file.',
+    });
+  const document = asMap(parseDocument(content).toJS());
+  const listed = document.get('groups');
+  const groups = (Array.isArray(listed) ? listed : []).map(asMap);
+  const group = groups.find((each) => each.get('name') === name);
+  if (group === undefined) {
+    const hint = `The groups are ${groups.map((each) => String(each.get('name'))).join(', ')}.`;
+    throw new AppError('E_UNKNOWN_GROUP', `there is no group "${name}"`, { hint });
+  }
+  const [dataDir, engine] = [asMap(document.get('monitor')).get('data_dir'), group.get('engine')];
+  return {
+    dataDir: typeof dataDir === 'string' ? dataDir : '/var/lib/quorate',
+    engine: typeof engine === 'string' ? engine : 'redis',
+  };
+}
+
 /** The secrets in the file that the configuration names; none where this user may not read it. */
 export async function readSecrets(config: HostConfig | null): Promise<readonly string[]> {
   const secretFile = config?.secretFile ?? null;

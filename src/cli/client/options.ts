@@ -78,3 +78,19 @@ export interface FailoverOptions extends DryRunOptions {
   readonly acceptLoss?: string;
   readonly at?: string;
 }
+
+export interface DrainOptions extends ShowOptions {
+  readonly check?: boolean;
+}
+
+export interface RunOptions extends GroupOptions {
+  readonly standby?: boolean;
+  readonly signal?: string;
+  readonly hook?: string;
+  readonly url?: string;
+  readonly every?: string;
+  readonly health?: string;
+  readonly name?: string;
+  readonly role?: string;
+  readonly fingerprint?: readonly string[];
+}

@@ -18,7 +18,7 @@ function detailLines(group: GroupDocument, server: ServerDocument): readonly (re
   return [
     ['Server', server.server],
     ['Group', group.group],
-    ['Role', server.role ?? '-'],
+    ['Role', server.role_label ?? server.role ?? '-'],
     ['Status', server.status.text],
     ['Master', server.master ?? '-'],
     ['Keeper', server.keeper ?? '-'],

@@ -29,11 +29,15 @@ export function renderServerTables(groups: readonly GroupDocument[], options?: S
 }
 
 /** The master/replica table of one group, rows by address, and below it what the operator should know. */
-export function renderServerTable({ servers, notes }: GroupDocument, options: ServerTableOptions = {}): string {
+export function renderServerTable(
+  { servers, notes, summary }: GroupDocument,
+  options: ServerTableOptions = {},
+): string {
   const heads = options.isWide === true ? WIDE_HEADS : HEADS;
   const rows = serversByAddress(servers).map((server) => serverRow(server, heads));
   const table = renderTextTable(heads, rows, options);
-  return notes.length === 0 ? table : `${table}\n${notes.map(({ text }) => `${printable(text)}\n`).join('')}`;
+  const lines = [summary ?? [], notes.map(({ text }) => text)].flat();
+  return lines.length === 0 ? table : `${table}\n${lines.map((line) => `${printable(line)}\n`).join('')}`;
 }
 
 /** The servers in the order of the rows. */
@@ -49,7 +53,7 @@ function idOf({ host, port }: ServerDocument): string {
 export function serverRow(server: ServerDocument, heads: readonly ServerHead[]): readonly Cell[] {
   const cells: Readonly<Record<ServerHead, Cell>> = {
     Server: server.server,
-    Role: server.role ?? '-',
+    Role: server.role_label ?? server.role ?? '-',
     Master: server.master ?? '-',
     Replicas: server.replicas.length === 0 ? '-' : server.replicas.join(', '),
     Status: { text: server.status.text, color: statusColor(server) },

@@ -18,7 +18,16 @@ const STATE_COLORS: Readonly<Record<GroupState, Color>> = {
 /** The colour of a server's status. */
 export function statusColor({ is_ok, status }: ServerDocument): Color {
   if (is_ok) return 'green';
+  if (status['label'] === 'inactive') return 'gray';
   return FAILURES.has(status.kind) ? 'red' : 'yellow';
 }
 
-const FAILURES: ReadonlySet<string> = new Set(['down', 'faulty', 'writes-refused', 'no-quorum', 'history-not-kept']);
+const FAILURES: ReadonlySet<string> = new Set([
+  'down',
+  'faulty',
+  'writes-refused',
+  'no-quorum',
+  'history-not-kept',
+  'failed',
+  'takeover',
+]);

@@ -12,6 +12,8 @@ export interface Io {
   readonly timers?: Timers;
   /** Sets the text to print if the user interrupts the program from now on; called once at most. */
   readonly setLastWords?: (text: string) => void;
+  /** Calls back on SIGTERM, SIGINT and SIGHUP, which do not end the program any more then. */
+  readonly onStop?: (stop: () => void) => void;
   /** The terminal that a command can fill as a whole; null if input or output is something else. */
   readonly openTerminal?: () => Terminal | null;
   /** The program that checks a keepalived.conf, null for none; default: it is searched for. */

@@ -10,8 +10,8 @@ export interface Style {
   readonly hasColor?: boolean;
 }
 
-/** Colours only repeat what a word says. Green: well; yellow: look at it; red: it does not work. */
-export type Color = 'green' | 'yellow' | 'red';
+/** Colours only repeat what a word says. Green: well; yellow: look at it; red: it does not work; gray: not in use. */
+export type Color = 'green' | 'yellow' | 'red' | 'gray';
 
 /** When to use colours. `auto`: in a terminal, unless NO_COLOR is set (https://no-color.org). */
 export type ColorChoice = 'auto' | 'always' | 'never';

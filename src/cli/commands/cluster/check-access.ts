@@ -20,6 +20,13 @@ const ANSWER_LIMIT_MS = 3000;
 /** `ts check access ADDRESS`: connects as a client does, and says whether the address leads to the master. */
 export async function checkAccess(io: Io, text: string, options: ShowOptions): Promise<number> {
   const group = onlyGroup(groupsNamed(readOwnConfig(io, options).groups, options.group));
+  const kind = engineOf(group.engine);
+  if (group.isActiveActive === true || (kind.elects === 'monitors' && !kind.hasData)) {
+    const hint = 'Ask the address with a client of that service.';
+    throw new AppError('E_USAGE', `a master of the engine ${group.engine} cannot be recognised at an address`, {
+      hint,
+    });
+  }
   const { host, port } = readGiven(text, group);
   const address = serverId(joinAddress(host, port));
   const [found, answers, direct] = await Promise.all([

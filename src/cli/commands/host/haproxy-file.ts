@@ -24,6 +24,7 @@ export function haproxyFile(source: HaproxySource): string {
   const sections = source.groups.flatMap((group, place) => {
     if (!source.wanted.includes(group)) return [];
     const port = FIRST_PORT + 2 * place;
+    if (group.isActiveActive === true) return membersListener(group, port, source);
     return [
       masterListener(group, port, source),
       hasReaders(group) ? replicasListener(group, port + 1, source) : processesListener(group, port + 1, source),
@@ -99,6 +100,15 @@ listen ${group.name}-all
     bind 127.0.0.1:${port}
     balance roundrobin
 ${loyalClients(group, '/health', source)}`;
+}
+
+function membersListener(group: GroupConfig, port: number, source: HaproxySource): string {
+  return `
+# ${group.name}: all members that work
+listen ${group.name}
+    bind 127.0.0.1:${port}
+    balance roundrobin
+${loyalClients(group, '/readiness', source)}`;
 }
 
 /** Every client host stays with one server, as long as the probe finds that server well. */

@@ -1,0 +1,46 @@
+import type { GroupDocument } from '../../../api/documents/group.js';
+import { AppError } from '../../../platform/errors.js';
+import { pause, systemTimers } from '../../../platform/timers.js';
+import { printable } from '../../../values/printable.js';
+import type { ReplaceOptions } from '../../client/options.js';
+import { askGroups } from '../../client/questions.js';
+import { askMonitors } from '../../client/session.js';
+import type { Io } from '../../terminal/io.js';
+
+/** The value of `--wait`, in ms. Throws AppError E_USAGE. */
+export function readWaitMs({ wait = '600' }: ReplaceOptions): number {
+  if (/^[1-9]\d{0,6}$/.test(wait)) return 1000 * Number(wait);
+  throw new AppError('E_USAGE', `--wait needs a whole number of seconds, not "${wait}"`, {
+    hint: 'Leave it out to wait for 600 s.',
+  });
+}
+
+/** What is not well in the group, in few words; null if all is. */
+export function troubleOf({ group, state, servers, notes }: GroupDocument): string | null {
+  if (state === 'ok') return null;
+  const ill = servers.filter(({ is_ok }) => !is_ok).map(({ server, status }) => `${server} ${status.text}`);
+  return `${group}: ${ill.length > 0 ? ill.join(', ') : (notes[0]?.text ?? state)}`;
+}
+
+/** Waits until nothing is missing, and prints each new reason. Throws AppError E_TIMEOUT after `--wait`. */
+export async function awaitAll(io: Io, options: ReplaceOptions, missing: () => Promise<string | null>): Promise<void> {
+  const timers = io.timers ?? systemTimers;
+  const untilMs = timers.nowMs() + readWaitMs(options);
+  for (let told = ''; ; await pause(timers, 250)) {
+    const reason = await missing().catch((error: unknown) => {
+      if (error instanceof AppError && error.code !== 'E_UNAUTHORIZED') return error.message.replace(/\s+/g, ' ');
+      throw error;
+    });
+    if (reason === null) return;
+    if (timers.nowMs() >= untilMs)
+      throw new AppError('E_TIMEOUT', `the time of --wait is over: ${reason}`, {
+        hint: 'ts show server says what to repair.',
+      });
+    if (reason !== told) io.stdout.write(`waiting: ${printable((told = reason))}\n`);
+  }
+}
+
+/** The groups that `--group` names, or all. */
+export function readGroups(io: Io, options: ReplaceOptions): Promise<readonly GroupDocument[]> {
+  return askMonitors(io, options, (client) => askGroups(client, options.group));
+}

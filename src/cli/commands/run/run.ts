@@ -1,0 +1,92 @@
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { constants } from 'node:os';
+import { Refusal } from 'quorate-client';
+import type { CommandSettings } from '../../../engines/command/keys.js';
+import { memberSocketOf } from '../../../engines/member/member-socket.js';
+import { AppError, EXIT } from '../../../platform/errors.js';
+import { systemTimers } from '../../../platform/timers.js';
+import { duration } from '../../../values/quantity.js';
+import type { RunOptions } from '../../client/options.js';
+import { DEFAULT_CONFIG_FILE, readGroupPlace } from '../../client/host-config.js';
+import type { Io } from '../../terminal/io.js';
+import { Wrapper } from './wrapper.js';
+import type { Manner } from './wrapper.js';
+
+/** `ts run --group G -- COMMAND`: runs a program as a member of an application group; without one, the agent of a group. */
+export async function run(io: Io, command: readonly string[], options: RunOptions): Promise<number> {
+  const { group } = options;
+  if (group === undefined) throw usage('say to which group the program belongs', 'Add --group NAME.');
+  const manner = mannerOf(options);
+  const { dataDir, engine } = await readGroupPlace(options.config ?? io.configFile ?? DEFAULT_CONFIG_FILE, group);
+  if (engine !== (command.length > 0 ? 'app' : 'command')) {
+    const hint = 'A group with engine: app needs a command after --. One with engine: command needs none.';
+    throw usage(`the group ${group} has the engine ${engine}`, hint);
+  }
+  const stop = new AbortController();
+  io.onStop?.(() => stop.abort());
+  const place = {
+    socket: memberSocketOf(dataDir, group),
+    env: { ...io.env, QUORATE_GROUP: group },
+    timers: io.timers ?? systemTimers,
+    say: (text: string): void => void io.stderr.write(`ts run: ${text}\n`),
+    signal: stop.signal,
+  };
+  try {
+    if (command.length === 0) return await runAgent(io, options, place);
+    const identity = { name: options.name, role: options.role, fingerprint: fingerprintOf(options.fingerprint) };
+    return await new Wrapper({ ...place, command, manner, identity, health: urlOf('--health', options.health) }).run();
+  } catch (cause) {
+    if (!(cause instanceof Refusal)) throw cause;
+    throw new AppError('E_NOT_ELIGIBLE', `the monitor does not take this member: ${cause.message}`, { cause });
+  }
+}
+
+type Place = Omit<ConstructorParameters<typeof Wrapper>[0], 'command' | 'manner' | 'identity' | 'health'>;
+
+async function runAgent(io: Io, options: RunOptions, place: Place): Promise<number> {
+  const { groupsNamed, readOwnConfig } = await import('../host/own-config.js');
+  const { CommandAgent } = await import('../../../engines/command/agent.js');
+  const config = readOwnConfig(io, options);
+  const [group] = groupsNamed(config.groups, options.group);
+  const settings = group?.engineKeys['command'] as CommandSettings;
+  const env = { ...place.env, QUORATE_HOST: config.address };
+  await new CommandAgent({ ...place, env, settings, leaseMs: group?.lease?.lengthMs ?? 0 }).run();
+  return EXIT.ok;
+}
+
+function mannerOf({ standby, signal, hook, url, every }: RunOptions): Manner {
+  if ([standby, signal, hook, url, every].filter((each) => each !== undefined).length > 1)
+    throw usage('--standby, --signal, --hook, --url and --every exclude each other', 'Keep one of them.');
+  if (hook !== undefined) return { kind: 'hook', hook };
+  if (url !== undefined) return { kind: 'url', url: urlOf('--url', url) ?? url };
+  if (signal !== undefined) return { kind: 'signal', signal: signalOf(signal) };
+  if (every === undefined) return { kind: standby === true ? 'restart' : 'leader-only' };
+  const period = duration('100ms', '365d').read(every);
+  if ('value' in period) return { kind: 'every', periodMs: period.value };
+  throw usage(`--every: "${every}" ${period.problem}`, 'Write for example 30s, 5m or 1h.');
+}
+
+function signalOf(name: string): number {
+  const found = Object.entries(constants.signals).find(([known]) => known === name || known === `SIG${name}`);
+  if (found === undefined) throw usage(`--signal: there is no signal "${name}"`, 'Write for example HUP or USR2.');
+  return found[1];
+}
+
+function urlOf(option: string, text: string | undefined): string | undefined {
+  if (text === undefined || (/^https?:/.test(text) && URL.canParse(text))) return text;
+  throw usage(`${option}: "${text}" is no URL`, 'Write for example http://127.0.0.1:8080/role.');
+}
+
+function fingerprintOf(files: readonly string[] | undefined): string | undefined {
+  const hashOf = (content: Buffer | string): string => createHash('sha256').update(content).digest('hex');
+  try {
+    return files && hashOf(files.map((file) => hashOf(readFileSync(file))).join()).slice(0, 12);
+  } catch (error) {
+    throw usage(`--fingerprint: ${String(error)}`, 'Name files that this user may read.');
+  }
+}
+
+function usage(problem: string, hint: string): AppError {
+  return new AppError('E_USAGE', problem, { hint });
+}
