@@ -51,6 +51,12 @@ describe('the documents', () => {
     }
   });
 
+  it('include five profiles that load', () => {
+    const profiles = listFiles('conf/profiles', '.yaml');
+    expect(profiles).to.have.length(5);
+    for (const path of profiles) expect(loadConfig(readText(path), path, SURROUNDINGS).groups).to.have.length.above(0);
+  });
+
   it('include a sample for quorate-sentinel that loads unchanged', () => {
     const conf = parseSentinelConf(confLines(readText('conf/sentinel.conf'), []), CONF_SURROUNDINGS);
     expect(conf).to.deep.include({ port: 26379, announceIp: '10.0.0.5', warnings: [] });
@@ -168,7 +174,8 @@ function isTs(words: readonly string[]): boolean {
   if (command === undefined) return false;
   const flags = [...command.options.map((name) => OPTIONS[name]), ...Object.values(COMMON_OPTIONS)];
   const allowed = ['--help', ...flags.map(({ flags: text }) => text.split(' ')[0])];
-  return words.filter((word) => word.startsWith('--')).every((word) => allowed.includes(word));
+  const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
+  return own.filter((word) => word.startsWith('--')).every((word) => allowed.includes(word));
 }
 
 function readJson(path: string): { readonly version: string; readonly scripts: Readonly<Record<string, string>> } {

@@ -144,6 +144,27 @@ describe('three stock Debian hosts, installed as the guides say', function () {
       expect(await host.run('journalctl -u quorated -o cat')).to.not.include('defect: please report this');
     }
   });
+
+  it('lead an application of another user, and a volume by its unit, and drain the host of all of them', async () => {
+    const groupsIn = (page: string): string =>
+      /^groups:\n([^]*?)^```/m.exec(readText(`docs/guide/${page}.md`))?.[1] ?? '';
+    const pair = [site.host('10.0.0.5'), site.host('10.0.0.6')] as const;
+    for (const host of site.hosts) {
+      await host.run(`cat >> /etc/quorate/quorate.yaml <<'END'\n${groupsIn('applications')}${groupsIn('commands')}END
+        mkdir -p /srv/volumes/10.0.0.5/data /srv/volumes/10.0.0.6/data && echo 10.0.0.5:2049 > /srv/volumes/10.0.0.6/follows
+        systemctl restart quorated`);
+    }
+    for (const host of pair) {
+      await host.run(`systemctl enable --now quorate-command@volume
+        systemd-run --unit reports -p User=nobody -p SupplementaryGroups=quorate ts run --group reports -- sleep 1000`);
+      await waitFor('a leader', async () => (await pair[0].attempt('pidof sleep')).code === 0);
+    }
+    await site.settle();
+    expect(await site.host('10.0.0.7').run('ts drain 10.0.0.5')).to.include('is safe to restart');
+    expect((await pair[0].attempt('pidof sleep')).code).to.equal(1);
+    await pair[1].run('pidof sleep && test -L /srv/volumes/10.0.0.6/export && ip address | grep 10.0.0.101');
+    await pair[0].run('ts undrain 10.0.0.5');
+  });
 });
 
 function longestGap(writes: readonly Write[]): number {

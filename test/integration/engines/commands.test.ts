@@ -1,0 +1,114 @@
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { Fleet } from '../../kit/fleet/fleet.js';
+import { Volumes } from '../../kit/fleet/volumes.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+const GROUP = 'volume';
+
+describe('a pair of shared volumes with the engine command', () => {
+  let fleet: Fleet;
+  let volumes: Volumes;
+  let watch: NodeJS.Timeout;
+  let doubles = 0;
+  const agents: Awaited<ReturnType<Fleet['run']>>[] = [];
+  /** A test can put its own lines before the check of a host. */
+  const trap = (n: number): string => join(fleet.home(n), 'trap');
+
+  before(async () => {
+    volumes = new Volumes((fleet = new Fleet(123)));
+    const command = volumes.group['command'] as Record<string, string[]>;
+    await fleet.startMonitors((n) => {
+      const check = [
+        'sh',
+        '-c',
+        `[ ! -e ${trap(n)} ] || . ${trap(n)}; exec "$@"`,
+        'check',
+        ...(command['check'] ?? []),
+      ];
+      return [
+        { ...volumes.group, virtual_addresses: [], down_after: '2s', command: { ...command, check, limit: '1s' } },
+      ];
+    });
+    for (const n of [1, 2]) agents.push(await fleet.run(n, GROUP));
+    watch = setInterval(() => (doubles += Number(volumes.exported().length > 1 && volumes.exported().length > 1)), 2);
+  });
+  afterEach(() => expect(doubles, 'moments with two exports').to.equal(0));
+  afterEach(function () {
+    fleet?.explain(this.currentTest);
+  });
+  after(() => (clearInterval(watch), fleet.close()));
+
+  const served = async (): Promise<number> => {
+    const master = await fleet.settle(GROUP);
+    await waitFor('the export', () => volumes.exported().join() === String(master));
+    return master;
+  };
+
+  it('moves as planned with the last file', async () => {
+    expect(await served()).to.equal(1);
+    expect(volumes.write('last')).to.equal(true);
+    await fleet.order(3, 'failover');
+    expect(await served()).to.equal(2);
+    expect(existsSync(volumes.path(2, 'export', 'last'))).to.equal(true);
+  });
+
+  it('fails over when the check fails, and takes the old master back', async () => {
+    const old = await served();
+    renameSync(volumes.path(old, 'data'), volumes.path(old, 'away'));
+    await waitFor('the other export', () => volumes.exported().join() === String(3 - old));
+    renameSync(volumes.path(old, 'away'), volumes.path(old, 'data'));
+    expect(await served()).to.equal(3 - old);
+  });
+
+  it('is fenced by its agent when the monitor is dead', async () => {
+    const old = await served();
+    fleet.monitors.get(old)?.kill('SIGKILL');
+    await waitFor('the other export', () => volumes.exported().join() === String(3 - old));
+    await fleet.monitors.get(old)?.restart();
+    expect(await served()).to.equal(3 - old);
+  });
+
+  for (const [what, line, said] of [
+    ['hangs', 'sleep 60', /took longer than 1000 ms/],
+    ['prints nonsense', 'echo fine; exit', /its check prints "fine"/],
+  ] as const) {
+    it(`says so and steers nothing when a check ${what}`, async () => {
+      const master = await served();
+      writeFileSync(trap(master), line);
+      await fleet.shows(3, GROUP, new RegExp(`bad script[^]*${said.source}`));
+      expect(volumes.exported()).to.deep.equal([master]);
+      rmSync(trap(master));
+      expect(await served()).to.equal(master);
+    });
+  }
+
+  it('is fenced by an agent that is started while the monitor is dead', async () => {
+    const old = await served();
+    for (const each of [fleet.monitors.get(old), agents[old - 1]]) each?.kill('SIGKILL');
+    await agents[old - 1]?.ended();
+    await agents[old - 1]?.restart();
+    await waitFor('the other export', () => volumes.exported().join() === String(3 - old));
+    await fleet.monitors.get(old)?.restart();
+  });
+
+  it('is replaced when its check is broken and its monitor is restarted', async () => {
+    const old = await served();
+    writeFileSync(trap(old), 'echo fine; exit');
+    await fleet.shows(3, GROUP, /bad script/);
+    await fleet.monitors.get(old)?.stop(3000);
+    await fleet.monitors.get(old)?.restart();
+    await waitFor('the other export', () => volumes.exported().join() === String(3 - old));
+    rmSync(trap(old));
+  });
+
+  it('goes on while its agent is restarted', async () => {
+    const master = await served();
+    await agents[master - 1]?.stop(3000);
+    await fleet.shows(3, GROUP, /no agent[^]*systemctl restart quorate-command@volume/);
+    expect(volumes.exported()).to.deep.equal([master]);
+    await agents[master - 1]?.restart();
+    expect(await served()).to.equal(master);
+  });
+});

@@ -1,0 +1,115 @@
+import { expect } from 'chai';
+import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
+import { MONGOD_BIN, askMongo, startMongods, startStandIn } from '../../kit/fleet/mongo-set.js';
+import type { MongoSet } from '../../kit/fleet/mongo-set.js';
+import { MongoStandIn } from '../../kit/fleet/mongo-stand-in.js';
+import { startWebMembers } from '../../kit/fleet/web-members.js';
+
+const GROUP = 'documents';
+
+for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BIN])]) {
+  describe(`a replica set of MongoDB (${program === undefined ? 'stand-in' : 'real mongod'})`, function () {
+    this.timeout(120_000);
+    let fleet: Fleet;
+    let set: MongoSet;
+    let primary: number;
+    const group = (keys = {}) => ({
+      name: GROUP,
+      engine: 'mongodb',
+      servers: fleet.addresses,
+      down_after: '2s',
+      mongodb: { stuck_after: '2s' },
+      ...keys,
+    });
+    before(async () => {
+      fleet = new Fleet(125);
+      set = program === undefined ? await startStandIn(fleet) : await startMongods(fleet, program);
+      await fleet.startMonitors([group()]);
+    });
+    beforeEach(async () => void (primary = await fleet.settle(GROUP, 60_000)));
+    afterEach(function () {
+      fleet?.explain(this.currentTest);
+    });
+    after(async () => {
+      for (const n of HOSTS) await set.kill(n);
+      await fleet.close();
+    });
+    const secondary = (): number => (primary % 3) + 1;
+
+    it('is shown with its votes, priorities, lag and oplog window, and answers balancers', async () => {
+      await fleet.shows(2, GROUP, /Members working: 3\/3. 1 more may fail/);
+      const { said } = await fleet.ts(1, 'show', 'server', fleet.address(secondary()));
+      for (const line of [/State:? +SECONDARY/, /Votes:? +1/, /Election priority:? +1/, /Lag seconds:? +\d/])
+        expect(said).to.match(line);
+      const pings = await Promise.all([primary, secondary()].map((n) => fleet.get(n, '/v2/ping/net/1/se/')));
+      expect(pings).to.deep.equal(['ok 200', 'standby 503']);
+      const { servers } = await fleet.group(1, GROUP);
+      expect(servers.some(({ details }) => details?.['oplog_window_seconds'] !== undefined)).to.equal(true);
+    });
+
+    it('follows an election, and refuses to drain a member that the majority needs', async () => {
+      await set.kill(primary);
+      await fleet.shows(1, GROUP, /^degraded[^]*down \(refused\)[^]*No more may fail/);
+      expect(await fleet.masterOf(GROUP, 1)).to.not.equal(primary);
+      expect((await fleet.ts(1, 'drain', fleet.address(secondary()))).said).to.include(
+        'documents cannot do without it',
+      );
+      await set.start(primary);
+    });
+
+    it('tells of a member that is neither PRIMARY nor SECONDARY for long', async () => {
+      await askMongo(fleet.address(secondary()), { replSetMaintenance: true });
+      await fleet.shows(1, GROUP, /replica \S+ - recovering[^]*has been RECOVERING for more than/);
+      await askMongo(fleet.address(secondary()), { replSetMaintenance: false });
+    });
+
+    it('steps down for a drain', async () => {
+      expect((await fleet.ts(1, 'drain', fleet.address(primary))).said).to.match(
+        /is the primary now[^]*is safe to restart/,
+      );
+      await fleet.order(1, 'undrain', fleet.address(primary));
+      await fleet.shows(1, GROUP, new RegExp(`\\.${primary + 4} replica `));
+    });
+
+    it('takes an order as priorities, and keeps the votes', async () => {
+      const order = [secondary(), ...HOSTS.filter((n) => n !== secondary())].map((n) => fleet.address(n));
+      expect((await fleet.ts(1, 'add', 'server', ...order)).said).to.include('The priorities follow the order');
+      const { config } = await askMongo(fleet.address(1), { replSetGetConfig: 1 });
+      const found = order.map((host) =>
+        config.members.find((member: { host: string }) => member.host === `${host}:27017`),
+      );
+      expect(found.map(({ priority, votes }) => `${priority} ${votes}`)).to.deep.equal(['3 1', '2 1', '1 1']);
+      await fleet.shows(1, GROUP, new RegExp(`master \\.${secondary() + 4} `));
+    });
+
+    if (program === undefined) {
+      it('steers nothing with two primaries, or without a successor that has caught up', async () => {
+        const { states, lagSeconds } = set instanceof MongoStandIn ? set : new MongoStandIn([]);
+        states[secondary() - 1] = 'PRIMARY';
+        await fleet.shows(1, GROUP, /claims master[^]*say that they are master/);
+        expect((await fleet.ts(1, 'failover')).said).to.include('two members say that they are primary');
+        states[secondary() - 1] = 'SECONDARY';
+        lagSeconds.fill(40)[primary - 1] = 0;
+        await fleet.shows(1, GROUP, /lags[^]*behind the primary/);
+        expect((await fleet.ts(1, 'failover')).said).to.include('no secondary that may become primary has caught up');
+        lagSeconds.fill(0);
+      });
+    }
+
+    it('tells of another name, other members, a wrong password and another program, and steers nothing', async () => {
+      await startWebMembers(fleet, 8080, [1]);
+      const cases = [
+        [{ mongodb: { replica_set: 'orders' } }, /other cluster[^]*has the name rs0, not orders/],
+        [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*these are not the 2 servers/],
+        [{ auth: { user: 'quorate', password: 'expired' } }, /wrong password/],
+        [{ servers: [`${fleet.address(1)}:8080`] }, /other engine/],
+      ] as const;
+      for (const n of [2, 3]) await fleet.monitors.get(n)?.stop(3000);
+      for (const [keys, shown] of cases) {
+        await fleet.startMonitors([group(keys)], [1]);
+        await fleet.shows(1, GROUP, shown);
+        expect((await fleet.ts(1, 'failover')).said).to.include('E_NOT_STEERED');
+      }
+    });
+  });
+}

@@ -1,0 +1,207 @@
+import { execFile } from 'node:child_process';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parse, stringify } from 'yaml';
+import type { GroupDocument } from '../../../src/api/documents/group.js';
+import { renderServerTable } from '../../../src/cli/tables/server-table.js';
+import { waitUntil } from '../../../src/local-hosts/deadline.js';
+import { startProcess } from '../../../src/local-hosts/process-handle.js';
+import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { beginLab } from '../../lab/hosts/lab-life.js';
+import { createNetwork } from '../../lab/hosts/network.js';
+import type { Network } from '../../lab/hosts/network.js';
+import { ROOT } from '../source/source-tree.js';
+
+export const HOSTS = [1, 2, 3] as const;
+
+/** The keys of one group in quorate.yaml. */
+export type GroupKeys = Record<string, unknown> & { name: string };
+
+/** Three hosts whose monitors have any groups: at loopback addresses, or in network namespaces. */
+export class Fleet {
+  readonly dir: string;
+  /** Null on loopback. Its fourth host is for clients. */
+  readonly network: Network | null;
+  readonly monitors = new Map<number, ProcessHandle>();
+  readonly #net: number | 'namespaces';
+  readonly #processes: ProcessHandle[] = [];
+  readonly #remove: () => void;
+
+  /** Hosts are 127.0.NET.5, .6 and .7, or 10.0.0.5, .6 and .7 as in the documents. */
+  constructor(net: number | 'namespaces') {
+    this.#net = net;
+    const lab = net === 'namespaces' ? beginLab() : null;
+    this.dir = lab?.dir ?? mkdtempSync(join(tmpdir(), 'quorate-fleet-'));
+    this.#remove = lab?.close ?? (() => rmSync(this.dir, { recursive: true, force: true, maxRetries: 5 }));
+    this.network = lab && createNetwork(4, (n) => this.address(n));
+    chmodSync(this.dir, 0o711);
+    writeFileSync(join(this.dir, 'secret'), 'the secret of the fleet\n', { mode: 0o600 });
+    for (const n of [...HOSTS, 4]) mkdirSync(this.home(n));
+  }
+
+  get addresses(): readonly string[] {
+    return HOSTS.map((n) => this.address(n));
+  }
+
+  address(n: number): string {
+    return `${this.#net === 'namespaces' ? '10.0.0' : `127.0.${this.#net}`}.${n + 4}`;
+  }
+
+  home(n: number): string {
+    return join(this.dir, `host-${n}`);
+  }
+
+  configFile(n: number): string {
+    return join(this.home(n), 'quorate.yaml');
+  }
+
+  /** The words in front of a command that is to run on the host. */
+  inside(n: number): readonly string[] {
+    return this.network === null ? [] : ['ip', ...this.network.inside(n)];
+  }
+
+  /** The groups of a file in conf/profiles, with the addresses and the paths of this fleet. */
+  profile(name: string): GroupKeys[] {
+    const text = readFileSync(join(ROOT, 'conf/profiles', `${name}.yaml`), 'utf8')
+      .replaceAll('10.0.0.', this.address(1).replace(/5$/, ''))
+      .replaceAll(/\/etc\/quorate\/[\w-]+/g, join(this.dir, 'secret'))
+      .replaceAll('/opt/quorate/', join(ROOT, '/'))
+      .replaceAll('/srv/volumes', join(this.dir, 'volumes'));
+    return parse(text).groups;
+  }
+
+  async startMonitors(
+    groups: readonly GroupKeys[] | ((n: number) => readonly GroupKeys[]),
+    hosts: readonly number[] = HOSTS,
+  ): Promise<void> {
+    for (const n of hosts) {
+      const peers = hosts.map((each) => this.address(each));
+      const monitor = {
+        address: this.address(n),
+        peers,
+        data_dir: join(this.home(n), 'quorate'),
+        secret_file: join(this.dir, 'secret'),
+      };
+      writeFileSync(
+        this.configFile(n),
+        stringify({ monitor, groups: typeof groups === 'function' ? groups(n) : groups }),
+        { mode: 0o600 },
+      );
+      await this.monitors.get(n)?.stop(3000);
+      const home = `HOME=${this.home(n)}`;
+      this.monitors.set(
+        n,
+        await this.start(n, 'quorated', ['env', home, join(ROOT, 'bin/quorated'), '--config', this.configFile(n)]),
+      );
+    }
+  }
+
+  /** Starts a program on a host. It is ended with the fleet. */
+  async start(n: number, name: string, words: readonly string[]): Promise<ProcessHandle> {
+    const [command = '', ...args] = [...this.inside(n), ...words];
+    const launch = { name, command, args, cwd: this.home(n), logFile: join(this.home(n), `${name}.log`) };
+    const handle = await startProcess({ launch, timers });
+    this.#processes.push(handle);
+    return handle;
+  }
+
+  /** Starts `ts run` for a group. */
+  run(n: number, group: string, ...words: readonly string[]): Promise<ProcessHandle> {
+    return this.start(n, group, [
+      join(ROOT, 'bin/ts'),
+      'run',
+      '--config',
+      this.configFile(n),
+      '--group',
+      group,
+      ...words,
+    ]);
+  }
+
+  log(n: number, name: string): string {
+    const file = join(this.home(n), `${name}.log`);
+    return existsSync(file) ? readFileSync(file, 'utf8') : '';
+  }
+
+  /** Runs a command on a host until it ends. `said` has both of its outputs. */
+  exec(n: number, words: readonly string[]): Promise<{ code: number; said: string }> {
+    const [command = '', ...args] = [...this.inside(n), ...words];
+    return new Promise((resolve) => {
+      execFile(command, args, (error, stdout, stderr) =>
+        resolve({ code: error === null ? 0 : Number(error.code), said: stdout + stderr }),
+      );
+    });
+  }
+
+  ts(n: number, ...words: readonly string[]): ReturnType<Fleet['exec']> {
+    return this.exec(n, [join(ROOT, 'bin/ts'), '--config', this.configFile(n), ...words]);
+  }
+
+  /** The status and the body of an answer of the monitor. */
+  async get(n: number, path: string): Promise<string> {
+    return (
+      await this.exec(n, [
+        'curl',
+        '-sm5',
+        '--noproxy',
+        '*',
+        '-w',
+        ' %{http_code}',
+        `http://${this.address(n)}:8379${path}`,
+      ])
+    ).said;
+  }
+
+  async group(n: number, name: string): Promise<GroupDocument> {
+    return JSON.parse((await this.get(n, `/api/v1/groups/${name}`)).slice(0, -4));
+  }
+
+  /** Waits until the state and the table of the group match. Its columns are parted by one space, and hosts are `.5`. */
+  async shows(n: number, name: string, pattern: RegExp, limitMs = 30_000): Promise<void> {
+    const missing = async (): Promise<string | null> => {
+      const text = await this.table(n, name).catch(String);
+      return pattern.test(text) ? null : `\n${text}`;
+    };
+    await waitUntil({ what: `a table of ${name} with ${pattern}`, limitMs, timers, missing, everyMs: 100 });
+  }
+
+  async table(n: number, name: string): Promise<string> {
+    const group = await this.group(n, name);
+    return `${group.state}\n${renderServerTable(group)}`
+      .replaceAll(this.address(1).replace(/\.5$/, ''), '')
+      .replace(/ +/g, ' ');
+  }
+
+  /** Waits until all monitors find the group well. @returns the host of its master; 0 without one */
+  async settle(name: string, limitMs?: number): Promise<number> {
+    for (const n of this.monitors.keys()) await this.shows(n, name, /^ok\n/, limitMs);
+    return this.masterOf(name, 1);
+  }
+
+  async masterOf(name: string, asked: number): Promise<number> {
+    return this.addresses.indexOf((await this.group(asked, name)).master ?? '') + 1;
+  }
+
+  /** Runs `ts`, and fails with its words unless it succeeds. @returns them */
+  async order(n: number, ...words: readonly string[]): Promise<string> {
+    const { code, said } = await this.ts(n, ...words);
+    if (code !== 0) throw new Error(`ts ${words.join(' ')} has ended with ${code}:\n${said}`);
+    return said;
+  }
+
+  /** For an `afterEach`: prints the end of each log if the test has failed. */
+  explain(test: Mocha.Test | undefined): void {
+    if (test?.state !== 'failed') return;
+    for (const each of this.#processes.filter((one) => one.lastWords() !== '').slice(-12))
+      process.stderr.write(
+        `--- ${each.name}\n${each.lastWords().replace(/"(?:pid|monitor|id|atUnixMs)":[^,]*,/g, '')}\n`,
+      );
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#processes.map((each) => each.stop(3000)));
+    this.#remove();
+  }
+}

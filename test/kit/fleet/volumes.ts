@@ -1,0 +1,35 @@
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Fleet, GroupKeys } from './fleet.js';
+
+/** The pair of shared volumes of the profile. Host 1 is the master at first. */
+export class Volumes {
+  readonly group: GroupKeys;
+  readonly #fleet: Fleet;
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
+    this.group = fleet.profile('database-and-volume').find(({ name }) => name === 'volume') as GroupKeys;
+    for (const n of [1, 2]) mkdirSync(this.path(n, 'data'), { recursive: true });
+    writeFileSync(this.path(2, 'follows'), `${fleet.address(1)}:2049\n`);
+  }
+
+  path(n: number, ...names: readonly string[]): string {
+    return join(this.#fleet.dir, 'volumes', this.#fleet.address(n), ...names);
+  }
+
+  /** The hosts on which clients can write. */
+  exported(): readonly number[] {
+    return [1, 2].filter((n) => existsSync(this.path(n, 'export')));
+  }
+
+  /** Whether a host has taken the file. */
+  write(name: string): boolean {
+    try {
+      writeFileSync(this.path(this.exported()[0] ?? 1, 'export', name), name);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}

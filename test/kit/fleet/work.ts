@@ -1,0 +1,53 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { waitFor } from '../wait-for.js';
+import type { Fleet } from './fleet.js';
+
+/** One piece of work that a leader has done. */
+export interface Piece {
+  readonly host: string;
+  readonly token: number;
+  readonly pid: number;
+  readonly atUnixMs: number;
+}
+
+/** The file to which the leaders of a group write. It has their work in the order in which it was done. */
+export class Work {
+  readonly file: string;
+  readonly #fleet: Fleet;
+
+  constructor(fleet: Fleet, name = 'work') {
+    this.#fleet = fleet;
+    this.file = join(fleet.dir, name);
+  }
+
+  /** The command of a worker on this host. */
+  command(n: number, port?: number): readonly string[] {
+    const script = join(import.meta.dirname, 'worker.mjs');
+    return [process.execPath, script, this.file, this.#fleet.address(n), ...(port === undefined ? [] : [String(port)])];
+  }
+
+  pieces(): readonly Piece[] {
+    const lines = existsSync(this.file) ? readFileSync(this.file, 'utf8').split('\n').slice(0, -1) : [];
+    return lines.map((line) => {
+      const [host = '', token, pid, atUnixMs] = line.split(' ');
+      return { host, token: Number(token), pid: Number(pid), atUnixMs: Number(atUnixMs) };
+    });
+  }
+
+  /** Waits for work with a higher token. @returns its first piece */
+  async after(token: number): Promise<Piece> {
+    const find = () => this.pieces().find((piece) => piece.token > token);
+    await waitFor(`work with a token above ${token}`, () => find() !== undefined);
+    return find() as Piece;
+  }
+
+  /** What a sink would refuse: pieces that came after one with a higher token, or with the token of another process. */
+  refused(): readonly Piece[] {
+    let highest = { token: 0, host: '' };
+    return this.pieces().filter((piece) => {
+      if (piece.token > highest.token) highest = piece;
+      return piece.token < highest.token || piece.host !== highest.host;
+    });
+  }
+}
