@@ -4,6 +4,7 @@ import { MONGOD_BIN, askMongo, startMongods, startStandIn } from '../../kit/flee
 import type { MongoSet } from '../../kit/fleet/mongo-set.js';
 import { MongoStandIn } from '../../kit/fleet/mongo-stand-in.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
+import { waitFor } from '../../kit/wait-for.js';
 
 const GROUP = 'documents';
 
@@ -43,8 +44,15 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
         expect(said).to.match(line);
       const pings = await Promise.all([primary, secondary()].map((n) => fleet.get(n, '/v2/ping/net/1/se/')));
       expect(pings).to.deep.equal(['ok 200', 'standby 503']);
-      const { servers } = await fleet.group(1, GROUP);
-      expect(servers.some(({ details }) => details?.['oplog_window_seconds'] !== undefined)).to.equal(true);
+      // The oplog is read beside the first probe, so only a later report has its window.
+      await waitFor(
+        'the oplog window',
+        async () => {
+          const { servers } = await fleet.group(1, GROUP);
+          return servers.some(({ details }) => details?.['oplog_window_seconds'] !== undefined);
+        },
+        10_000,
+      );
     });
 
     it('follows an election, and refuses to drain a member that the majority needs', async () => {
