@@ -45,6 +45,7 @@ export type {
   Setback,
   VoteRefusal,
 } from './model/outcome.js';
+export { majorityOf } from './model/quorum.js';
 export type { VoterCount } from './model/quorum.js';
 export type { Change } from './model/request.js';
 export type { Rule } from './model/switchable-rules.js';

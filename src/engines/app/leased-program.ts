@@ -73,7 +73,6 @@ export class LeasedProgram implements OwnMember {
       admit: (statement) => this.#admit(statement),
       onStatement: () => {
         if (this.#isToldToStop) this.#grantedUntilMs = 0;
-        return false;
       },
       onEnd: (last, isByProgram) => void this.#end(last, isByProgram),
       answer: (askedAtMs) => this.#answer(askedAtMs),

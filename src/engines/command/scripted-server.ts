@@ -71,7 +71,6 @@ export class ScriptedServer implements OwnMember {
         if (this.#job !== null && statement.done?.id === this.#job.order.id)
           [this.#job.end, this.#job] = [statement, null];
         if (this.#wanted() !== null) timers.after(BUSY_PERIOD_MS, () => this.#socket.tell());
-        return false;
       },
       onEnd: onChange,
       answer: (askedAtMs) => ({

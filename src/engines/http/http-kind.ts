@@ -6,8 +6,9 @@ import { withDefault } from '../../values/key.js';
 import type { Kind } from '../../values/reading.js';
 import { wholeNumber } from '../../values/word.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
+import { faulty } from '../contract/faulty.js';
 import { prepareTls } from './prepare-tls.js';
-import { createWebClient, faulty } from './web-client.js';
+import { createWebClient } from './web-client.js';
 import type { WebAnswer } from './web-client.js';
 
 const urlPath: Kind<string> = {

@@ -1,10 +1,11 @@
 import { Agent as PlainAgent, request as requestPlain } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
-import type { Fault, ProbeResult } from '../../../sentinel/index.js';
+import type { ProbeResult } from '../../../sentinel/index.js';
 import type { Address } from '../../endpoint/host-port.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
+import { faulty } from '../contract/faulty.js';
 import type { PreparedTls } from './prepare-tls.js';
 import { readText } from './read-text.js';
 
@@ -67,11 +68,6 @@ export function createWebClient({ address, auth, tls, clientName, timers, mostBy
     },
     close: () => agent.destroy(),
   };
-}
-
-/** The server answers, but cannot be supervised. */
-export function faulty(fault: Fault, detail: string): NoReport {
-  return { kind: 'faulty', fault, detail: detail.slice(0, 500) };
 }
 
 function failureOf(error: Error): NoReport {

@@ -23,8 +23,7 @@ export interface MemberSocketOptions<Statement> {
   readonly shape: z.ZodMiniType<Statement>;
   /** Why a new program may not join; null when it has joined. */
   readonly admit: (statement: Statement) => string | null;
-  /** @returns whether the request is answered at once */
-  readonly onStatement: (statement: Statement) => boolean;
+  readonly onStatement: (statement: Statement) => void;
   /** The connection has ended. `isByProgram`: the program has closed it, and not this side after a wrong request. */
   readonly onEnd: (last: Statement, isByProgram: boolean) => void;
   /** The answer to a request that came at `askedAtMs`. */
@@ -134,7 +133,8 @@ export class MemberSocket<Statement> {
     if (session.waiting !== null) return refuse(response, 409, 'send one request at a time');
     session.statement = read.data;
     session.waiting = { response, sinceMs, cancel: timers.after(periodMs, () => this.tell()) };
-    if (onStatement(read.data) || session.isDue) this.tell();
+    onStatement(read.data);
+    if (session.isDue) this.tell();
   }
 
   /** @returns why there is none */

@@ -3,9 +3,9 @@ import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../endpoint/host-port.js';
 import { within } from '../../platform/limit.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
+import { faulty } from '../contract/faulty.js';
 import { portState } from '../http/port-state.js';
 import type { PreparedTls } from '../http/prepare-tls.js';
-import { faulty } from '../http/web-client.js';
 import type { NoReport } from '../http/web-client.js';
 import type { MongodbSettings } from './keys.js';
 

@@ -2,7 +2,7 @@ import { healthyReport } from '../../../sentinel/index.js';
 import type { Concern, Details, ProbeResult, ServerId, ServerReport } from '../../../sentinel/index.js';
 import { durationText } from '../../values/measure-text.js';
 import type { WatchedServer } from '../contract/engine.js';
-import { faulty } from '../http/web-client.js';
+import { faulty } from '../contract/faulty.js';
 import { DirectClient, Unanswered } from './client.js';
 import type { Access } from './client.js';
 import { configShape, isAsBefore, lagSecondsOf, oplogShape, statusShape } from './documents.js';

@@ -1,3 +1,4 @@
+import { majorityOf } from '../../../sentinel/index.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
 import { MONGODB_KEYS, mongodbDefaults } from './keys.js';
@@ -12,7 +13,7 @@ export const mongodbKind: WatchedKind<'mongodb', typeof MONGODB_KEYS> = {
   elects: 'servers',
   isActiveActive: false,
   keys: MONGODB_KEYS,
-  leastWorking: (_values, servers) => Math.floor(servers / 2) + 1,
+  leastWorking: (_values, servers) => majorityOf(servers),
   open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
     const settings = engineKeys.mongodb ?? mongodbDefaults();
     const set: ReplicaSet = { ...caller, auth, tls: prepareTls(tls, 'mongodb'), settings, servers, members: new Map() };

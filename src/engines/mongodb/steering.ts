@@ -1,3 +1,4 @@
+import { majorityOf } from '../../../sentinel/index.js';
 import type { ServerId } from '../../../sentinel/index.js';
 import { pause } from '../../platform/timers.js';
 import type { Steering } from '../contract/engine.js';
@@ -74,7 +75,7 @@ function whyNeeded(view: MemberView, name: string): string | null {
   const left = status.members.filter(
     (each) => each.name !== name && voters.includes(each.name) && ['PRIMARY', 'SECONDARY'].includes(each.stateStr),
   );
-  const needed = Math.floor(voters.length / 2) + 1;
+  const needed = majorityOf(voters.length);
   if (left.length < needed) return `${left.length} voting members with data would be left, and ${needed} are needed`;
   return own.name === name && successorsIn(view).length === 0 ? NO_SUCCESSOR : null;
 }

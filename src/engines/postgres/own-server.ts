@@ -10,10 +10,10 @@ import type {
   UnfenceOptions,
 } from '../contract/engine.js';
 import type { CopyOrder, CopyResult } from '../contract/history-copy.js';
+import { faulty } from '../contract/faulty.js';
 import { askAgent, copyThroughAgent } from './agent-link/ask-agent.js';
 import type { AgentPlace, NoAnswer } from './agent-link/ask-agent.js';
 import type { Answer, Order } from './agent-link/messages.js';
-import { faulty } from './sql/prober.js';
 import type { Prober } from './sql/prober.js';
 
 export interface OwnServerOptions {

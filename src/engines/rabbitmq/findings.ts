@@ -1,3 +1,4 @@
+import { majorityOf } from '../../../sentinel/index.js';
 import type { Concern } from '../../../sentinel/index.js';
 import type { ClusterView, Queue } from './management.js';
 
@@ -77,7 +78,7 @@ function copiesOf({ queues, nodes }: ClusterView, pattern: RegExp): readonly Cop
     return {
       name: vhost === '/' ? name : `${vhost}/${name}`,
       whole: holders.filter((holder) => running.has(holder)),
-      needed: isClassic ? 1 : Math.floor(members.length / 2) + 1,
+      needed: isClassic ? 1 : majorityOf(members.length),
       hasLateMirror: slave_nodes.some((mirror) => !synchronised_slave_nodes.includes(mirror)),
     };
   });

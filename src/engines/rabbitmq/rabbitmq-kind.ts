@@ -1,3 +1,4 @@
+import { majorityOf } from '../../../sentinel/index.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
 import { RABBITMQ_KEYS, rabbitmqDefaults } from './keys.js';
@@ -13,7 +14,7 @@ export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
   isActiveActive: true,
   keys: RABBITMQ_KEYS,
   neededKeys: ['auth'],
-  leastWorking: (_values, servers) => Math.floor(servers / 2) + 1,
+  leastWorking: (_values, servers) => majorityOf(servers),
   open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
     const settings = engineKeys.rabbitmq ?? rabbitmqDefaults();
     const cluster: Cluster = { ...caller, auth, tls: prepareTls(tls, 'rabbitmq'), settings, servers, nodes: new Map() };

@@ -1,7 +1,8 @@
-import type { Fault, ProbeResult, ServerId } from '../../../../sentinel/index.js';
+import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
+import { faulty } from '../../contract/faulty.js';
 import { agentSays, hasReadOwnWal, isStreaming, readerOf } from './facts.js';
 import type { Reader } from './facts.js';
 import { knock, noDataReport } from './knock.js';
@@ -151,9 +152,4 @@ function resultOf(error: unknown): ProbeResult | null {
 /** The driver gives no code to this error. */
 function isWrongTls(error: unknown): ProbeResult | null {
   return reasonOf(error).includes('SSL') ? faulty('not-ready', reasonOf(error)) : null;
-}
-
-/** The server answers, but cannot be supervised. */
-export function faulty(fault: Fault, detail: string): ProbeResult {
-  return { kind: 'faulty', fault, detail: detail.slice(0, 500) };
 }
