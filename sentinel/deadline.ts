@@ -1,3 +1,4 @@
+import { isCalm } from './detection/probe.js';
 import { catchUpByMs } from './failover/handover.js';
 import { suspicionMs } from './state/detector.js';
 import { firstLeaseMs } from './members/pace.js';
@@ -7,9 +8,6 @@ import { TELL_LIMIT_MS } from './fencing/master-open.js';
 import { freeAtMs, leaseEndMs } from './lease/lease.js';
 import type { State } from './state/state.js';
 
-/** The longest time between two ticks, in ms. Work without a deadline of its own is done at least this often. */
-const LONGEST_MS = 250;
-
 /** The shortest time between two ticks, in ms. */
 const SHORTEST_MS = 2;
 
@@ -18,8 +16,8 @@ const SHORTEST_MS = 2;
  * with them.
  */
 export function nextDeadline(state: State): number {
-  // Half of the time that counts as a pause, so that a slightly late tick does not count as one.
-  let next = state.now + Math.min(LONGEST_MS, state.periods.tiltTriggerMs / 2);
+  const { tickMs, calmTickMs } = state.periods;
+  let next = state.now + (calmTickMs > tickMs && isCalm(state) ? calmTickMs : tickMs);
   const consider = (atMs: number): void => {
     if (atMs > state.now && atMs < next) next = atMs;
   };

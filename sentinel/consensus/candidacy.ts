@@ -45,9 +45,9 @@ const JITTER_MS = 40;
 /** Why this monitor should stand for election now; null when no election is needed, or it may not stand. */
 export function causeToLead(state: State): Cause | null {
   if (isStandingDown(state) || isResting(state)) return null;
-  if (isElectionOpen(state)) return null;
   const cause = causeToStand(state);
-  if (cause === null || !canLead(state) || leaseForbids(state, state.config.self) !== null) return null;
+  if (cause === null || isElectionOpen(state) || !canLead(state) || leaseForbids(state, state.config.self) !== null)
+    return null;
   return isEnough(state, (voter) => mayVote(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
 }
 
@@ -142,10 +142,11 @@ function isHalfChanged(state: State, { phase, next, master }: Table): boolean {
  * of a healthy master writes the same table in a new epoch before its lease ends.
  */
 function isOvertaken(state: State, table: Table): boolean {
-  if (table.phase !== 'stable' || keptMaster(state) === null || highestKnown(state) <= table.epoch) return false;
-  if (usableVoters(state).some((voter) => hasNewerTable(state, voter))) return false;
+  if (table.phase !== 'stable' || keptMaster(state) === null) return false;
   const isFading = leaseEndMs(state) - state.now < FADING_PART * (state.config.lease?.lengthMs ?? 0);
-  return isFading && presentMaster(state) !== null && !isUseless(state, table.master);
+  if (!isFading || highestKnown(state) <= table.epoch) return false;
+  if (usableVoters(state).some((voter) => hasNewerTable(state, voter))) return false;
+  return presentMaster(state) !== null && !isUseless(state, table.master);
 }
 
 /** Such a voter is about to tell its table, which may name another master. */

@@ -6,6 +6,7 @@ import { isLive, keeperOf, promiseLack, serversOf } from '../members/members.js'
 import type { Heartbeat } from '../model/message.js';
 import { checkMemory } from './memory.js';
 import { diskMs, echoesOf, lateMs, nextSeq, noteEcho, patienceMs } from '../members/pace.js';
+import { earlyMs } from '../detection/probe.js';
 import { isGivenUp, isUseless } from '../detection/reach.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, emit, send } from '../state/state.js';
@@ -15,7 +16,7 @@ import { obstacleHere } from '../fencing/write-stop.js';
 
 /** Sends this monitor's whole view to every peer when a heartbeat is due or something has changed. */
 export function maybeBeat(state: State): void {
-  if (!state.isHeartbeatDue && state.now < state.nextHeartbeatAtMs - state.periods.slackMs) return;
+  if (!state.isHeartbeatDue && state.now < state.nextHeartbeatAtMs - earlyMs(state, state.periods.heartbeatMs)) return;
   const isLeading = leadsEpoch(state) !== null && state.leadership.state !== 'leading';
   const periodMs = isLeading ? state.periods.busyHeartbeatMs : state.periods.heartbeatMs;
   state.isHeartbeatDue = false;

@@ -4,7 +4,7 @@ import type { ServerHealth, Standpoint } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import { maybeAdopt } from '../members/discovery.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isKeptHere, keeperOf, serversOf } from '../members/members.js';
+import { isKeptHere, keeperOf, serverKeptHere, serversOf } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
 import { firstLeaseMs, floorPeriodMs, usualMs } from '../members/pace.js';
 import { borneOut, hasLeft, furthest, lagBehind } from '../model/position.js';
@@ -67,8 +67,25 @@ function wantReport(state: State, health: ServerHealth): void {
  */
 function isDue(state: State, health: ServerHealth): boolean {
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'opening';
-  const slackMs = isExact ? 0 : state.periods.slackMs;
-  return state.now >= health.nextProbeAtMs - slackMs;
+  if (isExact) return state.now >= health.nextProbeAtMs;
+  const { slackMs, probeMs } = state.periods;
+  return state.now >= health.nextProbeAtMs - (isKeptHere(state, health.server) ? slackMs : earlyMs(state, probeMs));
+}
+
+/**
+ * How much earlier than planned a task with this period may run now. To wake up costs more than the task. So if the own server
+ * is probed seldom, all that is due before its next probe is done when it has answered.
+ */
+export function earlyMs(state: State, periodMs: number): number {
+  const { ownProbeMs, slackMs, tickMs } = state.periods;
+  const own = ownProbeMs > tickMs ? serverKeptHere(state) : null;
+  if (own === null || healthOf(state, own).answeredAtMs !== state.now || !isCalm(state)) return slackMs;
+  return Math.min(periodMs / 2, ownProbeMs - 2 * slackMs);
+}
+
+/** Whether no change is under way, and every server answers as the table says. */
+export function isCalm(state: State): boolean {
+  return isAtRest(state) && serversOf(state).every((server) => isWell(state, healthOf(state, server)));
 }
 
 function probe(state: State, health: ServerHealth): void {
@@ -90,11 +107,13 @@ const LIMITS_MS = { least: 300, most: 3000 };
 
 /** Whether a pulse is enough. While nothing changes, a full report is read only from time to time. */
 function isPulseEnough(state: State, health: ServerHealth): boolean {
-  if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isAsInTable(state, health))
-    return false;
-  if (health.evidence !== null || health.fault !== null || health.unansweredSinceMs !== null) return false;
-  if (health.loadingSinceMs !== null) return false;
+  if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isWell(state, health)) return false;
   return state.now - health.reportedAtMs < state.periods.reportMs - state.periods.slackMs;
+}
+
+function isWell(state: State, health: ServerHealth): boolean {
+  if (health.evidence !== null || health.fault !== null || health.unansweredSinceMs !== null) return false;
+  return health.loadingSinceMs === null && isAsInTable(state, health);
 }
 
 /** Whether the server reports what the table says: a master that takes writes, or a replica linked to the master. */

@@ -13,10 +13,17 @@ import { countViews, isWellReached, viewsOf } from './verdict.js';
  * better, and this one stays.
  */
 export function isGivenUp(state: State, master: ServerId): boolean {
-  if (countViews(state, master, isOutOfReach) < needed(state)) return false;
+  // This is asked several times in every step, and nearly always nobody misses the master.
+  if (!isMissed(state, master) || countViews(state, master, isOutOfReach) < needed(state)) return false;
   return serversOf(state).some(
     (server) => server !== master && mayReplace(state, server) && isWellReached(state, server),
   );
+}
+
+function isMissed(state: State, master: ServerId): boolean {
+  let isDown = healthOf(state, master).isDown;
+  state.peers.forEach(({ heartbeat }) => void (isDown ||= heartbeat?.views.some(isOutOfReach) === true));
+  return isDown;
 }
 
 /**
@@ -45,7 +52,7 @@ function mayReplace(state: State, server: ServerId): boolean {
  */
 export function isUseless(state: State, master: ServerId): boolean {
   if (isOutOfUse(healthOf(state, master)) || isGivenUp(state, master)) return true;
-  return !canLead(state) && relief(state) !== null;
+  return relief(state) !== null && !canLead(state);
 }
 
 /** A server that only refuses writes counts as reached: it lacks a lease. */

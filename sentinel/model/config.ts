@@ -112,6 +112,10 @@ export interface Periods {
   readonly regainMs: number;
   /** How much earlier than planned a regular task may run, so that it runs together with another one. */
   readonly slackMs: number;
+  /** The longest time between two ticks: work without a deadline of its own is done at least this often. */
+  readonly tickMs: number;
+  /** The same while all is well. If the own server is probed seldom, its probes are the only ticks then. */
+  readonly calmTickMs: number;
   /** Between two writes of the master's position to the disk. */
   readonly floorMs: number;
 }
@@ -121,9 +125,14 @@ export function periodsOf(config: CoreConfig): Periods {
   const probeMs = clamp(config.downAfterMs / 4, 50, 2000);
   const lengthMs = config.lease?.lengthMs ?? config.downAfterMs;
   const heartbeatMs = clamp(lengthMs / 4, 50, 2000);
+  const ownProbeMs = Math.max(100, probeMs / (config.ownProbes ?? 10));
+  const tiltTriggerMs = clamp(config.downAfterMs / 2, 250, 2000);
+  // Half of the time that counts as a pause, so that a slightly late tick does not count as one.
+  const tickMs = Math.min(250, tiltTriggerMs / 2);
+  const slackMs = 25;
   return {
     probeMs,
-    ownProbeMs: Math.max(100, probeMs / (config.ownProbes ?? 10)),
+    ownProbeMs,
     refusalGapMs: 100,
     reportMs: Math.max(probeMs, Math.min(1000, config.downAfterMs)),
     heartbeatMs,
@@ -136,11 +145,13 @@ export function periodsOf(config: CoreConfig): Periods {
     writeMs: 300,
     retryMs: 1000,
     graceMs: 500,
-    tiltTriggerMs: clamp(config.downAfterMs / 2, 250, 2000),
+    tiltTriggerMs,
     equaliseProbeMs: 4,
     fenceLeadMs: lengthMs / 5,
     regainMs: Math.min(lengthMs, Math.max(500, lengthMs / 10)),
-    slackMs: 25,
+    slackMs,
+    tickMs,
+    calmTickMs: clamp(ownProbeMs + slackMs, tickMs, Math.min(500, tiltTriggerMs / 2)),
     floorMs: 1000,
   };
 }

@@ -22,6 +22,35 @@ describe('the core', () => {
     }
   });
 
+  describe('with an own server that is probed seldom', () => {
+    /** Ticks only when the core asks for it. @returns how often it has asked in ten seconds */
+    function countTicks(lab: Lab): number {
+      let ticks = 0;
+      for (const untilMs = lab.now + 10_000; lab.now < untilMs; ticks++) {
+        tick(lab.state, deadline(lab.state));
+        lab.meet().answerLooks().answerLooks();
+      }
+      return ticks;
+    }
+    const settings = { downAfterMs: 5000, ownProbes: 3 };
+
+    it('wakes up only for the probes of that server, and does everything else then', () => {
+      const lab = Lab.well({ settings }).passWell(2000);
+      // This probe puts the third server out of step.
+      lab.pass(150).feed({ kind: 'connectionLost', server: S(7) });
+      lab.answerLooks().take();
+      expect(countTicks(lab)).to.be.within(24, 26);
+      expect(lab.wanted('probe').filter(({ server }) => server === S(7)).length).to.be.within(8, 9);
+      expect(lab.sent('heartbeat').length / 2).to.be.within(8, 9);
+    });
+
+    it('still ticks four times a second while a server is not as the table says', () => {
+      const lab = Lab.well({ settings }).passWell(2000);
+      lab.see(7, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } }));
+      expect(countTicks(lab)).to.be.at.least(40);
+    });
+  });
+
   it('returns a picture that later steps do not change', () => {
     const lab = Lab.well();
     const picture = inspect(lab.state);

@@ -7,13 +7,15 @@ import type { LastingTrouble } from './lasting-trouble.js';
 
 /** Gives these decisions random numbers of their own. */
 const HOME_SEED = 15_485_863;
+/** As for PostgreSQL. */
+const OWN_PROBES = 3;
 
 /** The same scenario, but only the monitor on a server's own host can change it. Leaders ask that monitor. */
 export function actedOnAtHome({ seed, monitors, servers, settings, faults, lastingTrouble }: Drawn): Changed {
   const random = createSeededRandom(seed + HOME_SEED);
   const size = { monitors, servers, lengthMs: settings.lease?.lengthMs ?? 1000, downAfterMs: 1000 };
   return {
-    settings: { ...settings, actsFrom: 'own-host' },
+    settings: { ...settings, actsFrom: 'own-host', ownProbes: OWN_PROBES },
     faults: random.chance(500) ? [...faults, ...outliveLeader(random, size)] : faults,
     lastingTrouble: lastingTrouble === null ? null : bearable(lastingTrouble, servers),
   };
