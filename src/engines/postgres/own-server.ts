@@ -26,6 +26,8 @@ export interface OwnServerOptions {
 
 /** How long the agent may take to tell its status, in ms. No probe waits for that. */
 const STATUS_LIMIT_MS = 3000;
+/** During a change the server is probed every few ms. An agent that has no problem is asked only this often, in ms. */
+const STATUS_GAP_MS = 200;
 
 /** The server on the monitor's own host. It is probed like the others, and changed by its agent. */
 export class OwnServer implements EngineServer {
@@ -35,6 +37,7 @@ export class OwnServer implements EngineServer {
   /** What the agent said last, if that makes the server unfit. */
   #fault: ProbeResult | null = null;
   #isAsking = false;
+  #askedAtMs = Number.NEGATIVE_INFINITY;
   #hasAnswered = false;
 
   constructor(options: OwnServerOptions) {
@@ -47,6 +50,7 @@ export class OwnServer implements EngineServer {
   tellAgent(): void {
     const { agent, group } = this.#options;
     this.#isAsking = true;
+    this.#askedAtMs = agent.timers.nowMs();
     void askAgent(agent, { kind: 'status', group: group() }, STATUS_LIMIT_MS).then((answer) => {
       this.#isAsking = false;
       this.#fault = faultIn(answer);
@@ -54,7 +58,8 @@ export class OwnServer implements EngineServer {
   }
 
   probe(limitMs: number): Promise<ProbeResult> {
-    if (!this.#isAsking) this.tellAgent();
+    const isDue = this.#fault !== null || this.#options.agent.timers.nowMs() - this.#askedAtMs >= STATUS_GAP_MS;
+    if (isDue && !this.#isAsking) this.tellAgent();
     return this.#probe('report', limitMs);
   }
 

@@ -5,6 +5,7 @@ import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import { openLocal, using } from '../../engines/postgres/host/local-session.js';
 import type { Site } from '../../engines/postgres/host/site.js';
+import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
 import { offsetOf } from '../../engines/postgres/sql/timeline.js';
 import { pause } from '../../platform/timers.js';
@@ -19,6 +20,8 @@ export interface Promotion {
   readonly sessions: Sessions;
   readonly gate: Gate;
   readonly running: PidFile;
+  /** What the server has said a moment ago. */
+  readonly facts: Facts;
   readonly servers: readonly ServerId[];
   /** Throws when the promotion is not wanted any more. */
   readonly demandWanted: () => void;
@@ -39,7 +42,7 @@ const END_READERS = `select count(pg_terminate_backend(pid)) from pg_stat_get_ac
  */
 export async function promoteStandby(promotion: Promotion): Promise<void> {
   const { site, sessions, gate, running, servers, demandWanted } = promotion;
-  while (await hasBacklog(sessions)) await pushReplay(promotion, 20);
+  for (let { facts } = promotion; hasBacklog(facts); facts = await sessions.facts()) await pushReplay(promotion, 20);
   demandWanted();
   // An earlier attempt may have taken too long. PostgreSQL is then still working on it, and has chosen its timeline.
   if (!wasPromoted(site, running))
@@ -88,8 +91,7 @@ export async function checkpoint(site: Site): Promise<void> {
   await using(openLocal(site), (session) => session.query('checkpoint'));
 }
 
-async function hasBacklog(sessions: Sessions): Promise<boolean> {
-  const { received, replayed, startup_wait: wait } = await sessions.facts();
+function hasBacklog({ received, replayed, startup_wait: wait }: Facts): boolean {
   const isIdle = /^Recovery(?:Retrieve|Pause|ApplyDelay)/.test(wait ?? '');
   return !isIdle && offsetOf(received ?? '0/0') - offsetOf(replayed ?? '0/0') > MOST_BACKLOG_BYTES;
 }

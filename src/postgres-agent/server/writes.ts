@@ -195,7 +195,8 @@ export class Writes {
     const running = demandWanted();
     if (followedBy(facts) !== null) throw new Error(`follows ${followedBy(facts)}`);
     this.#fenced = null;
-    if (facts.is_standby) await promoteStandby({ site, sessions, gate, running, servers: servers(), demandWanted });
+    if (facts.is_standby)
+      await promoteStandby({ site, sessions, gate, running, facts, servers: servers(), demandWanted });
     await startsAsStandby(site);
     demandWanted();
     if (!gate.isClosed) return;
