@@ -97,10 +97,12 @@ async function holdUpReplay({ hosts: [master, ...standbys] }: Cluster): Promise<
   await pause(timers, 1500);
 }
 
-const REST_MS = 20_000;
+/** In its first minute Node collects the garbage of the start once, which costs as much as 15 s of rest. */
+const SETTLE_MS = 60_000;
+const REST_MS = 30_000;
 
 async function measureRest({ pids }: Cluster): Promise<Figures> {
-  await pause(timers, 10_000);
+  await pause(timers, SETTLE_MS);
   const before = Object.entries(pids).map(([name, pid]) => ({ name, pid, ms: cpuMs(pid) }));
   await pause(timers, REST_MS);
   return Object.fromEntries(
