@@ -1,11 +1,9 @@
-import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { waitFor } from '../kit/wait-for.js';
 import { initDatabase, useAgentGroups } from './kit/agent-group.js';
 import type { AgentHost } from './kit/agent-host.js';
-
-const SLOW_CLONE = { pg_basebackup: 'set -- --no-sync "$@"; test -e fast || set -- --max-rate=1M "$@"' };
 
 describe('the agent and the data directory', () => {
   const groupOf = useAgentGroups();
@@ -66,30 +64,5 @@ describe('the agent and the data directory', () => {
     empty(master);
     expect(await master.ask({ kind: 'fence' })).to.deep.equal({ kind: 'done' });
     expect(await insert().finally(() => session.close())).to.not.equal('acknowledged');
-  });
-
-  it('clones again after the agent was killed in the middle of a clone', async () => {
-    const group = groupOf({ before: SLOW_CLONE });
-    const master = await group.startMaster("insert into public.keys values ('old')");
-    const standby = await group.beginClone(group.hosts[1], master);
-    await waitFor('the first files', () => existsSync(inWorkDir(standby, 'clone/backup_label')));
-    await standby.killAgent();
-    expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
-    writeFileSync(inWorkDir(standby, 'fast'), '');
-    await group.beginClone(standby, master);
-    await standby.answers();
-    expect(await standby.has('old')).to.equal(true);
-  });
-
-  it('does not let a clone that is not whole acknowledge commits', async () => {
-    const group = groupOf({ before: SLOW_CLONE, postgres: { acknowledgements: 1 } });
-    const master = await group.startMaster();
-    const standby = await group.beginClone(group.hosts[1], master);
-    const streams = () =>
-      master.files.sql("select application_name from pg_stat_replication where state = 'streaming'");
-    await waitFor('the stream of the clone', async () => (await streams()).length > 0);
-    // PostgreSQL knows its synchronous standbys only by this name.
-    expect(await streams()).to.not.deep.include({ application_name: standby.id });
-    writeFileSync(inWorkDir(standby, 'fast'), '');
   });
 });

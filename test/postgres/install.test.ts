@@ -8,6 +8,7 @@ const GUIDE = 'docs/guide/postgresql.md';
 const HOOK_LIMIT_MS = 900_000;
 const SETTLE_LIMIT_MS = 90_000;
 const DATA = '/var/lib/postgresql/15/main';
+const TABLESPACE = '/srv/fast';
 const PID = `$(head -1 ${DATA}/postmaster.pid)`;
 const ANY_MASTER = 'host=10.0.0.5,10.0.0.6,10.0.0.7 target_session_attrs=read-write';
 const COUNT = "select count(*) from orders where item like 'item %'";
@@ -118,6 +119,30 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     await host.run(`find ${DATA} -mindepth 1 -delete`);
     await settle();
     expect(await sql(`host=${host.address}`, COUNT)).to.equal('100000');
+  });
+
+  it('go on with a clone after a power cut, also in a tablespace', async () => {
+    const first = await master();
+    const host = site.host(first.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    for (const each of site.hosts) await each.run(`install -d -o postgres -g postgres ${TABLESPACE}`);
+    await first.run(`cd / && runuser -u postgres -- psql -v ON_ERROR_STOP=1 app <<END
+      create tablespace fast owner app location '${TABLESPACE}';
+      set role app;
+      create table large tablespace fast as select n, repeat(md5(n::text), 30) as text from generate_series(1, 60000) as n;
+      vacuum freeze large;\nEND`);
+    await first.run('tc qdisc add dev eth0 root tbf rate 80mbit burst 256kb latency 20ms');
+    await host.run(`systemctl stop postgresql@15-main && find ${TABLESPACE} ${DATA} -mindepth 1 -delete
+      until test $(du -sm ${TABLESPACE} | cut -f1) -gt 30; do sleep 0.1; done; sync`);
+    await host.cutPower();
+    await first.run('tc qdisc del dev eth0 root');
+    await settle();
+    const sum = 'select sum(hashtext(n || text)) from large';
+    expect(await sql(`host=${host.address}`, sum)).to.equal(await sql(ANY_MASTER, sum));
+    const [, reused] = /reusedBytes\D+(\d+)/.exec(await host.run('journalctl -b -u quorate-postgres -o cat')) ?? [];
+    expect(Number(reused)).to.be.above(25_000_000);
+    expect(await host.run(`readlink ${DATA}/pg_tblspc/*`)).to.equal(`${TABLESPACE}\n`);
+    await sql(ANY_MASTER, 'drop table large');
+    await sql(ANY_MASTER, 'drop tablespace fast');
   });
 
   it('serve clients by a list of hosts, by a virtual address, and through PgBouncer without an error in a move', async () => {

@@ -1,20 +1,14 @@
 import { existsSync } from 'node:fs';
 import { cp, readdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { ServerId } from '../../../sentinel/index.js';
 import { contentOf, readOrEmpty, systemIdOf } from '../../engines/postgres/host/data-directory.js';
-import { slotOf } from '../../engines/postgres/host/site.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { conninfoTo, flush, linkTo, replaceFile, setOffline, startsAsStandby } from '../server/files.js';
+import { cloneDir, discardClone, releaseTablespaces } from '../clone/clone-directory.js';
+import { fetchClone, sourceOf } from '../clone/fetch-clone.js';
+import type { Transfer } from '../clone/fetch-clone.js';
+import { flush, linkTo, replaceFile, setOffline, startsAsStandby } from '../server/files.js';
 import { killAll } from '../server/processes.js';
 import { runProgram } from '../server/run-program.js';
-import type { ProgramOptions } from '../server/run-program.js';
-
-/** A copy of the data of a master to this host. The server here is down. */
-export interface Transfer extends ProgramOptions {
-  readonly site: Site;
-  readonly master: ServerId;
-}
 
 /** While this file exists, the data are half rewound or given up, and the server must not run. */
 export function unusableMarker({ workDir }: Site): string {
@@ -78,18 +72,17 @@ export async function rewind(transfer: Transfer): Promise<void> {
 /** Copies everything beside the data directory. Only a copy that is whole takes its place. */
 export async function clone(transfer: Transfer, hadData: boolean): Promise<void> {
   const { site } = transfer;
-  const copy = { ...site, dataDir: join(site.workDir, 'clone') };
-  const old = join(site.workDir, 'old');
+  const copy = { ...site, dataDir: cloneDir(site) };
+  const old = oldDir(site);
   const wasEmpty = contentOf(site) === 'nothing';
   await endLeftPrograms(site);
-  await rm(copy.dataDir, { recursive: true, force: true });
   if (!wasEmpty && !existsSync(unusableMarker(site))) await saveOwnFiles(site);
-  const options = ['--progress', '--checkpoint=fast', '--no-manifest', '--no-password', '--slot', slotOf(site.server)];
-  await runProgram(site, ['pg_basebackup', ...options, '-D', copy.dataDir, '-d', sourceOf(transfer)], transfer);
+  await fetchClone(transfer);
   await makeStandby(transfer, copy);
   if (!wasEmpty) await rm(old, { recursive: true, force: true });
   demandReplaceable(site, hadData);
   await replaceFile(adoptionFile(site), systemIdOf(copy));
+  await releaseTablespaces(site);
   if (!wasEmpty) await rename(site.dataDir, old);
   // This fails if somebody has put files there meanwhile.
   else if (existsSync(site.dataDir)) await rmdir(site.dataDir);
@@ -99,15 +92,21 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
   await rm(old, { recursive: true, force: true });
 }
 
-/** Under the name of its server, a clone that is not whole yet would count as a synchronous standby. */
-function sourceOf({ site, master }: Transfer): string {
-  return `${conninfoTo(site, master)} application_name=quorate-copy`;
+/** Removes what an interrupted clone has left. Only for a server that works with the data that it has. */
+export async function removeLeftovers(site: Site): Promise<void> {
+  await discardClone(site);
+  await rm(oldDir(site), { recursive: true, force: true });
 }
 
-/** Both programs bring the master's own settings along, and the lock of its socket if that is among its data. */
+function oldDir({ workDir }: Site): string {
+  return join(workDir, 'old');
+}
+
+/** A copy brings the master's own settings along, and the lock of its socket if that is among its data. */
 async function makeStandby({ site, master }: Transfer, target: Site): Promise<void> {
   const saved = savedFiles(site);
   for (const name of await readdir(saved).catch(() => [])) {
+    await rm(join(target.dataDir, name), { force: true });
     await cp(join(saved, name), join(target.dataDir, name), { verbatimSymlinks: true });
     await flush(join(target.dataDir, name));
   }

@@ -8,10 +8,10 @@ import { firstValue, reasonOf } from '../../engines/postgres/sql/session.js';
 import type { Log } from '../../platform/log.js';
 import { oneByOne } from '../../platform/one-by-one.js';
 import { pause } from '../../platform/timers.js';
+import type { Transfer } from '../clone/fetch-clone.js';
 import type { Postmaster } from '../server/postmaster.js';
 import { readControl } from '../server/run-program.js';
-import { clone, demandReplaceable, giveUpData, isAdopted, isUnusable, rewind } from './copy-data.js';
-import type { Transfer } from './copy-data.js';
+import { clone, demandReplaceable, giveUpData, isAdopted, isUnusable, removeLeftovers, rewind } from './copy-data.js';
 import { Placeholder } from './placeholder.js';
 import { fitSettings } from '../server/launch.js';
 
@@ -88,6 +88,11 @@ export class Rejoin {
     });
   }
 
+  /** The server works, so a clone that was interrupted will not go on. This frees its room. */
+  tidy(): Promise<void> {
+    return this.#job === null ? this.#inTurn(() => removeLeftovers(this.#options.site)) : Promise.resolve();
+  }
+
   close(): void {
     this.#job?.control.abort();
     this.#placeholder.close();
@@ -97,7 +102,7 @@ export class Rejoin {
     const { site, log, postmaster } = this.#options;
     const { master } = job.copy;
     const onPercent = (percent: number): void => void (job.copy = { ...job.copy, percent });
-    const transfer = { site, master, signal: job.control.signal, onPercent };
+    const transfer = { site, log, master, signal: job.control.signal, onPercent };
     const hadData = isAdopted(site);
     await postmaster.stop();
     this.#placeholder.open();
@@ -135,7 +140,7 @@ export class Rejoin {
 /** Rejects when the master does not answer. */
 async function awaitCheckpoint({ site, master, signal }: Transfer): Promise<void> {
   for (;;) {
-    signal?.throwIfAborted();
+    signal.throwIfAborted();
     const isWritten = await askServer(site, master, async (session) => {
       const { line } = await readerOf(session).place();
       const written = firstValue(

@@ -91,6 +91,8 @@ export class Chores {
         return postmaster.restart();
       });
     }
+    if (!facts.is_standby || isStreaming(facts))
+      void rejoin.tidy().catch((err: unknown) => log.warn({ err }, 'an old clone cannot be removed'));
     this.problem = isNew ? await this.#whyUnreachable(pending) : null;
     this.#prepared = { key, atMs: site.timers.nowMs() };
   }

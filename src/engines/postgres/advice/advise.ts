@@ -58,7 +58,7 @@ export async function adviseOn({ settings: group, server, limitMs, timers }: Adv
   }
 }
 
-const PROGRAMS = ['postgres', 'pg_ctl', 'pg_basebackup', 'pg_rewind', 'pg_controldata', 'pg_waldump'];
+const PROGRAMS = ['postgres', 'initdb', 'pg_ctl', 'pg_basebackup', 'pg_rewind', 'pg_controldata', 'pg_waldump'];
 
 function ofFiles(site: Site, uid: number): readonly Advice[] {
   const { dataDir, owner, settings } = site;

@@ -1,6 +1,6 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import * as z from 'zod/mini';
-import { identifier, literal } from '../sql/session.js';
+import { firstValue, identifier, literal } from '../sql/session.js';
 import type { Login, Session } from '../sql/session.js';
 
 /** What `pg_rewind` reads with, and what `ts check config` compares. */
@@ -11,6 +11,11 @@ const FUNCTIONS = [
   'pg_read_binary_file(text, bigint, bigint, boolean)',
   'pg_hba_file_rules()',
 ];
+/** What a clone needs to go on where it was. They have other names before version 15. */
+const BACKUP_FUNCTIONS = {
+  old: ['pg_start_backup(text, boolean, boolean)', 'pg_stop_backup(boolean, boolean)'],
+  present: ['pg_backup_start(text, boolean)', 'pg_backup_stop(boolean)'],
+};
 /** The password of a role without this comment is the operator's business. */
 const COMMENT = 'made by Quorate';
 
@@ -18,7 +23,9 @@ const shape = z.nullable(z.object({ is_ours: z.boolean(), has_rights: z.boolean(
 
 /** The statements that the role of the group still needs; empty when it is complete. It is no superuser. */
 export async function missingRole(session: Session, { user, password }: Login): Promise<readonly string[]> {
-  const rights = FUNCTIONS.map((name) => `has_function_privilege(oid, '${name}', 'execute')`).join(' and ');
+  const isOld = Number(firstValue(await session.query('show server_version_num'))) < 150_000;
+  const functions = [...FUNCTIONS, ...BACKUP_FUNCTIONS[isOld ? 'old' : 'present']];
+  const rights = functions.map((name) => `has_function_privilege(oid, '${name}', 'execute')`).join(' and ');
   const found = await session.json(
     `select json_build_object('verifier', coalesce(rolpassword, ''),
        'is_ours', coalesce(shobj_description(oid, 'pg_authid') = '${COMMENT}', false),
@@ -32,16 +39,16 @@ export async function missingRole(session: Session, { user, password }: Login): 
   return [
     ...(found === null ? [`create role ${role}`, `comment on role ${role} is '${COMMENT}'`] : []),
     ...(hasPassword ? [] : [`alter role ${role} password '${verifierOf(password, randomBytes(16))}'`]),
-    ...(found?.has_rights === true ? [] : grantsFor(role)),
+    ...(found?.has_rights === true ? [] : grantsFor(role, functions)),
   ];
 }
 
-function grantsFor(role: string): readonly string[] {
+function grantsFor(role: string, functions: readonly string[]): readonly string[] {
   return [
     `alter role ${role} login replication`,
     `grant pg_monitor to ${role}`,
     `grant connect on database postgres to ${role}`,
-    `grant execute on function ${FUNCTIONS.join(', ')} to ${role}`,
+    `grant execute on function ${functions.join(', ')} to ${role}`,
     `create schema if not exists quorate authorization ${role}`,
   ];
 }

@@ -1,5 +1,5 @@
 import { Socket } from 'node:net';
-import type { ClientConfig } from 'pg';
+import type { Client as PgClient, ClientConfig } from 'pg';
 import type * as z from 'zod/mini';
 import type { Address } from '../../../endpoint/host-port.js';
 import { oneByOne } from '../../../platform/one-by-one.js';
@@ -16,6 +16,8 @@ export interface Session {
   query(sql: string): Promise<readonly Row[]>;
   /** Runs a query whose only value is JSON of this shape. */
   json<T>(sql: string, shape: z.ZodMiniType<T>): Promise<T>;
+  /** Runs `COPY ... TO STDOUT`, and gives all that it has sent. */
+  copyOut(sql: string): Promise<Buffer>;
   isOpen(): boolean;
   /** Queries that are under way are rejected. */
   close(): void;
@@ -87,9 +89,19 @@ export function openSession(options: SessionOptions): Session {
     ready,
     query,
     json: async (sql, shape) => shape.parse(JSON.parse(firstValue(await query(sql)) ?? 'null')),
+    copyOut: (sql) => inTurn(async () => copyOut(await connecting, sql)),
     isOpen: () => isOpen,
     close,
   };
+}
+
+async function copyOut(client: PgClient, sql: string): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  // The driver uses the memory of a chunk again.
+  const keep = ({ chunk }: { chunk: Buffer }): void => void chunks.push(Buffer.from(chunk));
+  client.connection.on('copyData', keep);
+  await client.query(sql).finally(() => client.connection.off('copyData', keep));
+  return Buffer.concat(chunks);
 }
 
 function configOf(options: SessionOptions, socket: Socket): ClientConfig & { replication?: string } {
