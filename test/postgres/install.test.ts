@@ -13,11 +13,21 @@ const PID = `$(head -1 ${DATA}/postmaster.pid)`;
 const ANY_MASTER = 'host=10.0.0.5,10.0.0.6,10.0.0.7 target_session_attrs=read-write';
 const COUNT = "select count(*) from orders where item like 'item %'";
 
-/** The rows of the guide's table: what `start` is, and in which unit the server then runs. */
+/** The rows of the guide's table: what `start` is, in which unit the server then runs, and how its log is read. */
 const STARTS = [
-  { address: '10.0.0.5', start: "[pg_ctlcluster, '15', main, start]", unit: 'postgresql@15-main' },
-  { address: '10.0.0.6', start: '[/usr/local/sbin/start-postgres]', unit: 'quorate-postgres' },
-  { address: '10.0.0.7', start: null, unit: 'quorate-postgres' },
+  {
+    address: '10.0.0.5',
+    start: "[pg_ctlcluster, '15', main, start]",
+    unit: 'postgresql@15-main',
+    log: 'cat /var/log/postgresql/*.log',
+  },
+  {
+    address: '10.0.0.6',
+    start: '[/usr/local/sbin/start-postgres]',
+    unit: 'quorate-postgres',
+    log: 'journalctl -b -u quorate-postgres -o cat',
+  },
+  { address: '10.0.0.7', start: null, unit: 'quorate-postgres', log: `cat ${DATA}.quorate/server.log` },
 ];
 /** It stays in the foreground, unlike the other commands. */
 const OWN_COMMAND = `#!/bin/sh
@@ -74,7 +84,9 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   it('replace a master that is killed, and take it back as a standby', async () => {
     await site.follow(`${GUIDE}#The first failover`);
     expect((await master()).address).to.not.equal('10.0.0.6');
-    expect(await site.host('10.0.0.6').run('systemctl is-active postgresql@15-main')).to.equal('active\n');
+    // Debian's start command looks only now and then whether the server answers.
+    const unit = () => site.host('10.0.0.6').attempt('systemctl is-active postgresql@15-main');
+    await waitFor('the unit of the server', async () => (await unit()).output === 'active\n');
   });
 
   it('keep the rows that only an old master has, and rewind it', async () => {
@@ -175,7 +187,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect(await sql(ANY_MASTER, "select count(*) from orders where item = 'last'")).to.equal('1');
   });
 
-  for (const { address, start, unit } of STARTS) {
+  for (const { address, start, unit, log } of STARTS) {
     it(`start a server by ${start ?? 'pg_ctl'}: after a crash, after a move, and at a boot`, async () => {
       const host = site.host(address);
       await host.run(`echo '${OWN_COMMAND}' > /usr/local/sbin/start-postgres && chmod +x /usr/local/sbin/start-postgres
@@ -195,6 +207,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
       await host.reboot();
       await settle();
       expect(await host.run(`cat /proc/${PID}/cgroup`)).to.include(`/${unit}.service`);
+      expect(await host.run(`${log} | grep 'database system was' | tail -1`)).to.include('was shut down');
     });
   }
 
