@@ -13,6 +13,7 @@ import { flush, historyFile, reserveTimelines } from './files.js';
 import type { Gate } from './gate.js';
 import { signal } from './processes.js';
 import type { Sessions } from './sessions.js';
+import { removeUnloggedContent } from './unlogged.js';
 
 /** What a promotion needs. */
 export interface Promotion {
@@ -45,8 +46,10 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
   for (let { facts } = promotion; hasBacklog(facts); facts = await sessions.facts()) await pushReplay(promotion, 20);
   demandWanted();
   // An earlier attempt may have taken too long. PostgreSQL is then still working on it, and has chosen its timeline.
-  if (!wasPromoted(site, running))
+  if (!wasPromoted(site, running)) {
+    removeUnloggedContent(site);
     writeFileSync(markerOf(site), [running.identity, ...reserveTimelines(site, servers)].join(' '));
+  }
   await gate.closeOnDisk();
   demandWanted();
   await sessions.quick().query('select pg_promote(false)');
