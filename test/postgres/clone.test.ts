@@ -1,7 +1,19 @@
-import { chownSync, existsSync, mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  statSync,
+  statfsSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { waitFor } from '../kit/wait-for.js';
+import { requireLab } from '../lab/hosts/permission.js';
+import { runTool } from '../lab/hosts/system-tool.js';
 import { useAgentGroups } from './kit/agent-group.js';
 import type { AgentGroup } from './kit/agent-group.js';
 import type { AgentHost } from './kit/agent-host.js';
@@ -119,6 +131,57 @@ describe('a clone of PostgreSQL', () => {
     await group.beginClone(standby, master);
     await expectSameData(master, standby);
     expect(standby.agentLog()).to.include('permission denied for function pg_stat_file');
+  });
+
+  it('begins again if the master has a loop of links', async () => {
+    const [master, standby] = await groupOf().startPair();
+    await standby.close();
+    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    symlinkSync('.', join(master.files.dataDir, 'pg_twophase', 'loop'));
+    await standby.startAgent();
+    await standby.ask({ kind: 'follow', master: master.id, mayDiscard: false });
+    await standby.answers();
+    expect(standby.agentLog()).to.include('the clone cannot use the data on this host');
+  });
+
+  it('can be promoted although an index of an unlogged table was being built meanwhile', async () => {
+    const group = groupOf();
+    const master = await group.startMaster(`create unlogged table public.cache as select 1 as n;
+      create function public.late(int) returns int immutable language sql as 'select $1 from pg_advisory_xact_lock(1)'`);
+    const holder = master.connect();
+    await holder.query('select pg_advisory_lock(1)');
+    const building = master.files.sql('create index on public.cache (public.late(n))');
+    const standby = await group.beginClone(group.hosts[1], master);
+    await standby.answers().finally(() => holder.close());
+    await building;
+    await master.write('last');
+    await waitFor('the last row', () => standby.has('last'));
+    await master.close();
+    for (const kind of ['promote', 'unfence'] as const)
+      expect(await standby.ask({ kind })).to.deep.equal({ kind: 'done' });
+    expect(await standby.write('next')).to.equal(true);
+  });
+
+  it('does not keep a disk full that is too small, says what is missing, and goes on when there is room', async function () {
+    requireLab(this);
+    const group = groupOf();
+    const [, standby] = group.hosts;
+    const { home } = standby.files;
+    runTool('cp', ['-a', home, `${home}.copy`]);
+    runTool('mount', ['-t', 'tmpfs', '-o', 'size=50m', 'tmpfs', home]);
+    try {
+      runTool('cp', ['-aT', `${home}.copy`, home]);
+      const master = await group.startMaster(TABLES);
+      await group.beginClone(standby, master);
+      await waitFor('the advice', () => /lacks [\d.]+ M\w+: make room/.test(standby.agentLog()));
+      const { bavail, bsize } = statfsSync(home);
+      expect(bavail * bsize).to.be.above(45 * MB);
+      runTool('mount', ['-o', 'remount,size=300m', home]);
+      await expectSameData(master, standby);
+    } finally {
+      await standby.close();
+      runTool('umount', ['--lazy', home]);
+    }
   });
 
   it('is removed if it is not needed any more', async () => {

@@ -47,6 +47,36 @@ describe('the agent and the data directory', () => {
     expect(await standby.files.sql('select 1 as one')).to.deep.equal([{ one: '1' }]);
   });
 
+  it('leaves a standby of another cluster as it is, and says so', async () => {
+    const group = groupOf();
+    const master = await group.startMaster();
+    const [, stranger, standby] = group.hosts;
+    await initDatabase(stranger);
+    writeFileSync(stranger.files.hbaFile, 'local all,replication all peer\n');
+    await stranger.files.start();
+    await standby.files.run([
+      'pg_basebackup',
+      '-R',
+      '-c',
+      'fast',
+      '-h',
+      stranger.files.home,
+      '-D',
+      standby.files.dataDir,
+    ]);
+    await standby.files.start();
+    const settings = () =>
+      [join(standby.files.dataDir, 'postgresql.auto.conf'), standby.files.hbaFile].map((file) =>
+        readFileSync(file, 'utf8'),
+      );
+    const before = settings();
+    await standby.startAgent();
+    await waitFor('the problem', async () => (await problemOf(standby)).includes('another system identifier'));
+    expect(await standby.ask({ kind: 'follow', master: master.id, mayDiscard: true })).to.include({ kind: 'failed' });
+    expect(settings()).to.deep.equal(before);
+    expect(await standby.files.sql('select status from pg_stat_wal_receiver')).to.deep.equal([{ status: 'streaming' }]);
+  });
+
   it('starts a backup of the master as a standby, although it lacks standby.signal', async () => {
     const [, standby] = await groupOf().startPair();
     await standby.close();

@@ -144,7 +144,8 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
       vacuum freeze large;\nEND`);
     await first.run('tc qdisc add dev eth0 root tbf rate 80mbit burst 256kb latency 20ms');
     await host.run(`systemctl stop postgresql@15-main && find ${TABLESPACE} ${DATA} -mindepth 1 -delete
-      until test $(du -sm ${TABLESPACE} | cut -f1) -gt 30; do sleep 0.1; done; sync`);
+      until test $(du -sm ${TABLESPACE} | cut -f1) -gt 30; do sleep 0.1; done
+      echo mine > ${TABLESPACE}/notes.txt; sync`);
     await host.cutPower();
     await first.run('tc qdisc del dev eth0 root');
     await settle();
@@ -153,6 +154,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     const [, reused] = /reusedBytes\D+(\d+)/.exec(await host.run('journalctl -b -u quorate-postgres -o cat')) ?? [];
     expect(Number(reused)).to.be.above(25_000_000);
     expect(await host.run(`readlink ${DATA}/pg_tblspc/*`)).to.equal(`${TABLESPACE}\n`);
+    expect(await host.run(`cat ${TABLESPACE}/notes.txt`)).to.equal('mine\n');
     await sql(ANY_MASTER, 'drop table large');
     await sql(ANY_MASTER, 'drop tablespace fast');
   });

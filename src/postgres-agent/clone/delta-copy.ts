@@ -1,9 +1,11 @@
 import { constants } from 'node:fs';
-import { chmod, lstat, mkdir, open, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, open, readdir, rm, statfs, symlink, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { contentOf } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { segmentName } from '../../engines/postgres/sql/timeline.js';
+import { sizeText } from '../../values/measure-text.js';
 import type { Backup, BackupSource, Entry } from './backup-source.js';
 import { cloneDir } from './clone-directory.js';
 import type { Tablespaces } from './clone-directory.js';
@@ -22,6 +24,9 @@ export interface Amounts {
   reusedBytes: number;
 }
 
+/** The master has written WAL faster than it was copied. */
+export class WalRemoved extends Error {}
+
 interface File {
   readonly path: string;
   readonly size: number;
@@ -30,6 +35,8 @@ interface File {
 const PIECE_BYTES = 1024 * 1024;
 /** The WAL is fetched this often, before the master removes it, in ms. */
 const WAL_MS = 1000;
+/** Room for so many files of WAL must be left. */
+const SPARE_SEGMENTS = 4;
 
 /** What the manual of PostgreSQL leaves out of a base backup: the content of these directories, and these names. */
 const EMPTY_DIRECTORY = /^pg_(?:wal|replslot|dynshmem|notify|serial|snapshots|stat_tmp|subtrans)$/;
@@ -58,6 +65,7 @@ export class DeltaCopy {
   async run(): Promise<Amounts> {
     const { site, source, backup, onPercent } = this.#options;
     const files = await this.#matchDirectory('.');
+    await this.#demandRoom(files);
     await mkdir(join(this.#root, 'pg_wal', 'archive_status'));
     const totalBytes = files.reduce((sum, { size }) => sum + size, 0);
     const amounts = { fetchedBytes: 0, reusedBytes: 0 };
@@ -79,8 +87,12 @@ export class DeltaCopy {
   /** Makes the master's directories, and removes what it does not have. @returns its files */
   async #matchDirectory(path: string): Promise<readonly File[]> {
     const { backup, tablespaces } = this.#options;
-    const [own, location] = [join(this.#root, path), tablespaces.get(path)];
-    await (location === undefined ? mkdir(own, { recursive: true }) : symlink(location, own));
+    const [own, tablespace] = [join(this.#root, path), tablespaces.get(path)];
+    if (tablespace !== undefined) {
+      await symlink(dirname(tablespace), own);
+      return this.#matchDirectory(join(path, basename(tablespace)));
+    }
+    await mkdir(own, { recursive: true });
     await chmod(own, backup.mode);
     const entries = new Map((await this.#entriesOf(path)).map((entry) => [entry.name, entry]));
     for (const name of await readdir(own)) {
@@ -95,14 +107,24 @@ export class DeltaCopy {
   }
 
   async #entriesOf(path: string): Promise<readonly Entry[]> {
-    const { source, backup, tablespaces } = this.#options;
+    const { source, tablespaces } = this.#options;
     if (EMPTY_DIRECTORY.test(path)) return [];
-    const entries = await source.list(path);
     // The replay of the WAL makes a tablespace that has come since the backup began.
-    if (path === 'pg_tblspc') return entries.filter(({ name }) => tablespaces.has(join(path, name)));
-    // Servers of other versions may use the same location.
-    if (tablespaces.has(path)) return entries.filter(({ name }) => name.startsWith(`PG_${backup.majorVersion}_`));
-    return entries.filter(({ name }) => !LEFT_OUT.test(name));
+    const isCopied = (name: string) =>
+      path === 'pg_tblspc' ? tablespaces.has(join(path, name)) : !LEFT_OUT.test(name);
+    return (await source.list(path)).filter(({ name }) => isCopied(name));
+  }
+
+  /** A full disk would also keep the old data from starting, and the monitor from saving its votes. */
+  async #demandRoom(files: readonly File[]): Promise<void> {
+    const { site, backup } = this.#options;
+    let neededBytes = SPARE_SEGMENTS * backup.segmentBytes;
+    for (const { path, size } of files.filter((file) => !file.path.startsWith('pg_tblspc/')))
+      neededBytes += size - ((await lstat(join(this.#root, path)).catch(() => null))?.size ?? 0);
+    const { bavail, bsize } = await statfs(this.#root);
+    if (neededBytes <= bavail * bsize) return;
+    const orEmpty = contentOf(site) === 'nothing' ? '' : `, or empty ${site.dataDir} if you do not need its data`;
+    throw new Error(`the disk of ${site.workDir} lacks ${sizeText(neededBytes - bavail * bsize)}: make room${orEmpty}`);
   }
 
   /** Tells of each piece. If the file grows, shrinks or vanishes meanwhile, the WAL has that change, too. */
@@ -144,7 +166,7 @@ export class DeltaCopy {
   async #copyWalFile(name: string, size: number): Promise<void> {
     let copiedBytes = 0;
     for await (const { bytes } of this.#copyFile({ path: join('pg_wal', name), size })) copiedBytes += bytes;
-    if (copiedBytes < size) throw new Error(`the master has removed its WAL file ${name} too early`);
+    if (copiedBytes < size) throw new WalRemoved(`the master has removed its WAL file ${name} too early`);
     // The master sends it to the archive.
     await writeFile(join(this.#root, 'pg_wal', 'archive_status', `${name}.done`), '');
   }

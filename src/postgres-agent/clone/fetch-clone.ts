@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../endpoint/host-port.js';
 import { contentOf } from '../../engines/postgres/host/data-directory.js';
@@ -12,7 +13,7 @@ import { conninfoTo } from '../server/files.js';
 import { runProgram } from '../server/run-program.js';
 import { BackupSource } from './backup-source.js';
 import { claimTablespaces, cloneDir, discardClone } from './clone-directory.js';
-import { DeltaCopy } from './delta-copy.js';
+import { DeltaCopy, WalRemoved } from './delta-copy.js';
 import type { Amounts } from './delta-copy.js';
 
 /** A copy of the data of a master to this host. The server here is down. */
@@ -27,8 +28,10 @@ export interface Transfer {
 /** Under the name of its server, a clone that is not whole yet would count as a synchronous standby. */
 const COPY_NAME = 'quorate-copy';
 
-/** The classes of SQLSTATE that another attempt does not mend: a missing right, and a file name in another encoding. */
-const LASTING_ERROR = /^(?:42|22)\w{3}$/;
+/** SQLSTATEs that another attempt does not mend: a missing right, a file name in another encoding, a loop of links. */
+const LASTING_ERROR = /^(?:42...|22...|XX000)$/;
+/** `pg_basebackup` keeps up with more WAL, because it has a connection for that alone. */
+const MOST_TRIES = 3;
 
 /** How the programs of PostgreSQL connect to the master for a copy. */
 export function sourceOf({ site, master }: Transfer): string {
@@ -40,15 +43,33 @@ export function sourceOf({ site, master }: Transfer): string {
  * from nothing. So if this host has old data, or a part of a clone, only the differences are fetched.
  */
 export async function fetchClone(transfer: Transfer): Promise<void> {
-  const { site, log, master } = transfer;
-  if (!existsSync(cloneDir(site)) && contentOf(site) === 'nothing') return fetchAll(transfer);
+  const { site } = transfer;
   try {
-    log.info({ master, ...(await fetchDifferences(transfer)) }, 'the clone has used the data on this host');
+    const hasFiles = existsSync(cloneDir(site)) || contentOf(site) !== 'nothing';
+    if (!hasFiles || !(await tryDifferences(transfer))) await fetchAll(transfer);
   } catch (error) {
-    if (!LASTING_ERROR.test(codeOf(error))) throw error;
-    log.warn({ master, reason: reasonOf(error) }, 'the clone cannot use the data on this host');
+    if (!/no space left on device|quota exceeded/i.test(reasonOf(error))) throw error;
     await discardClone(site);
-    await fetchAll(transfer);
+    // With this directory the next attempt counts the room first, and does not fill the disk again.
+    await mkdir(cloneDir(site));
+    throw error;
+  }
+}
+
+/** False if this way does not work with this master. The clone directory is gone then. */
+async function tryDifferences(transfer: Transfer): Promise<boolean> {
+  const { site, log, master } = transfer;
+  for (let tries = 1; ; tries += 1) {
+    try {
+      log.info({ master, ...(await fetchDifferences(transfer)) }, 'the clone has used the data on this host');
+      return true;
+    } catch (error) {
+      if (error instanceof WalRemoved && tries < MOST_TRIES) continue;
+      if (!(error instanceof WalRemoved || LASTING_ERROR.test(codeOf(error)))) throw error;
+      log.warn({ master, reason: reasonOf(error) }, 'the clone cannot use the data on this host');
+      await discardClone(site);
+      return false;
+    }
   }
 }
 

@@ -94,6 +94,8 @@ export async function clone(transfer: Transfer, hadData: boolean): Promise<void>
 
 /** Removes what an interrupted clone has left. Only for a server that works with the data that it has. */
 export async function removeLeftovers(site: Site): Promise<void> {
+  // The operator may have other plans for the tablespaces by now.
+  await releaseTablespaces(site);
   await discardClone(site);
   await rm(oldDir(site), { recursive: true, force: true });
 }

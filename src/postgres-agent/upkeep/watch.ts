@@ -2,7 +2,7 @@ import { isDiskFull } from '../../engines/postgres/host/data-directory.js';
 import { STANDBY_SILENCE_MS } from '../../engines/postgres/settings/keys.js';
 import { agentName } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
-import { literal, reasonOf } from '../../engines/postgres/sql/session.js';
+import { codeOf, literal, reasonOf } from '../../engines/postgres/sql/session.js';
 import type { Session } from '../../engines/postgres/sql/session.js';
 import { within } from '../../platform/limit.js';
 import { isAdopted } from '../rejoin/copy-data.js';
@@ -80,7 +80,7 @@ export class Watch {
       await this.#tendGate(facts);
       await this.tell();
     } catch (error) {
-      const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+      const code = codeOf(error);
       this.loginFailure = code.startsWith('28') || code === '3D000' ? reasonOf(error) : null;
     } finally {
       this.#isAsking = false;

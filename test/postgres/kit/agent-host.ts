@@ -164,7 +164,7 @@ function idOf(address: string): ServerId {
 }
 
 function wrapPrograms(dir: string, before: Readonly<Record<string, string>>): string {
-  const real = findPostgres();
+  const real = process.env['POSTGRES_BIN'] ?? findPostgres();
   mkdirSync(dir);
   for (const name of readdirSync(real)) {
     const script = `#!/bin/sh\n${before[name]}\nexec ${join(real, name)} "$@"\n`;

@@ -116,6 +116,9 @@ function configOf(options: SessionOptions, socket: Socket): ClientConfig & { rep
     application_name: name,
     ssl: tls === null ? false : { ...pem, host, rejectUnauthorized: tls.isVerified },
     stream: () => socket,
+    // A query may take long, and the server may forget the connection meanwhile.
+    keepAlive: true,
+    keepAliveInitialDelayMillis: 5000,
     types: { getTypeParser: () => (value: string) => value },
     ...(settings === null ? {} : { options: `${SETTINGS} ${settings}` }),
     ...(options.isReplication === true ? { replication: 'database' } : {}),
