@@ -1,9 +1,10 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { Socket } from 'node:net';
 import v8 from 'node:v8';
 
-const LOOK_MS = 1000;
-/** A process that works for more than this part of the time is busy. */
-const BUSY_PART = 0.05;
+const REQUEST = 'http.server.request.start';
+/** In one second. */
+const MANY_REQUESTS = 50;
 
 /** Sets up the JavaScript engine for a monitor: a small heap, and long times without work. */
 export function tuneV8() {
@@ -14,7 +15,7 @@ export function tuneV8() {
   v8.setFlagsFromString('--no-parallel-scavenge');
   // The code of a failover runs seldom, and then there is no time to compile it again.
   v8.setFlagsFromString('--no-flush-bytecode');
-  optimiseWhileBusy();
+  optimiseLate();
   shareSocketShapes();
 }
 
@@ -27,19 +28,20 @@ function shareSocketShapes() {
 }
 
 /**
- * An idle monitor runs little code, a few times a second. To optimise this code costs more time than it saves. So the
- * optimising compiler works only while the process is busy, as with load balancers, live pages or a flood. Newer versions of
- * V8 optimise later by themselves.
+ * An idle monitor runs little code, ten times a second. To optimise this code costs more time than it saves, and a request
+ * now and then does not change that. But many load balancers and live pages ask often: then code is optimised as usual. Newer
+ * versions of V8 optimise later by themselves, and do not have this option.
  */
-function optimiseWhileBusy() {
+function optimiseLate() {
   if (Number.parseInt(process.versions.node, 10) >= 24) return;
-  let [before, wasBusy] = [performance.eventLoopUtilization(), false];
-  v8.setFlagsFromString('--no-turbofan');
-  const look = () => {
-    const now = performance.eventLoopUtilization();
-    const isBusy = performance.eventLoopUtilization(now, before).utilization > BUSY_PART;
-    if (isBusy !== wasBusy) v8.setFlagsFromString(isBusy ? '--turbofan' : '--no-turbofan');
-    [before, wasBusy] = [now, isBusy];
+  v8.setFlagsFromString('--interrupt-budget=3000000');
+  let [requests, sinceMs] = [0, 0];
+  const count = () => {
+    if (performance.now() - sinceMs > 1000) [requests, sinceMs] = [0, performance.now()];
+    if (++requests < MANY_REQUESTS) return;
+    unsubscribe(REQUEST, count);
+    // The default of Node 20.
+    v8.setFlagsFromString('--interrupt-budget=67584');
   };
-  setInterval(look, LOOK_MS).unref();
+  subscribe(REQUEST, count);
 }
