@@ -14,7 +14,7 @@ Random faults, one after the other, on real servers with clients on all sides. S
 every write. Exit code 1: two masters took writes, or a write is lost that a master with a majority had acknowledged.
 
   --engine E    redis (default), or postgres: half of the time asynchronous, half synchronous
-  --minutes N   how long (default 10, at most 600)
+  --minutes N   how long (default 10, with postgres 30; at most 600)
   --seed N      repeats a sequence of faults
 `;
 
@@ -23,12 +23,12 @@ export function readSoakOptions(args: readonly string[], anySeed: number): SoakO
     args: [...args],
     options: {
       engine: { type: 'string', default: 'redis' },
-      minutes: { type: 'string', default: '10' },
+      minutes: { type: 'string' },
       seed: { type: 'string', default: String(anySeed) },
       help: { type: 'boolean', default: false },
     },
   });
-  const minutes = Number(values.minutes);
+  const minutes = Number(values.minutes ?? (values.engine === 'postgres' ? 30 : 10));
   if (!(minutes > 0 && minutes <= 600)) throw new Error(`--minutes ${values.minutes} is not within 0 and 600`);
   const seed = Number(values.seed);
   if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is not a whole number`);
