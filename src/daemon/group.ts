@@ -100,6 +100,8 @@ class RunningGroup implements Group {
   #writing: Promise<void> = Promise.resolve();
   readonly #servers = new Map<ServerId, EngineServer>();
   readonly #probeMs = new Map<ServerId, number | null>();
+  /** The actions on servers that are under way. */
+  readonly #actions = new Set<Promise<ActionResult>>();
   readonly #inputs: Input[] = [];
   #isStepping = false;
   #isClosed = false;
@@ -260,7 +262,7 @@ class RunningGroup implements Group {
   #carryOut(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
     const { config, fencer, lostAndFound, timers } = this.#options;
     fencer?.require(leastReplicas(this.#state));
-    return actOnServer(effect, {
+    const acting = actOnServer(effect, {
       server: this.#reach(effect.server),
       others: () => [...this.#servers.values()].filter(({ server }) => server !== effect.server),
       floor: this.#state.record.floor,
@@ -271,14 +273,19 @@ class RunningGroup implements Group {
       fenceLimitMs: config.actionLimitMs,
       onHistoryProgress: (percent) => this.feed({ kind: 'historyProgress', server: effect.server, percent }),
     });
+    this.#actions.add(acting);
+    return acting.finally(() => this.#actions.delete(acting));
   }
 
-  /** A probe that is still under way ends with the connection; the core does not need its result. */
+  /**
+   * A probe that is still under way ends with the connection; the core does not need its result. Actions end first: a fence
+   * would take the end of its connection for a server that hangs, and kill it.
+   */
   #detach(server: ServerId): void {
     const attached = this.#servers.get(server);
     this.#servers.delete(server);
     this.#probeMs.delete(server);
-    if (attached !== undefined) void attached.close();
+    if (attached !== undefined) void Promise.allSettled(this.#actions).then(() => attached.close());
   }
 
   #reach(server: ServerId): EngineServer {

@@ -44,7 +44,8 @@ describe('the members of a group', () => {
     for (const n of [4, 5]) {
       await site.startServer(n);
       await start(n, n === 4 ? [1, 2, 3, 4] : [1, 2, 3, 4, 5]);
-      expect(await site.ts(1, 'add', 'host', site.address(n))).to.include({ code: 0 });
+      const added = await site.ts(1, 'add', 'host', site.address(n));
+      expect(added.code, added.stderr).to.equal(0);
     }
     await waitForLeast(2);
     for (const n of [5, 4]) expect(await site.ts(1, 'remove', 'host', site.address(n))).to.include({ code: 0 });
