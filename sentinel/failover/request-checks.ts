@@ -52,6 +52,10 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
 export function weighRequests(state: State): void {
   for (const [id, request] of state.requests) {
     if (request.weighedSinceMs === null || state.now < request.weighedSinceMs) continue;
+    if (isOvertaken(state, request)) {
+      answer(state, id, request.from, settled(state, request.change) ?? { kind: 'otherLeader' });
+      continue;
+    }
     if (isTooEarlyToStand(state) || isBeingFenced(state)) continue;
     if (!isSeenSince(state, request.weighedSinceMs)) continue;
     const { change } = request;
@@ -77,6 +81,12 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
     busy(state, change) ??
     impossible(state, change)
   );
+}
+
+/** Whether the master has changed since the request, and its new keeper has the lease. Only that monitor can lead now. */
+function isOvertaken(state: State, { sinceMs }: PendingRequest): boolean {
+  const refusal = leaseForbids(state, state.config.self);
+  return state.reignSinceMs > sinceMs && refusal?.kind === 'leasePromised' && refusal.keeper === coordinatorOf(state);
 }
 
 /** Whether an election could not be won yet. A lost one spends an epoch, and may cost the master its lease. */

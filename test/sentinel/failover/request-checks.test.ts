@@ -159,6 +159,20 @@ describe('an operator’s request', () => {
     expect(lab.answer()?.text).to.include('mend the network between the two, or ask another monitor');
   });
 
+  it('that still waits is refused as soon as the keeper of a new master has the lease', () => {
+    const lab = Lab.well({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 } } });
+    lab
+      .passWell(1200)
+      .ask({ kind: 'add', monitor: M(8), server: S(8), before: null })
+      .passWell(100);
+    const table = tableOf({ epoch: E(2), version: 3, master: S(6) });
+    lab.hear(6, { kind: 'table', table });
+    expect(lab.answer()).to.equal(undefined);
+    const version = { epoch: E(2), version: 3 };
+    lab.hear(6, beatOf({ promised: E(2), version, master: S(6), lease: { lengthMs: 1000 } }));
+    expect(lab.answer()).to.include({ code: 'E_BUSY' });
+  });
+
   it('an answer to an unknown request is ignored', () => {
     const lab = well().hear(6, { kind: 'asked', id: 'x', outcome: { kind: 'late' } });
     expect(lab.wanted('answer')).to.have.length(0);
