@@ -11,6 +11,9 @@ import { healthOf } from '../state/server-health.js';
 /** Time between two attempts to keep a history, in ms. */
 export const HISTORY_RETRY_MS = 10_000;
 
+/** After a network failure the link to a monitor can come back this much later than its server, in ms. */
+const KEEPER_WAIT_MS = 3000;
+
 /**
  * Whether the server may hold writes that the master lacks. A server that is a master may, until the opposite is
  * proven. A replica has only copied from a master, so it counts only if it is known to be ahead.
@@ -31,8 +34,17 @@ export function mayFollow(state: State, server: ServerId, master: ServerId): boo
   if (known?.state === 'failed' && state.now - known.sinceMs < HISTORY_RETRY_MS) return false;
   if (!isComparable(state, server, master)) return false;
   if (isProvenPrefix(state, server, report, master)) return true;
-  begin(state, server, report, master);
+  if (!isKeeperAwaited(state, server, report)) begin(state, server, report, master);
   return false;
+}
+
+/**
+ * Two monitors that do not hear each other would both keep the history. So the keeper gets time to come back, unless the
+ * server still takes writes.
+ */
+function isKeeperAwaited(state: State, server: ServerId, { isFenced }: ServerReport): boolean {
+  const sinceMs = state.corrections.get(server)?.sinceMs ?? state.now;
+  return isFenced === true && !isKeptHere(state, server) && state.now - sinceMs < KEEPER_WAIT_MS;
 }
 
 /** Whether the writes that only this server has are kept, or given up. */

@@ -99,17 +99,22 @@ describe('keeping the history of a returning server', () => {
     expect([...lab.wanted('keepHistory'), ...lab.wanted('follow')]).to.deep.equal([]);
   });
 
-  it('the keeper of the master keeps the history when the keeper of the server is absent', () => {
+  it('the keeper of the master keeps the history of a fenced server only when its keeper stays absent', () => {
     const lab = comeback(returned(at(1017)), 5);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
-    for (let n = 0; n < 20; n++) {
-      lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
-      lab
-        .hear(7, { ...beatOf(lab) })
-        .see(5, MASTER)
-        .see(6, returned(at(1017)))
-        .pass(50);
-    }
+    const passWithoutKeeper = (ms: number): void => {
+      for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+        lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
+        lab
+          .hear(7, { ...beatOf(lab) })
+          .see(5, MASTER)
+          .see(6, returned(at(1017)))
+          .pass(50);
+      }
+    };
+    passWithoutKeeper(2500);
+    expect([...lab.wanted('keepHistory'), ...lab.wanted('follow')]).to.deep.equal([]);
+    passWithoutKeeper(1000);
     expect(lab.wanted('keepHistory')).to.have.length(1);
   });
 
