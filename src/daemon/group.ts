@@ -277,10 +277,7 @@ class RunningGroup implements Group {
     return acting.finally(() => this.#actions.delete(acting));
   }
 
-  /**
-   * A probe that is still under way ends with the connection; the core does not need its result. Actions end first: a fence
-   * would take the end of its connection for a server that hangs, and kill it.
-   */
+  /** Actions end first: a fence would take the end of its connection for a server that hangs, and kill it. */
   #detach(server: ServerId): void {
     const attached = this.#servers.get(server);
     this.#servers.delete(server);
