@@ -40,7 +40,7 @@ import { healthOf } from './state/server-health.js';
 import { announce } from './state/state.js';
 import type { State } from './state/state.js';
 import { maybeTilt } from './tilt.js';
-import { judgeAll, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
+import { judgeAll, onConnectionLost, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
 import { announceLasting } from './show/lasting-events.js';
 import { EMPTY_RECORD } from './model/record.js';
 import { isImpossible } from './consensus/epoch-check.js';
@@ -203,7 +203,7 @@ function onInput(state: State, input: Input): void {
     case 'persistFailed':
       return onPersistFailed(state, input.reason);
     case 'connectionLost':
-      return probeSoon(state, input.server);
+      return onConnectionLost(state, input.server);
     case 'drained':
       state.isDrained = input.isDrained;
       state.isHeartbeatDue = true;

@@ -51,6 +51,12 @@ export function probeSoon(state: State, server: ServerId): void {
   if (health !== undefined) wantReport(state, health);
 }
 
+/** A lost connection is the first sign that a server has ended. In a planned move the old master may end on purpose. */
+export function onConnectionLost(state: State, server: ServerId): void {
+  const { table } = state.record;
+  if (table?.phase !== 'handover' || table.master !== server) probeSoon(state, server);
+}
+
 /** Makes the next probe of every server ask for a report. */
 export function wantReports(state: State): void {
   for (const health of state.serverHealth.values()) health.isReportWanted = true;

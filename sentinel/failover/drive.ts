@@ -4,12 +4,13 @@ import type { Campaigning, Leadership, Looking, Underway } from '../state/leader
 import { isBeingWon, isVoid, tally } from '../consensus/election.js';
 import { fire } from './transitions.js';
 import type { LeadershipEvent } from './transitions.js';
-import { TELL_LIMIT_MS, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
+import { TELL_LIMIT_MS, isKeeperOpening, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
 import { catchUpByMs, isEqual, isNear, maybeMark } from './handover.js';
 import { isKeeperGone } from '../lease/unguarded.js';
 import { isMember, isPresent, keeperOf, serversOf } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
 import { isBeingStored, isStoredByMajority } from '../consensus/table-write.js';
+import type { ServerId } from '../model/ids.js';
 import type { RefusedVote } from '../model/outcome.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
@@ -93,7 +94,7 @@ function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | 
   if (leadership.state === 'equalising' && isEqual(state, marked)) return { kind: 'equal' };
   // If the master has come back empty, the replicas keep their data only for a moment.
   if (state.isOdown) return { kind: 'failed', setback: { kind: 'masterLost' } };
-  hurryProbe(state, marked);
+  if (marked.task.kind === 'handover') hurry(state, [marked.task.former, marked.task.target]);
   return null;
 }
 
@@ -101,10 +102,12 @@ function whileOpening(state: State, leadership: Underway): LeadershipEvent | nul
   if (isMasterOpen(state)) return { kind: 'open' };
   if (isLeftFenced(state)) return { kind: 'unkept' };
   if (state.now - leadership.sinceMs >= TELL_LIMIT_MS && !isKeeperMissed(state)) return { kind: 'late' };
-  for (const server of serversOf(state)) {
-    const health = healthOf(state, server);
-    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + state.periods.equaliseProbeMs);
-  }
+  // Until the keeper has opened the master, probes would only take time from it.
+  if (!isKeeperOpening(state))
+    hurry(
+      state,
+      serversOf(state).filter((server) => !healthOf(state, server).isDown),
+    );
   return null;
 }
 
@@ -136,10 +139,9 @@ function recordingMs(state: State, { task }: Underway): number {
   return 3 * writeMs(state) + boundMs;
 }
 
-/** While a handover waits, both servers are probed again as soon as they have answered. */
-function hurryProbe(state: State, { task }: Underway): void {
-  if (task.kind !== 'handover') return;
-  for (const server of [task.former, task.target]) {
+/** The servers are probed again as soon as they have answered. */
+function hurry(state: State, servers: readonly ServerId[]): void {
+  for (const server of servers) {
     const health = healthOf(state, server);
     health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + state.periods.equaliseProbeMs);
   }

@@ -184,8 +184,10 @@ export const TRANSITIONS: readonly Transition[] = [
 export function fire(state: State, event: LeadershipEvent): Transition | null {
   const found = TRANSITIONS.find((each) => each.from === state.leadership.state && each.on === event.kind);
   if (found === undefined) return null;
+  const wasUnderway = 'task' in state.leadership;
   state.leadership = found.act(state, state.leadership, event);
-  state.isHeartbeatDue = true;
+  // From one step of a change to the next, peers would learn nothing new.
+  if (!wasUnderway || !('task' in state.leadership)) state.isHeartbeatDue = true;
   return found;
 }
 

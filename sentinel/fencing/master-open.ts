@@ -14,8 +14,14 @@ export function isMasterOpen(state: State): boolean {
   if (table === null || state.config.lease === null) return true;
   const keeper = keeperOf(state, table.master);
   if (keeper === null || !isPresent(state, keeper)) return saysMaster(state, table.master, { isFenced: false });
-  const isOpen = keeper === state.config.self ? state.guard.state === 'open' : isOpenBy(state, keeper, table);
-  return isOpen && hasReplicas(state, table);
+  return isOpenBy(state, keeper, table) && hasReplicas(state, table);
+}
+
+/** Whether the keeper of the master is present, and is still to open it. */
+export function isKeeperOpening(state: State): boolean {
+  const { table } = state.record;
+  const keeper = table === null ? null : keeperOf(state, table.master);
+  return table !== null && keeper !== null && isPresent(state, keeper) && !isOpenBy(state, keeper, table);
 }
 
 /** Whether the master refuses writes and has no keeper that could open it under a lease. */
@@ -44,6 +50,7 @@ export function maybeTellSwitch(state: State): void {
 }
 
 function isOpenBy(state: State, keeper: MonitorId, table: Table): boolean {
+  if (keeper === state.config.self) return state.guard.state === 'open';
   const beat = state.peers.get(keeper)?.heartbeat;
   return beat !== undefined && beat !== null && beat.heldMs !== null && compareTables(beat.version, table) === 0;
 }
