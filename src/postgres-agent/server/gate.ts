@@ -7,7 +7,7 @@ import { AGENT_NAME } from '../../engines/postgres/sql/facts.js';
 import { firstValue, literal } from '../../engines/postgres/sql/session.js';
 import { pause } from '../../platform/timers.js';
 import { flush } from './files.js';
-import { SERVER_PROGRAMS, processesIn, signal, titleOf } from './processes.js';
+import { SERVER_PROGRAMS, processesIn, signal, titleOf, worksIn } from './processes.js';
 import type { Sessions } from './sessions.js';
 
 export interface GateOptions {
@@ -101,10 +101,11 @@ export class Gate {
     let awaited: readonly number[] | null = null;
     while (awaited === null || awaited.length > 0) {
       if (awaited !== null) await pause(timers, 1 + (timers.nowMs() - beganAtMs) / 20);
-      const running: readonly number[] = processesIn(dataDir, SERVER_PROGRAMS).filter(
-        (pid) => awaited?.includes(pid) !== false,
-      );
-      const known = await this.#endSessions(running, ending(timers.nowMs() - beganAtMs));
+      const running: readonly number[] =
+        awaited?.filter((pid) => worksIn(pid, dataDir, SERVER_PROGRAMS)) ?? processesIn(dataDir, SERVER_PROGRAMS);
+      const condition = ending(timers.nowMs() - beganAtMs);
+      if (running.length === 0) return;
+      const known = await this.#endSessions(running, condition);
       const unknown = running.filter((pid) => !known.has(pid) && isLoggingIn(pid, this.#options.site));
       for (const pid of unknown) signal(pid, 'SIGTERM');
       awaited = [...unknown, ...running.filter((pid) => known.get(pid) === true)];

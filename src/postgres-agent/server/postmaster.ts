@@ -150,14 +150,11 @@ export class Postmaster {
     const { site, log } = this.#options;
     const untilMs = site.timers.nowMs() + SHUTDOWN_LIMIT_MS;
     log.info({ server: site.server }, 'stopping the server');
-    for (
-      let told = 0, waitMs = 1;
-      this.running() !== null || this.#launches > 0;
-      waitMs = Math.min(100, 1.05 * waitMs)
-    ) {
+    for (let told = 0, waitMs = 2; ; waitMs = Math.min(100, 1.03 * waitMs)) {
+      const running = this.running();
+      if (running === null && this.#launches === 0) return;
       if (site.timers.nowMs() > untilMs) return this.kill();
-      const pid = this.running()?.pid ?? told;
-      if (pid !== told) signal((told = pid), 'SIGINT');
+      if (running !== null && running.pid !== told) signal((told = running.pid), 'SIGINT');
       await pause(site.timers, waitMs);
     }
   }
