@@ -73,15 +73,21 @@ export function createRespServer(options: RespServerOptions): RespServer {
   const context = createContext(options, () => portOf(servers[0]) ?? options.port);
   const admit = createAdmission(options, context);
   let stopListening = (): void => undefined;
-  let cancelSweep: Cancel = () => undefined;
+  let cancelSweep: Cancel | null = null;
+  // Without clients the monitor does not wake up for this.
   const sweep = (): void => {
-    for (const client of context.clients.all()) client.checkPatience(context.nowMs());
-    cancelSweep = timers.after(SWEEP_MS, sweep);
+    const clients = context.clients.all();
+    for (const client of clients) client.checkPatience(context.nowMs());
+    cancelSweep = clients.length === 0 ? null : timers.after(SWEEP_MS, sweep);
+  };
+  const arrive = (socket: Socket): void => {
+    admit(socket);
+    cancelSweep ??= timers.after(SWEEP_MS, sweep);
   };
 
   for (const server of servers) {
     server.on('connection', (socket) =>
-      options.tls === undefined ? admit(socket) : options.tls.accept(socket, admit),
+      options.tls === undefined ? arrive(socket) : options.tls.accept(socket, arrive),
     );
   }
   return {
@@ -94,11 +100,10 @@ export function createRespServer(options: RespServerOptions): RespServer {
         server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
       }
       stopListening = supervisor.listen((group, announcement) => tell(context, group, announcement));
-      sweep();
     },
     async close() {
       stopListening();
-      cancelSweep();
+      cancelSweep?.();
       for (const server of servers) server.close();
       await context.clients.closeAll();
     },
