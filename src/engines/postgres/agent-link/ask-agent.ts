@@ -1,5 +1,6 @@
 import { connect } from 'node:net';
-import type { Timers } from '../../../platform/timers.js';
+import type { Socket } from 'node:net';
+import type { Cancel, Timers } from '../../../platform/timers.js';
 import type { CopyOrder, CopyResult, CopySink } from '../../contract/history-copy.js';
 import { codeOf, reasonOf } from '../sql/session.js';
 import { linesOf } from './lines.js';
@@ -19,30 +20,65 @@ export interface NoAnswer {
 }
 
 /** Sends one order on a connection of its own. The agent gives up an order whose connection ends. Never rejects. */
-export async function askAgent(agent: AgentPlace, order: Order, limitMs: number): Promise<Answer | NoAnswer> {
-  for await (const answer of answersTo(agent, order, limitMs)) return answer;
-  return GONE;
+export function askAgent(agent: AgentPlace, order: Order, limitMs: number): Promise<Answer | NoAnswer> {
+  const socket = send(agent, order, limitMs);
+  const cancel = limit(agent, socket, limitMs);
+  const line = new Promise<string | null>((resolve, reject) => {
+    let text = '';
+    socket.on('data', (piece: string) => {
+      text += piece;
+      if (text.endsWith('\n')) resolve(text);
+      else if (text.length > MOST_ANSWER_CHARS) reject(new Error('a line is too long'));
+    });
+    socket.on('error', reject).on('close', () => resolve(null));
+  });
+  return line
+    .then((text) => (text === null ? GONE : answerIn(text)))
+    .catch(noAnswer)
+    .finally(() => {
+      cancel();
+      socket.destroy();
+    });
 }
 
+const MOST_ANSWER_CHARS = 65_536;
 const GONE: NoAnswer = { kind: 'absent', reason: 'lost its agent quorate-postgres in the middle of an action' };
 
-/** The limit is for each line. */
-async function* answersTo(agent: AgentPlace, order: Order, limitMs: number): AsyncGenerator<Answer | NoAnswer> {
-  const socket = connect(agent.socket);
-  const late = new Error(`gave no answer within ${Math.round(limitMs)} ms`);
-  const wait = () => agent.timers.after(limitMs, () => socket.destroy(late));
+class Late extends Error {}
+
+function send(agent: AgentPlace, order: Order, limitMs: number): Socket {
+  const socket = connect(agent.socket).setEncoding('utf8');
   const sentAtMs = hostNowMs();
   socket.write(`${JSON.stringify({ order, sentAtMs, untilMs: sentAtMs + limitMs })}\n`);
-  let cancel = wait();
+  return socket;
+}
+
+function limit({ timers }: AgentPlace, socket: Socket, limitMs: number): Cancel {
+  return timers.after(limitMs, () => socket.destroy(new Late(`gave no answer within ${Math.round(limitMs)} ms`)));
+}
+
+function answerIn(line: string): Answer {
+  return answerShape.parse(JSON.parse(line));
+}
+
+function noAnswer(error: unknown): NoAnswer {
+  if (error instanceof Late) return { kind: 'late', reason: error.message };
+  const reason = `has no agent (${codeOf(error) || reasonOf(error)}): start quorate-postgres on its host`;
+  return { kind: 'absent', reason };
+}
+
+/** For an order with many answers. The limit is for each of them. */
+async function* answersTo(agent: AgentPlace, order: Order, limitMs: number): AsyncGenerator<Answer | NoAnswer> {
+  const socket = send(agent, order, limitMs);
+  let cancel = limit(agent, socket, limitMs);
   try {
     for await (const line of linesOf(socket)) {
       cancel();
-      yield answerShape.parse(JSON.parse(line));
-      cancel = wait();
+      yield answerIn(line);
+      cancel = limit(agent, socket, limitMs);
     }
   } catch (error) {
-    const reason = `has no agent (${codeOf(error) || reasonOf(error)}): start quorate-postgres on its host`;
-    yield error === late ? { kind: 'late', reason: late.message } : { kind: 'absent', reason };
+    yield noAnswer(error);
   } finally {
     cancel();
     socket.destroy();

@@ -4,22 +4,30 @@ import type { CopyProgress, ServerId, ServerReport } from '../../../../sentinel/
 import { readAddress } from '../../../endpoint/host-port.js';
 import type { Address } from '../../../endpoint/host-port.js';
 
+/** A connection that is ended at once. */
+export interface Knock {
+  /** What the other side has said. */
+  readonly said: Promise<string>;
+  /** Makes `said` reject. */
+  giveUp(): void;
+}
+
 /**
- * Opens a connection and ends it at once. A postmaster that works closes it without a word, and logs nothing. This finds a
- * postmaster that hangs, and a port that is closed, while old sessions still answer.
- * @returns what the other side has said
+ * A postmaster that works closes such a connection without a word, and logs nothing. This finds a postmaster that hangs,
+ * and a port that is closed, while old sessions still answer.
  */
-export function knock(address: Address, signal: AbortSignal): Promise<string> {
-  return new Promise((resolve, reject) => {
-    let said = '';
-    const socket = connect({ ...address, signal }, () => socket.end());
+export function knock(address: Address): Knock {
+  const socket = connect(address, () => socket.end());
+  const said = new Promise<string>((resolve, reject) => {
+    let text = '';
     socket.on('data', (piece: Buffer) => {
-      said += piece.toString('latin1');
-      if (said.length > 1000) socket.destroy();
+      text += piece.toString('latin1');
+      if (text.length > 1000) socket.destroy();
     });
     socket.on('error', reject);
-    socket.on('close', () => resolve(said));
+    socket.on('close', () => resolve(text));
   });
+  return { said, giveUp: () => void socket.destroy(new Error('the knock was given up')) };
 }
 
 /** A copy that is under way. */

@@ -6,6 +6,7 @@ import { faulty } from '../../contract/faulty.js';
 import { agentSays, hasReadOwnWal, isStreaming, readerOf } from './facts.js';
 import type { Reader } from './facts.js';
 import { knock, noDataReport } from './knock.js';
+import type { Knock } from './knock.js';
 import { reportOf } from './report.js';
 import { codeOf, openSession, reasonOf } from './session.js';
 import type { Login, Session } from './session.js';
@@ -35,7 +36,8 @@ const TRIES = 3;
 /** Probes one server over the network. Here `refused` only says that its port refuses: its processes may still commit. */
 export class Prober {
   readonly #options: ProberOptions;
-  readonly #closing = new AbortController();
+  readonly #knocks = new Set<Knock>();
+  #isClosed = false;
   #link: Link | null = null;
   #knockedAtMs = Number.NEGATIVE_INFINITY;
   #linkedAtMs: number | null = null;
@@ -56,12 +58,13 @@ export class Prober {
   }
 
   close(): void {
-    this.#closing.abort();
+    this.#isClosed = true;
+    for (const knocking of this.#knocks) knocking.giveUp();
     this.#drop();
   }
 
   async #try(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
-    for (let tries = 0; tries < TRIES && !attempt.isOver && !this.#closing.signal.aborted; tries += 1) {
+    for (let tries = 0; tries < TRIES && !attempt.isOver && !this.#isClosed; tries += 1) {
       try {
         return await this.#ask(depth, attempt);
       } catch (error) {
@@ -85,20 +88,15 @@ export class Prober {
     }
     const link = (this.#link ??= this.#connect());
     if (depth === 'report' || !link.hasReported) return this.#report(link);
-    await link.session.query('select');
+    await link.session.ping();
     return { kind: 'alive' };
   }
 
-  async #knock(attempt: Attempt): Promise<string> {
-    const knocking = new AbortController();
-    const abort = (): void => knocking.abort();
+  #knock(attempt: Attempt): Promise<string> {
+    const knocking = knock(splitAddress(this.#options.server));
     attempt.knocking = knocking;
-    this.#closing.signal.addEventListener('abort', abort);
-    try {
-      return await knock(splitAddress(this.#options.server), knocking.signal);
-    } finally {
-      this.#closing.signal.removeEventListener('abort', abort);
-    }
+    this.#knocks.add(knocking);
+    return knocking.said.finally(() => this.#knocks.delete(knocking));
   }
 
   #connect(): Link {
@@ -121,7 +119,7 @@ export class Prober {
 
   #giveUp(attempt: Attempt): void {
     attempt.isOver = true;
-    attempt.knocking?.abort();
+    attempt.knocking?.giveUp();
     this.#drop();
   }
 
@@ -135,7 +133,7 @@ export class Prober {
 interface Attempt {
   readonly limitMs: number;
   isOver: boolean;
-  knocking: AbortController | null;
+  knocking: Knock | null;
 }
 
 /** Null when the connection has ended: another try shows why. */
@@ -144,7 +142,7 @@ function resultOf(error: unknown): ProbeResult | null {
   if (code === 'ECONNREFUSED') return { kind: 'refused' };
   if (code === '57P03') return { kind: 'loading' };
   if (code === '28P01') return faulty('wrong-password', reasonOf(error));
-  if (['', 'ECONNRESET', 'EPIPE', 'ABORT_ERR', '57P01', '57P02'].includes(code)) return isWrongTls(error);
+  if (['', 'ECONNRESET', 'EPIPE', '57P01', '57P02'].includes(code)) return isWrongTls(error);
   if (error instanceof Error && 'syscall' in error) return { kind: 'silent' };
   return faulty(['28000', '42501'].includes(code) ? 'no-permission' : 'not-ready', reasonOf(error));
 }

@@ -1,5 +1,5 @@
 import { Socket } from 'node:net';
-import type { Client as PgClient, ClientConfig } from 'pg';
+import type { Client as PgClient, ClientConfig, Connection } from 'pg';
 import type * as z from 'zod/mini';
 import type { Address } from '../../../endpoint/host-port.js';
 import { oneByOne } from '../../../platform/one-by-one.js';
@@ -16,6 +16,8 @@ export interface Session {
   query(sql: string): Promise<readonly Row[]>;
   /** Runs a query whose only value is JSON of this shape. */
   json<T>(sql: string, shape: z.ZodMiniType<T>): Promise<T>;
+  /** Resolves when the process of this session has answered. It runs no statement, so the server logs and counts none. */
+  ping(): Promise<void>;
   /** Runs `COPY ... TO STDOUT`, and gives all that it has sent. */
   copyOut(sql: string): Promise<Buffer>;
   isOpen(): boolean;
@@ -89,10 +91,19 @@ export function openSession(options: SessionOptions): Session {
     ready,
     query,
     json: async (sql, shape) => shape.parse(JSON.parse(firstValue(await query(sql)) ?? 'null')),
+    ping: () => inTurn(async () => ping(await connecting)),
     copyOut: (sql) => inTurn(async () => copyOut(await connecting, sql)),
     isOpen: () => isOpen,
     close,
   };
+}
+
+/** The server answers the message Sync with ReadyForQuery. */
+function ping(client: PgClient): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const submit = (connection: Connection): void => connection.sync();
+    client.query({ submit, handleReadyForQuery: () => resolve(), handleError: reject });
+  });
 }
 
 async function copyOut(client: PgClient, sql: string): Promise<Buffer> {
