@@ -14,13 +14,14 @@ import { countViews, isWellReached, viewsOf } from './verdict.js';
  */
 export function isGivenUp(state: State, master: ServerId): boolean {
   // This is asked several times in every step, and nearly always nobody misses the master.
-  if (!isMissed(state, master) || countViews(state, master, isOutOfReach) < needed(state)) return false;
+  if (!mayBeMissed(state, master) || countViews(state, master, isOutOfReach) < needed(state)) return false;
   return serversOf(state).some(
     (server) => server !== master && mayReplace(state, server) && isWellReached(state, server),
   );
 }
 
-function isMissed(state: State, master: ServerId): boolean {
+/** A quick test that errs on one side: it is also true if a peer misses another server. */
+function mayBeMissed(state: State, master: ServerId): boolean {
   let isDown = healthOf(state, master).isDown;
   state.peers.forEach(({ heartbeat }) => void (isDown ||= heartbeat?.views.some(isOutOfReach) === true));
   return isDown;
