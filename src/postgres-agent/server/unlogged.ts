@@ -11,7 +11,7 @@ export function removeUnloggedContent({ dataDir }: Site): void {
   const version = `PG_${readOrEmpty(join(dataDir, 'PG_VERSION')).trim()}_`;
   const tablespaces = pathsIn(join(dataDir, 'pg_tblspc')).flatMap((link) => pathsIn(link, version));
   for (const database of [join(dataDir, 'base'), ...tablespaces].flatMap((directory) => pathsIn(directory))) {
-    const names = namesIn(database);
+    const names = namesIfThere(database);
     // Only an unlogged relation has such a file. It is the empty form, of which the promotion makes the others.
     const unlogged = new Set(names.filter((name) => name.endsWith('_init')).map((name) => Number.parseInt(name, 10)));
     if (unlogged.size === 0) continue;
@@ -21,13 +21,13 @@ export function removeUnloggedContent({ dataDir }: Site): void {
 }
 
 function pathsIn(directory: string, prefix = ''): readonly string[] {
-  return namesIn(directory)
+  return namesIfThere(directory)
     .filter((name) => name.startsWith(prefix))
     .map((name) => join(directory, name));
 }
 
 /** The replay may remove a directory at any moment. */
-function namesIn(directory: string): readonly string[] {
+function namesIfThere(directory: string): readonly string[] {
   try {
     return readdirSync(directory);
   } catch {
