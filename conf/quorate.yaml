@@ -191,6 +191,9 @@ groups:
       # The command that starts the server. It runs as the user that has started quorate-postgres.
       #start: [systemctl, start, postgresql@15-main]          # default: pg_ctl, as the owner of data_dir
 
+      # The command that shuts it down cleanly. It runs as the same user.
+      #stop: [systemctl, stop, postgresql@15-main]            # default: the signal for a fast shutdown
+
       # Whether a running server may be restarted for settings that replication needs. A master that Quorate leads never is.
       #allow_restart: false
 

@@ -17,8 +17,8 @@ import { createLog } from '../platform/log.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from './agent.js';
 import { isListenedAt, orderServer } from './listen.js';
+import { prepareCommand } from './own-command.js';
 import { writeLogin } from './server/files.js';
-import { prepareStartCommand } from './start-command.js';
 
 const HELP = `Usage: quorate-postgres --config FILE
 
@@ -92,13 +92,16 @@ async function serve(config: MonitorConfig): Promise<void> {
     if (await isListenedAt(socket)) throw new AppError('E_STATE_LOCKED', `another agent listens at ${socket}`);
   const agents: Agent[] = [];
   for (const [place, socket] of sockets.entries()) listen(socket, () => agents[place]);
-  const starts = wards.map(({ site }) =>
-    site.settings.start.length === 0 ? null : prepareStartCommand(site.settings.start),
-  );
+  const prepared = wards.map(({ group, site }) => ({
+    site,
+    config: group,
+    startCommand: prepareCommand(site.settings.start),
+    stopCommand: prepareCommand(site.settings.stop),
+  }));
   become(first.owner);
-  for (const [place, { group, site }] of wards.entries()) {
-    mkdirSync(site.workDir, { recursive: true });
-    agents.push(new Agent({ site, log, config: group, startCommand: starts[place] ?? null }));
+  for (const options of prepared) {
+    mkdirSync(options.site.workDir, { recursive: true });
+    agents.push(new Agent({ ...options, log }));
   }
   await Promise.all(wards.map(({ site }) => writeLogin(site)));
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {

@@ -71,6 +71,29 @@ describe('the agent', () => {
     }
   });
 
+  const stops = {
+    'stops the server': 'kill -INT "$(head -1 "$0"/postmaster.pid)"; sleep 1',
+    'leaves the server running': 'true',
+    fails: 'false',
+  };
+  for (const [what, script] of Object.entries(stops)) {
+    it(`demotes a master with a stop command that ${what}, and starts it only when the command has ended`, async () => {
+      const [master, standby] = await groupOf().startPair();
+      const { dataDir, home } = master.files;
+      const calls = join(home, 'calls');
+      const stop = `${script}; code=$?; test -e "$0"/postmaster.pid && echo runs >>${calls} || echo down >>${calls}; exit $code`;
+      await master.restartAgent({ postgres: { stop: ['sh', '-c', stop, dataDir] } });
+      await master.write('last');
+      expect(await master.ask({ kind: 'follow', master: standby.id, mayDiscard: false })).to.deep.equal(DONE);
+      await promote(standby);
+      await standby.write('new');
+      await waitFor('the write of the new master', () => master.has('new'));
+      expect(await standby.has('last')).to.equal(true);
+      expect(readFileSync(calls, 'utf8')).to.equal(what === 'stops the server' ? 'down\n' : 'runs\n');
+      expect(master.agentLog().includes('the stop command has failed')).to.equal(what === 'fails');
+    });
+  }
+
   it('calls no fence done that the server has ignored, while a mistake in pg_hba.conf comes and goes', async () => {
     const master = await groupOf().startMaster();
     appendFileSync(master.files.hbaFile, '#nonsense\n');

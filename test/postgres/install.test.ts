@@ -18,6 +18,7 @@ const STARTS = [
   {
     address: '10.0.0.5',
     start: "[pg_ctlcluster, '15', main, start]",
+    stop: '[systemctl, stop, postgresql@15-main]',
     unit: 'postgresql@15-main',
     log: 'cat /var/log/postgresql/*.log',
   },
@@ -189,11 +190,11 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect(await sql(ANY_MASTER, "select count(*) from orders where item = 'last'")).to.equal('1');
   });
 
-  for (const { address, start, unit, log } of STARTS) {
+  for (const { address, start, stop = '[]', unit, log } of STARTS) {
     it(`start a server by ${start ?? 'pg_ctl'}: after a crash, after a move, and at a boot`, async () => {
       const host = site.host(address);
       await host.run(`echo '${OWN_COMMAND}' > /usr/local/sbin/start-postgres && chmod +x /usr/local/sbin/start-postgres
-        sed -i "${start === null ? '/ start: /d' : `s| start: .*| start: ${start}|`}" /etc/quorate/quorate.yaml
+        sed -i "${start === null ? '/ start: /d' : `s|\\( *\\)start: .*|\\1start: ${start}\\n\\1stop: ${stop}|`}" /etc/quorate/quorate.yaml
         echo ${unit === 'quorate-postgres' ? 'manual' : 'auto'} > /etc/postgresql/15/main/start.conf
         systemctl restart quorate-postgres && sleep 3`);
       await settle();
@@ -202,6 +203,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
       await moveTo(host);
       await host.run('ts failover');
       await settle();
+      if (stop !== '[]') await host.run(`journalctl -u ${unit} --since -60s | grep 'Stopping '`);
       const pid = await host.run(`echo ${PID}`);
       await host.run('systemctl restart quorate-postgres && sleep 3');
       await settle();
@@ -216,7 +218,9 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   it('have logged no defect, and no start that has failed', async () => {
     for (const host of site.hosts) {
       const log = await host.run('journalctl -u quorated -u quorate-postgres -o cat');
-      expect(log.match(/^.*(?:defect: please report this|the server does not start).*$/gm)).to.equal(null);
+      expect(
+        log.match(/^.*(?:defect: please report this|the server does not start|the stop command has failed).*$/gm),
+      ).to.equal(null);
     }
   });
 

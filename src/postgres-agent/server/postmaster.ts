@@ -2,6 +2,7 @@ import { readPidFile } from '../../engines/postgres/host/data-directory.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
+import { within } from '../../platform/limit.js';
 import type { Log } from '../../platform/log.js';
 import { pause } from '../../platform/timers.js';
 import { clearTheWay, fitSettings, startByPgCtl } from './launch.js';
@@ -13,6 +14,8 @@ export interface PostmasterOptions {
   readonly log: Log;
   /** The operator's command; null for `pg_ctl`. It may return at once, or only when the server ends. */
   readonly startCommand: (() => Promise<void>) | null;
+  /** The operator's command for a clean shutdown; null for a signal. */
+  readonly stopCommand: (() => Promise<void>) | null;
 }
 
 /** A crashed master is started again only after this time, in ms: its replacement needs the machine first. */
@@ -22,6 +25,8 @@ const REST_MS = 200;
 const MOST_RETRY_MS = 30_000;
 /** A shutdown that takes longer is ended by force, in ms. */
 const SHUTDOWN_LIMIT_MS = 60_000;
+/** Shorter, so that the signal can still shut the server down cleanly. */
+const STOP_COMMAND_LIMIT_MS = 30_000;
 
 /** What is done around a restart. */
 export interface Restart {
@@ -47,6 +52,8 @@ export class Postmaster {
   #state: State = { kind: 'down', startAtMs: 0, isWanted: true };
   /** How many start commands have not returned yet. */
   #launches = 0;
+  /** Resolves when the latest stop command has returned, or has taken too long. */
+  #stopping: Promise<void> = Promise.resolve();
   #retryMs = RESTART_AFTER_MS;
 
   constructor(options: PostmasterOptions) {
@@ -131,6 +138,7 @@ export class Postmaster {
   async stop(): Promise<void> {
     this.#state = { kind: 'stopped' };
     await this.#shutDown();
+    await this.#stopping;
     await this.kill();
   }
 
@@ -150,17 +158,34 @@ export class Postmaster {
     const { site, log } = this.#options;
     const untilMs = site.timers.nowMs() + SHUTDOWN_LIMIT_MS;
     log.info({ server: site.server }, 'stopping the server');
+    const maySignal = this.#runStopCommand();
     for (let told = 0, waitMs = 2; ; waitMs = Math.min(100, 1.03 * waitMs)) {
       const running = this.running();
       if (running === null && this.#launches === 0) return;
       if (site.timers.nowMs() > untilMs) return this.kill();
-      if (running !== null && running.pid !== told) signal((told = running.pid), 'SIGINT');
+      if (running !== null && running.pid !== told && maySignal()) signal((told = running.pid), 'SIGINT');
       await pause(site.timers, waitMs);
     }
   }
 
+  /** @returns a function that tells whether the command has ended. A server that still runs then gets the signal. */
+  #runStopCommand(): () => boolean {
+    const { site, log, stopCommand } = this.#options;
+    if (stopCommand === null) return () => true;
+    let hasEnded = false;
+    const onLimit = (): Promise<void> =>
+      Promise.reject(new Error(`it has not ended within ${STOP_COMMAND_LIMIT_MS / 1000} s`));
+    this.#stopping = within({ timers: site.timers, limitMs: STOP_COMMAND_LIMIT_MS, work: stopCommand(), onLimit })
+      .catch((error: unknown) =>
+        log.warn({ server: site.server, reason: reasonOf(error) }, 'the stop command has failed'),
+      )
+      .finally(() => void (hasEnded = true));
+    return () => hasEnded;
+  }
+
   async #launch(): Promise<void> {
     const { site, startCommand } = this.#options;
+    await this.#stopping;
     if (this.running() !== null) return;
     await this.kill();
     await clearTheWay(site);

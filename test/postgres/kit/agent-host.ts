@@ -52,7 +52,8 @@ export class AgentHost implements ContractServer {
   #pulse: NodeJS.Timeout | undefined;
 
   /** Writes the configuration, and leaves the data directory empty. */
-  constructor(place: HostPlace, { group, postgres, lines = [], before = {} }: HostOptions) {
+  constructor(place: HostPlace, options: HostOptions) {
+    const { lines = [], before = {} } = options;
     const { address, dir, addresses } = place;
     this.#place = place;
     this.id = idOf(address);
@@ -61,9 +62,7 @@ export class AgentHost implements ContractServer {
     const binDir = wrapPrograms(join(dir, 'bin'), { pg_basebackup: NO_SYNC, pg_rewind: NO_SYNC, ...before });
     this.files = new PostgresHost({ dir, binDir, lines: [`listen_addresses = '${address}'`, ...LINES, ...lines] });
     writeFileSync(this.files.hbaFile, 'local all all peer\nhost all all all trust\n');
-    const plan = { address, dir, group: GROUP, servers: addresses, monitors: addresses, downAfterMs: 1000 };
-    const settings = { group: { ...this.files.groupKeys(postgres), ...group } };
-    writeQuorateConfig(join(dir, 'quorate.yaml'), plan, settings);
+    this.#configure(options);
   }
 
   /** Starts the agent, and tells it of the group as a monitor would. */
@@ -72,6 +71,14 @@ export class AgentHost implements ContractServer {
     const tell = () => this.ask({ kind: 'status', group: this.#note });
     this.#pulse = setInterval(() => void tell(), 500);
     await waitFor('the agent', async () => (await tell()).kind === 'status');
+  }
+
+  /** With another configuration. */
+  async restartAgent(options: HostOptions): Promise<void> {
+    await this.killAgent();
+    this.#configure(options);
+    await this.startAgent();
+    await this.isPrepared();
   }
 
   async killAgent(): Promise<void> {
@@ -148,6 +155,13 @@ export class AgentHost implements ContractServer {
     // A postmaster that is killed leaves its shared memory behind.
     signal(this.files.pids()[0] ?? 0, 'SIGQUIT');
     await waitFor('the end', () => this.files.pids().length === 0, 2000).catch(() => this.kill('SIGKILL'));
+  }
+
+  #configure({ group, postgres }: HostOptions): void {
+    const { address, dir, addresses } = this.#place;
+    const plan = { address, dir, group: GROUP, servers: addresses, monitors: addresses, downAfterMs: 1000 };
+    const settings = { group: { ...this.files.groupKeys(postgres), ...group } };
+    writeQuorateConfig(join(dir, 'quorate.yaml'), plan, settings);
   }
 
   #home() {

@@ -37,7 +37,10 @@ const postgres = z.strictObject({
     absolutePath,
     'The data directory of PostgreSQL. If it is empty, the server is cloned from the master.',
   ),
-  bin_dir: required(absolutePath, 'The directory with `postgres`, `pg_ctl`, `pg_basebackup` and `pg_rewind`.'),
+  bin_dir: required(
+    absolutePath,
+    'The directory with `postgres`, `pg_ctl`, `initdb`, `pg_basebackup` and `pg_rewind`.',
+  ),
   config_file: optional(
     absolutePath,
     '`postgresql.conf` in `data_dir`',
@@ -46,6 +49,10 @@ const postgres = z.strictObject({
   start: optionalList(
     text('an argument'),
     'Command and arguments that start the server, such as `[systemctl, start, postgresql@15-main]`. It runs as the user that has started `quorate-postgres`. Without it `pg_ctl` starts the server, as the owner of `data_dir`.',
+  ),
+  stop: optionalList(
+    text('an argument'),
+    'Command and arguments that shut the server down cleanly, such as `[systemctl, stop, postgresql@15-main]`. It runs like `start`. Without it the server gets the signal for a fast shutdown.',
   ),
   allow_restart: withDefault(
     flag,

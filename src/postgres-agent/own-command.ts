@@ -5,10 +5,11 @@ import { createInterface } from 'node:readline';
 const SCRIPT = 'while read -r _; do setsid -w "$@" </dev/null >&2; echo $?; done';
 
 /**
- * Prepares to run the operator's command that starts the server. A shell waits for that with the present rights, so the
- * agent can give up its own. The shell can do nothing else, and ends with the agent.
+ * Prepares to run the operator's command that starts or stops the server; null if there is none. A shell waits for that with
+ * the present rights, so the agent can give up its own. The shell can do nothing else, and ends with the agent.
  */
-export function prepareStartCommand(command: readonly string[]): () => Promise<void> {
+export function prepareCommand(command: readonly string[]): (() => Promise<void>) | null {
+  if (command.length === 0) return null;
   const shell = spawn('/bin/sh', ['-c', SCRIPT, 'quorate-postgres', ...command], {
     cwd: '/',
     stdio: ['pipe', 'pipe', 'inherit'],
