@@ -194,7 +194,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     it(`start a server by ${start ?? 'pg_ctl'}: after a crash, after a move, and at a boot`, async () => {
       const host = site.host(address);
       await host.run(`echo '${OWN_COMMAND}' > /usr/local/sbin/start-postgres && chmod +x /usr/local/sbin/start-postgres
-        sed -i "${start === null ? '/ start: /d' : `s|\\( *\\)start: .*|\\1start: ${start}\\n\\1stop: ${stop}|`}" /etc/quorate/quorate.yaml
+        sed -i "${start === null ? '/ start: /d' : `s|^\\( *\\)start: .*|\\1start: ${start}\\n\\1stop: ${stop}|`}" /etc/quorate/quorate.yaml
         echo ${unit === 'quorate-postgres' ? 'manual' : 'auto'} > /etc/postgresql/15/main/start.conf
         systemctl restart quorate-postgres && sleep 3`);
       await settle();
