@@ -6,11 +6,7 @@ const REQUEST = 'http.server.request.start';
 /** In one second. */
 const MANY_REQUESTS = 50;
 
-/**
- * Sets up the JavaScript engine for a monitor: a small heap, and long times without work. Two more options work only in the
- * first line of a program. One keeps the young generation small. The other one turns off full collections in quiet times:
- * they free about 1 MB, and slow down a failover that they meet.
- */
+/** Sets up the JavaScript engine for a monitor: a small heap, and long times without work. */
 export function tuneV8() {
   // By default V8 lets garbage pile up to three times the size of what is in use. After a flood of connections that would be
   // most of the monitor's memory.
