@@ -27,6 +27,8 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'rest', measure: measureRest },
 ];
 
+/** About 16 s after its start Node collects the garbage of the start. Without this wait many faults would meet that. */
+const START_MS = 6000;
 const WARM_MS = 3000;
 const LIMIT_MS = 90_000;
 
@@ -40,6 +42,7 @@ function fault(
     const { hosts, network, writers, pooler } = cluster;
     const [old] = hosts;
     const servers = hosts.map(({ address }) => ({ host: address, port: POSTGRES_PORT }));
+    await pause(timers, START_MS);
     await writers.start('following', { on: CLIENT_HOST, servers: pooler === null ? servers : [pooler] });
     if (pooler === null) await writers.start('beside', { on: 1, servers: servers.slice(0, 1), everyMs: 15 });
     await pause(timers, WARM_MS);
