@@ -36,7 +36,13 @@ export function correctServers(state: State): void {
     if (server === table.master) forgetHistory(state, server);
     else if (isAsInTable(state, server, table)) noteAgreement(state, server);
     else if (isReachable(state, server) && canActOn(state, server)) correct(state, server, table);
+    else if (healthOf(state, server).isDown) forgetUnordered(state, server);
   }
+}
+
+/** The waiting times of a correction begin anew when the server is back. */
+function forgetUnordered({ corrections }: State, server: ServerId): void {
+  if (corrections.get(server)?.orderedAtMs === null) corrections.delete(server);
 }
 
 /** States in which no change is under way, or the table already shows its result. */

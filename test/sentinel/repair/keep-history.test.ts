@@ -102,16 +102,18 @@ describe('keeping the history of a returning server', () => {
   it('the keeper of the master keeps the history of a fenced server only when its keeper stays absent', () => {
     const lab = comeback(returned(at(1017)), 5);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
-    const passWithoutKeeper = (ms: number): void => {
+    const passWithoutKeeper = (ms: number, seen: Parameters<Lab['see']>[1] = returned(at(1017))): void => {
       for (let passedMs = 0; passedMs < ms; passedMs += 50) {
         lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
         lab
           .hear(7, { ...beatOf(lab) })
           .see(5, MASTER)
-          .see(6, returned(at(1017)))
+          .see(6, seen)
           .pass(50);
       }
     };
+    passWithoutKeeper(200);
+    passWithoutKeeper(4000, { kind: 'silent' });
     passWithoutKeeper(2500);
     expect([...lab.wanted('keepHistory'), ...lab.wanted('follow')]).to.deep.equal([]);
     passWithoutKeeper(1000);
