@@ -29,6 +29,9 @@ Without a group of PostgreSQL that has a server here, it ends at once.
 Exit codes: 0 stopped, or nothing to do; 1 could not start; 64 something is wrong in FILE; 70 a defect of Quorate.
 `;
 
+/** Then `postgres.stop` is killed: later it could stop a server that is in use again. The signal has as long again. */
+const STOP_LIMIT_SECONDS = 30;
+
 /** The program `quorate-postgres`. */
 export async function runAgents(args: readonly string[]): Promise<void> {
   try {
@@ -96,7 +99,7 @@ async function serve(config: MonitorConfig): Promise<void> {
     site,
     config: group,
     startCommand: prepareCommand(site.settings.start),
-    stopCommand: prepareCommand(site.settings.stop),
+    stopCommand: prepareCommand(site.settings.stop, STOP_LIMIT_SECONDS),
   }));
   become(first.owner);
   for (const options of prepared) {

@@ -8,9 +8,13 @@ const SCRIPT = 'while read -r _; do setsid -w "$@" </dev/null >&2; echo $?; done
  * Prepares to run the operator's command that starts or stops the server; null if there is none. A shell waits for that with
  * the present rights, so the agent can give up its own. The shell can do nothing else, and ends with the agent.
  */
-export function prepareCommand(command: readonly string[]): (() => Promise<void>) | null {
+export function prepareCommand(
+  command: readonly string[],
+  limitSeconds: number | null = null,
+): (() => Promise<void>) | null {
   if (command.length === 0) return null;
-  const shell = spawn('/bin/sh', ['-c', SCRIPT, 'quorate-postgres', ...command], {
+  const limit = limitSeconds === null ? [] : ['timeout', '--signal=KILL', String(limitSeconds)];
+  const shell = spawn('/bin/sh', ['-c', SCRIPT, 'quorate-postgres', ...limit, ...command], {
     cwd: '/',
     stdio: ['pipe', 'pipe', 'inherit'],
   });
@@ -21,6 +25,8 @@ export function prepareCommand(command: readonly string[]): (() => Promise<void>
     const line = await codes.next();
     const code = line.done === true ? 'an unknown code' : line.value;
     if (code !== '0')
-      throw new Error(`${command.join(' ')} ended with ${code}; see the logs of the server and of quorate-postgres`);
+      throw new Error(
+        `${[...limit, ...command].join(' ')} ended with ${code}; see the logs of the server and of quorate-postgres`,
+      );
   };
 }

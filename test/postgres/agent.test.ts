@@ -3,6 +3,7 @@ import {
   chownSync,
   closeSync,
   copyFileSync,
+  existsSync,
   openSync,
   readFileSync,
   statSync,
@@ -14,6 +15,8 @@ import { expect } from 'chai';
 import { identifier } from '../../src/engines/postgres/sql/session.js';
 import { APP, GROUP_PASSWORD } from '../../src/local-hosts/postgres/postgres-host.js';
 import { connectLines } from '../../src/postgres-agent/lost-rows/table-rows.js';
+import { prepareCommand } from '../../src/postgres-agent/own-command.js';
+import { pause, systemTimers } from '../../src/platform/timers.js';
 import { answered } from '../contract/engine-contract.js';
 import { makeCertificates } from '../kit/certificates.js';
 import type { Certificates } from '../kit/certificates.js';
@@ -93,6 +96,25 @@ describe('the agent', () => {
       expect(master.agentLog().includes('the stop command has failed')).to.equal(what === 'fails');
     });
   }
+
+  it('does not wait for the stop command when it fences a server with a subscription', async () => {
+    const master = await groupOf().startMaster();
+    await master.restartAgent({ postgres: { stop: ['sleep', '20'] } });
+    await master.files.sql("create subscription s connection 'port=1' publication p with (connect = false)");
+    await master.files.sql('alter subscription s enable');
+    expect(await master.ask({ kind: 'fence' }))
+      .to.have.property('kind')
+      .that.is.oneOf(['done', 'status']);
+    expect(master.agentLog()).to.include('stopping the server');
+  });
+
+  it('kills a command that takes too long, with its children', async () => {
+    const late = join(groupOf().hosts[0].files.home, 'late');
+    const run = prepareCommand(['sh', '-c', `(sleep 1; touch ${late}) & wait`], 0.2);
+    expect(await run?.().catch(String)).to.include('ended with');
+    await pause(systemTimers, 1500);
+    expect(existsSync(late)).to.equal(false);
+  });
 
   it('calls no fence done that the server has ignored, while a mistake in pg_hba.conf comes and goes', async () => {
     const master = await groupOf().startMaster();

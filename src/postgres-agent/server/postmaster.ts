@@ -2,7 +2,6 @@ import { readPidFile } from '../../engines/postgres/host/data-directory.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
-import { within } from '../../platform/limit.js';
 import type { Log } from '../../platform/log.js';
 import { pause } from '../../platform/timers.js';
 import { clearTheWay, fitSettings, startByPgCtl } from './launch.js';
@@ -14,7 +13,7 @@ export interface PostmasterOptions {
   readonly log: Log;
   /** The operator's command; null for `pg_ctl`. It may return at once, or only when the server ends. */
   readonly startCommand: (() => Promise<void>) | null;
-  /** The operator's command for a clean shutdown; null for a signal. */
+  /** The operator's command for a clean shutdown; null for a signal. It ends within a limit. */
   readonly stopCommand: (() => Promise<void>) | null;
 }
 
@@ -25,14 +24,14 @@ const REST_MS = 200;
 const MOST_RETRY_MS = 30_000;
 /** A shutdown that takes longer is ended by force, in ms. */
 const SHUTDOWN_LIMIT_MS = 60_000;
-/** Shorter, so that the signal can still shut the server down cleanly. */
-const STOP_COMMAND_LIMIT_MS = 30_000;
 
 /** What is done around a restart. */
 export interface Restart {
   /** The shutdown waits for this. */
   readonly before?: Promise<unknown>;
   readonly whileDown?: () => Promise<void>;
+  /** There is no time for the operator's command. */
+  readonly isUrgent?: boolean;
 }
 
 type State =
@@ -52,7 +51,7 @@ export class Postmaster {
   #state: State = { kind: 'down', startAtMs: 0, isWanted: true };
   /** How many start commands have not returned yet. */
   #launches = 0;
-  /** Resolves when the latest stop command has returned, or has taken too long. */
+  /** Resolves when the latest stop command has ended. */
   #stopping: Promise<void> = Promise.resolve();
   #retryMs = RESTART_AFTER_MS;
 
@@ -121,12 +120,12 @@ export class Postmaster {
   }
 
   /** Shuts the server down cleanly, and starts it again. Resolves when it is down. */
-  async restart({ before, whileDown }: Restart = {}): Promise<void> {
+  async restart({ before, whileDown, isUrgent = false }: Restart = {}): Promise<void> {
     const { site, log } = this.#options;
     const state = { kind: 'stopped' } as const;
     this.#state = state;
     await before;
-    await this.#shutDown();
+    await this.#shutDown(isUrgent);
     // With a full disk this fails. The server is started all the same.
     const work = whileDown?.().catch((err: unknown) => log.warn({ err }, 'the settings cannot be saved'));
     void Promise.all([work, pause(site.timers, REST_MS)]).then(() =>
@@ -137,7 +136,7 @@ export class Postmaster {
   /** Shuts it down until the next `start`. */
   async stop(): Promise<void> {
     this.#state = { kind: 'stopped' };
-    await this.#shutDown();
+    await this.#shutDown(false);
     await this.#stopping;
     await this.kill();
   }
@@ -154,11 +153,11 @@ export class Postmaster {
   }
 
   /** A primary sends all its WAL to the standbys that are connected before it ends. */
-  async #shutDown(): Promise<void> {
+  async #shutDown(isUrgent: boolean): Promise<void> {
     const { site, log } = this.#options;
     const untilMs = site.timers.nowMs() + SHUTDOWN_LIMIT_MS;
     log.info({ server: site.server }, 'stopping the server');
-    const maySignal = this.#runStopCommand();
+    const maySignal = isUrgent ? () => true : this.#runStopCommand();
     for (let told = 0, waitMs = 2; ; waitMs = Math.min(100, 1.03 * waitMs)) {
       const running = this.running();
       if (running === null && this.#launches === 0) return;
@@ -171,11 +170,9 @@ export class Postmaster {
   /** @returns a function that tells whether the command has ended. A server that still runs then gets the signal. */
   #runStopCommand(): () => boolean {
     const { site, log, stopCommand } = this.#options;
-    if (stopCommand === null) return () => true;
+    if (stopCommand === null || (this.running() === null && this.#launches === 0)) return () => true;
     let hasEnded = false;
-    const onLimit = (): Promise<void> =>
-      Promise.reject(new Error(`it has not ended within ${STOP_COMMAND_LIMIT_MS / 1000} s`));
-    this.#stopping = within({ timers: site.timers, limitMs: STOP_COMMAND_LIMIT_MS, work: stopCommand(), onLimit })
+    this.#stopping = stopCommand()
       .catch((error: unknown) =>
         log.warn({ server: site.server, reason: reasonOf(error) }, 'the stop command has failed'),
       )

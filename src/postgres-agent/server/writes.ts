@@ -111,7 +111,7 @@ export class Writes {
     demandWanted();
     await gate.close(demandWanted);
     demandWanted();
-    if (hasWorkers) return this.demote(null);
+    if (hasWorkers) return this.demote(null, { isUrgent: true });
     this.#fenced = { identity: running.identity, sinceMs: site.timers.nowMs() };
   }
 
@@ -176,12 +176,13 @@ export class Writes {
   }
 
   /** Shuts a fenced primary down, and starts it as a standby. `successor` gets its last WAL. Resolves when it is down. */
-  async demote(successor: ServerId | null): Promise<void> {
+  async demote(successor: ServerId | null, { isUrgent = false } = {}): Promise<void> {
     const { site, postmaster, sessions } = this.#options;
     this.interrupt();
     // The shutdown waits for every standby, also for one that has vanished.
     const others = `select pg_terminate_backend(pid) from pg_stat_replication where state <> 'startup' and application_name <> ${literal(successor ?? '')}`;
     await postmaster.restart({
+      isUrgent,
       before: Promise.allSettled([startsAsStandby(site), sessions.quick().query(others)]),
       // After a promotion by hand it still names its former master. It must follow nobody before their WAL is compared.
       whileDown: () => setOffline(site, linkTo(site, successor)),
