@@ -88,6 +88,7 @@ export function create(config: CoreConfig, start: Start): State {
     nextHeartbeatAtMs: start.now,
     isHeartbeatDue: true,
     floorSavedAtMs: start.now,
+    isFloorUnsaved: false,
     votedFloor: null,
     reignSinceMs: start.now,
     keepers: { table: null, discovered: null, byServer: new Map(), own: null },

@@ -167,7 +167,7 @@ function isForeign(state: State, from: MonitorId, { voters, next, former }: Tabl
 function adopt(state: State, table: Table, from: MonitorId | null, extra: Partial<DurableRecord> = {}): void {
   const before = state.record.table;
   const isNewMaster = before !== null && before.master !== table.master;
-  const floor = isNewReign(before, table) ? firstFloor(state, table) : state.record.floor;
+  const floor = before === null || isNewReign(before, table) ? firstFloor(state, table) : state.record.floor;
   // The table proves that a leader was elected in its epoch: this monitor has no vote left in that epoch or below.
   const isLater = table.epoch > state.record.promised;
   const { promised, votedFor } = isLater ? { promised: table.epoch, votedFor: null } : state.record;
@@ -194,16 +194,17 @@ function adopt(state: State, table: Table, from: MonitorId | null, extra: Partia
 }
 
 /**
- * The position that the master had a moment ago, during the change; null if that is not known. Without it, a master
- * that comes back empty before its first report would count as complete.
+ * The position that the master had a moment ago, during the change or before the first table; null if that is not known.
+ * Without it, a master that comes back empty before its next report would count as complete.
  */
 function firstFloor(state: State, { master, version }: Table): Position | null {
   const { floor, table } = state.record;
-  if (floor === null || table?.version !== version - 1 || ![table.target, table.master].includes(master)) return null;
   const health = state.serverHealth.get(master);
   const seen = health?.report?.position ?? null;
-  const isFresh = state.now - (health?.reportedAtMs ?? 0) <= 2 * state.periods.reportMs;
-  return seen !== null && isFresh && lagBehind(floor, seen) !== null ? seen : null;
+  if (seen === null || state.now - (health?.reportedAtMs ?? 0) > 2 * state.periods.reportMs) return null;
+  if (table === null) return health?.report?.role === 'master' ? seen : null;
+  const isNext = table.version === version - 1 && [table.target, table.master].includes(master);
+  return isNext && floor !== null && lagBehind(floor, seen) !== null ? seen : null;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { hasLostData } from './probe.js';
+import { hasLostData } from './lost-data.js';
 
 /** Whether the master is down, and may still come back. One that is back without its data would empty the replicas. */
 export function isLossUnconfirmed(state: State): boolean {

@@ -1,4 +1,6 @@
 import { withAncestors } from './ancestors.js';
+import { maybeAcceptLoss, maybeRaiseFloor } from './floor.js';
+import { hasLostData } from './lost-data.js';
 import { judge, missingMs, onProbed, suspicionMs } from '../state/detector.js';
 import type { ServerHealth, Standpoint } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
@@ -6,12 +8,11 @@ import { maybeAdopt } from '../members/discovery.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isKeptHere, keeperOf, serverKeptHere, serversOf } from '../members/members.js';
 import { holdsLease } from '../lease/lease.js';
-import { firstLeaseMs, floorPeriodMs, usualMs } from '../members/pace.js';
-import { borneOut, hasLeft, furthest, lagBehind } from '../model/position.js';
+import { firstLeaseMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isLinkedTo } from '../model/report.js';
 import type { ProbeResult, ServerReport } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
-import { announce, emit, save, sendAll } from '../state/state.js';
+import { announce, emit, sendAll } from '../state/state.js';
 import type { State } from '../state/state.js';
 
 /** Takes in the result of a probe. */
@@ -147,21 +148,24 @@ export function judgeAll(state: State): void {
   }
 }
 
-/** Time from one probe of a server to the next, in ms. */
-export function probePeriodMs(state: State, server: ServerId): number {
-  return isKeptHere(state, server) ? state.periods.ownProbeMs : state.periods.probeMs;
-}
-
 function onReport(state: State, health: ServerHealth, before: ServerReport | null, report: ServerReport): void {
   if (isNews(before, report)) state.isHeartbeatDue = true;
-  if (before !== null && before.instance !== report.instance)
-    announce(state, { kind: 'serverRestarted', server: health.server });
+  if (before !== null && before.instance !== report.instance) onRestarted(state, health, before);
   if (before !== null && before.role !== report.role) {
     const isAsInTable = (report.role === 'master') === (state.record.table?.master === health.server);
     announce(state, { kind: isAsInTable ? 'roleMatches' : 'roleDiffers', server: health.server, role: report.role });
   }
   maybeRaiseFloor(state, health, { before, report });
   maybeAdopt(state, health, report);
+}
+
+/** A master may be back from an old snapshot. The replicas are asked what they have, before they copy its data. */
+function onRestarted(state: State, health: ServerHealth, before: ServerReport): void {
+  announce(state, { kind: 'serverRestarted', server: health.server });
+  const isMaster = before.role === 'master' && health.report?.role === 'master';
+  if (!isMaster || state.record.table?.master !== health.server) return;
+  health.restartedAtMs = state.now;
+  for (const each of state.serverHealth.values()) wantReport(state, each);
 }
 
 /** Whether peers and the operator should hear of the report now rather than with the next heartbeat. */
@@ -175,36 +179,6 @@ function isNews(before: ServerReport | null, report: ServerReport): boolean {
     before.upstream?.master !== report.upstream?.master ||
     before.priority !== report.priority
   );
-}
-
-interface Reports {
-  readonly before: ServerReport | null;
-  readonly report: ServerReport;
-}
-
-/**
- * Remembers the master's highest position (the floor): neither a successor nor the master itself may later hold much
- * less. A large step counts only after another report confirms it. Written to disk at most once a second.
- */
-function maybeRaiseFloor(state: State, health: ServerHealth, { before, report }: Reports): void {
-  const table = state.record.table;
-  if (table?.phase !== 'stable' || table.master !== health.server || report.role !== 'master') return;
-  if (report.position === null || hasLostData(state, health)) return;
-  // The server may have copied other data since its last report. Then that report says nothing about the present ones.
-  const earlier = before?.position ?? null;
-  const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.floor;
-  const position = isAlone(state) ? report.position : borneOut(known, report.position, state.config.maxLagBytes);
-  if (position !== report.position) health.isReportWanted = true;
-  const floor = isAlone(state) ? position : furthest(state.record.floor, position);
-  if (floor === null || floor === state.record.floor) return;
-  if (floor.history === state.record.floor?.history && floor.offset === state.record.floor.offset) return;
-  const isDue = state.record.floor === null || state.now - state.floorSavedAtMs >= floorPeriodMs(state);
-  if (!isDue) {
-    state.record = { ...state.record, floor };
-    return;
-  }
-  state.floorSavedAtMs = state.now;
-  save(state, { floor });
 }
 
 function standpoint(state: State, health: ServerHealth): Standpoint {
@@ -227,55 +201,6 @@ function leaseOf(state: State, keeper: MonitorId | null): Standpoint['lease'] {
   if (given === null || given.keeper !== keeper || state.now >= given.untilMs) return 'none';
   if (keeper === state.config.self) return holdsLease(state) ? 'fresh' : 'none';
   return state.now - given.sinceMs <= state.config.downAfterMs ? 'fresh' : 'old';
-}
-
-/**
- * Whether the master has come back without its data. A replica that still has the data must then take its place, before
- * it copies the empty data set.
- */
-export function hasLostData(state: State, health: ServerHealth): boolean {
-  const { table } = state.record;
-  if (table?.master !== health.server || isAlone(state)) return false;
-  return health.report?.role === 'master' && lacksData(state, health.report);
-}
-
-/** Whether the group has only one server. Its data are then the data of the group, even if it has lost some. */
-function isAlone(state: State): boolean {
-  return serversOf(state).length === 1;
-}
-
-/** Whether the server is further behind the master's saved position (the floor) than the configuration allows. */
-export function lacksData(state: State, report: ServerReport): boolean {
-  const { floor } = state.record;
-  if (floor === null || report.position === null) return false;
-  const lag = lagBehind(floor, report.position);
-  return lag === null || lag > state.config.maxLagBytes;
-}
-
-/**
- * Accepts the master's data loss when no server can take its place: its present data become the data of the group. This
- * happens at once if no other server has better data, as after a power cut in which every server began a new history.
- * Otherwise a server with better data first gets the time to come back.
- */
-function maybeAcceptLoss(state: State, health: ServerHealth): void {
-  const position = health.report?.position ?? null;
-  if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
-  const others = serversOf(state).filter((server) => server !== health.server);
-  const isBest = others.every((server) => isWorse(state, healthOf(state, server), health));
-  const waitedMs = state.now - (health.downSinceMs ?? state.now);
-  if (isBest || waitedMs > state.config.rebootAfterMs) save(state, { floor: position });
-}
-
-/** Whether the server answers and has nothing of the lost history, and no data if the master has none. */
-function isWorse(
-  state: State,
-  { report, unansweredSinceMs, loadingSinceMs }: ServerHealth,
-  master: ServerHealth,
-): boolean {
-  const { floor } = state.record;
-  if (report === null || unansweredSinceMs !== null || loadingSinceMs !== null) return false;
-  if (floor === null || report.position === null || lagBehind(floor, report.position) !== null) return false;
-  return master.report?.hasData === true || report.hasData === false;
 }
 
 function maybeTellHealth(state: State, health: ServerHealth): void {

@@ -5,14 +5,14 @@ import type { Position } from '../model/report.js';
 import { canActOn, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
 import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
-import { isTooLate, positionWaitMs, usualMs } from '../members/pace.js';
+import { isTooLate, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { exclusion, isRefusing, missingBytes, rank, rulesAmong } from './selection.js';
 import type { Candidate, Exclusion, Rules } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
-import { lacksData, probePeriodMs } from './probe.js';
+import { lacksData } from './lost-data.js';
 import { neededWitnesses } from './witnesses.js';
 import { failedServer, isDrained } from '../state/pause.js';
 
@@ -193,8 +193,8 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
 export function presentMaster(state: State): ServerId | null {
   const master = state.record.table?.master ?? null;
   if (master === null || isOutOfUse(healthOf(state, master)) || !isAnswering(state, master)) return null;
-  const { report } = healthOf(state, master);
-  return report?.role === 'master' && !lacksData(state, report) ? master : null;
+  const health = healthOf(state, master);
+  return health.report?.role === 'master' && !lacksData(state, health) ? master : null;
 }
 
 /**

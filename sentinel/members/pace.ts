@@ -1,5 +1,5 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { electorates, keeperOf, liveVoters, neededOf, serverKeptHere } from './members.js';
+import { electorates, isKeptHere, keeperOf, liveVoters, neededOf, serverKeptHere } from './members.js';
 import type { Heartbeat } from '../model/message.js';
 import { measured, medianOf, usualOf } from '../state/recent.js';
 import type { DurableRecord } from '../model/record.js';
@@ -252,4 +252,9 @@ function majorityMs(state: State, ofVoter: (voter: MonitorId) => number): number
     return sorted[Math.min(neededOf(state, voters), sorted.length) - 1] ?? 0;
   });
   return Math.max(0, ...times);
+}
+
+/** Time from one probe of a server to the next, in ms. */
+export function probePeriodMs(state: State, server: ServerId): number {
+  return isKeptHere(state, server) ? state.periods.ownProbeMs : state.periods.probeMs;
 }

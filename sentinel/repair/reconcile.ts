@@ -18,7 +18,7 @@ import { announce, emit } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { compareTables } from '../model/table.js';
 import type { Table } from '../model/table.js';
-import { hasLostData } from '../detection/probe.js';
+import { hasLostData } from '../detection/lost-data.js';
 import { isReachable } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 import { failedServer } from '../state/pause.js';

@@ -72,6 +72,8 @@ export interface State {
   /** Something in the views changed: peers hear it at the end of this step. */
   isHeartbeatDue: boolean;
   floorSavedAtMs: number;
+  /** Whether the floor has risen since then. */
+  isFloorUnsaved: boolean;
   /**
    * The floor that this monitor and its voters know together, from its election until a successor is promoted;
    * null if there was none.

@@ -237,9 +237,9 @@ export const MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     'a master that comes back without its data is not the master',
-    'detection/probe.ts',
-    "return health.report?.role === 'master' && lacksData(state, health.report);",
-    "return health.report?.role === 'replica' && lacksData(state, health.report);",
+    'detection/lost-data.ts',
+    "return health.report?.role === 'master' && lacksData(state, health);",
+    "return health.report?.role === 'replica' && lacksData(state, health);",
   ),
   mutant(
     'a successor is compared with the highest position that any voter saw',

@@ -94,16 +94,9 @@ export class ModelServer {
 
   /** Whether a client's write would be acknowledged at this moment. */
   get isWritable(): boolean {
-    return (
-      this.role === 'master' &&
-      this.isUp &&
-      !this.isFenced &&
-      !this.isHung &&
-      !this.isHeld &&
-      !this.isAlone &&
-      this.fault === null &&
-      this.refusal === null
-    );
+    const isAnswering = this.isUp && !this.isHung && this.fault === null;
+    const isRefusing = this.isFenced || this.isHeld || this.refusal !== null;
+    return this.role === 'master' && isAnswering && !isRefusing && !this.isAlone;
   }
 
   /** Too few replicas answer, so its own rule forbids writes. */
@@ -158,6 +151,12 @@ export class ModelServer {
     this.#lineage = [...this.#lineage, { history, fromOffset: offset }];
     this.#position = positionOf(this.#lineage, offset);
     this.#latest = new LatestWrites();
+  }
+
+  /** Goes back to a snapshot that was saved at this offset, as a server does that has crashed. */
+  goBackTo(offset: number): void {
+    this.#lineage = this.#lineage.filter(({ fromOffset }, place) => place === 0 || fromOffset < offset);
+    this.#position = positionOf(this.#lineage, offset);
   }
 
   /** Deletes all data. A master begins a new history. */

@@ -124,9 +124,8 @@ describe('a returning master with writes that no other server has', function () 
       const dying = site.addresses.indexOf(master ?? '') + 1;
       await waitFor('a write', async () => (await site.server(dying).cli('SET', `before:${crash}`, 'x')) === 'OK');
       expect(await site.server(dying).cli('WAIT', '2', '5000')).to.equal('2');
-      await site.server(dying).kill('SIGKILL');
-      await site.waitFor('another master', 2, ({ master: name, phase }) => phase === 'stable' && name !== master);
       await site.server(dying).restart();
+      await site.waitFor('another master', 2, ({ master: name, phase }) => phase === 'stable' && name !== master);
       await site.settle();
     }
     expect(await lost()).to.deep.equal([]);

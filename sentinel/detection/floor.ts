@@ -1,0 +1,79 @@
+import { serversOf } from '../members/members.js';
+import { floorPeriodMs } from '../members/pace.js';
+import { borneOut, furthest, hasLeft, lagBehind } from '../model/position.js';
+import type { Position, ServerReport } from '../model/report.js';
+import { missingMs } from '../state/detector.js';
+import type { ServerHealth } from '../state/detector.js';
+import { healthOf } from '../state/server-health.js';
+import { save } from '../state/state.js';
+import type { State } from '../state/state.js';
+import { hasLostData, isAlone } from './lost-data.js';
+import { isSeenSince } from './successor.js';
+
+interface Reports {
+  readonly before: ServerReport | null;
+  readonly report: ServerReport;
+}
+
+/**
+ * Remembers the master's highest position (the floor): neither a successor nor the master itself may later hold much
+ * less. A large step counts only after another report confirms it. Written to disk at most once a second.
+ */
+export function maybeRaiseFloor(state: State, health: ServerHealth, { before, report }: Reports): void {
+  const table = state.record.table;
+  if (table?.phase !== 'stable' || table.master !== health.server || report.role !== 'master') return;
+  if (report.position === null || hasLostData(state, health)) return;
+  if (health.restartedAtMs !== null && !isSeenSince(state, health.restartedAtMs)) return;
+  health.restartedAtMs = null;
+  // The server may have copied other data since its last report. Then that report says nothing about the present ones.
+  const earlier = before?.position ?? null;
+  const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.floor;
+  const position = isAlone(state) ? report.position : borneOut(known, report.position, state.config.maxLagBytes);
+  if (position !== report.position) health.isReportWanted = true;
+  remember(state, isAlone(state) ? position : nextFloor(state.record.floor, position));
+}
+
+function remember(state: State, floor: Position): void {
+  const before = state.record.floor;
+  if (floor.history === before?.history && floor.offset === before.offset && !state.isFloorUnsaved) return;
+  state.isFloorUnsaved = before !== null && state.now - state.floorSavedAtMs < floorPeriodMs(state);
+  if (state.isFloorUnsaved) {
+    state.record = { ...state.record, floor };
+    return;
+  }
+  state.floorSavedAtMs = state.now;
+  save(state, { floor });
+}
+
+/** A master that goes on from a snapshot never reaches the floor of its former history. */
+function nextFloor(floor: Position | null, position: Position): Position {
+  return floor !== null && hasLeft(position, floor) ? position : (furthest(floor, position) ?? position);
+}
+
+/**
+ * Accepts the master's data loss when no server can take its place: its present data become the data of the group. This
+ * happens at once if no other server has better data, as after a power cut in which every server began a new history.
+ * Otherwise a server with better data first gets the time to come back.
+ */
+export function maybeAcceptLoss(state: State, health: ServerHealth): void {
+  const position = health.report?.position ?? null;
+  if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
+  const others = serversOf(state).filter((server) => server !== health.server);
+  const isBest = others.every((server) => isWorse(state, healthOf(state, server), health));
+  const waitedMs = state.now - (health.downSinceMs ?? state.now);
+  if (!isBest && waitedMs <= state.config.rebootAfterMs) return;
+  health.restartedAtMs = null;
+  save(state, { floor: position });
+}
+
+/** Whether the server answers and has nothing of the lost history, and no data if the master has none. */
+function isWorse(
+  state: State,
+  { report, unansweredSinceMs, loadingSinceMs }: ServerHealth,
+  master: ServerHealth,
+): boolean {
+  const { floor } = state.record;
+  if (report === null || unansweredSinceMs !== null || loadingSinceMs !== null) return false;
+  if (floor === null || report.position === null || lagBehind(floor, report.position) !== null) return false;
+  return master.report?.hasData === true || report.hasData === false;
+}

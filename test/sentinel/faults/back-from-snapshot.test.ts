@@ -1,0 +1,90 @@
+import { expect } from 'chai';
+import { isWell, writableServers } from '../../../src/simulator/model/group-health.js';
+import type { ModelServer } from '../../../src/simulator/model/model-server.js';
+import { World } from '../../../src/simulator/world/world.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const SAVED = 5000;
+/** Less than `maxLagBytes`. */
+const UNSAVED = 100;
+
+describe('a master that crashes and is back from its snapshot at once', () => {
+  function started(settings: { lease?: typeof lease }): World {
+    const world = new World({ settings });
+    world.runUntil('first table', () => isWell(world));
+    world.write(world.server(5), SAVED);
+    world.run(3000);
+    return world;
+  }
+
+  function crash(world: World, server: ModelServer, downMs = 0): void {
+    world.killServer(server.n);
+    world.run(downMs);
+    server.goBackTo(SAVED);
+    server.restart();
+    world.run(2000);
+    world.runUntil('all are well', () => isWell(world), 2000);
+  }
+
+  for (const [what, settings, diskMs, quietMs] of [
+    ['with leases', { lease }, 1, 3000],
+    ['without leases', {}, 1, 3000],
+    ['if the restart is faster than the disks of the voters', { lease }, 30, 3000],
+    ['also if no monitor has seen these writes', { lease }, 1, 15],
+  ] as const) {
+    it(`is replaced by a replica that has its later writes, ${what}`, () => {
+      for (let downMs = 0; downMs < 40; downMs += 3) {
+        const world = started(settings);
+        for (const host of world.hosts.values()) host.diskMs = diskMs;
+        world.write(world.server(5), UNSAVED);
+        world.run(quietMs);
+        crash(world, world.server(5), downMs);
+        const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
+        expect(offsets, `down for ${downMs} ms`).to.deep.equal([SAVED + UNSAVED]);
+      }
+    });
+  }
+
+  it('is replaced if it has no snapshot, also in the first moments of a group', () => {
+    for (let afterMs = 5; afterMs < 300; afterMs += 10) {
+      const world = new World({ settings: { lease }, prepare: (made) => made.server(5).write(SAVED) });
+      world.runUntil('first table', () => [5, 6, 7].every((n) => world.state(n).record.table !== null));
+      world.run(afterMs);
+      world.killServer(5);
+      world.server(5).restart('empty');
+      world.run(4000);
+      const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
+      expect(offsets, `restart after ${afterMs} ms`).to.deep.equal([SAVED]);
+    }
+  });
+
+  it('stays the master if it lacks nothing', () => {
+    const world = started({ lease });
+    crash(world, world.server(5));
+    expect(writableServers(world)).to.deep.equal([world.server(5).id]);
+  });
+
+  it('stays the master if no replica may be promoted', () => {
+    const world = started({ lease });
+    for (const n of [6, 7]) world.server(n).priority = 0;
+    world.write(world.server(5), UNSAVED);
+    world.run(3000);
+    crash(world, world.server(5));
+    expect(writableServers(world)).to.deep.equal([world.server(5).id]);
+  });
+
+  it('has its new position remembered, also if the snapshot is older than its promotion', () => {
+    const world = started({ lease });
+    world.write(world.server(5), UNSAVED);
+    world.run(1000);
+    world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+    world.run(3000);
+    for (const n of [5, 7]) world.server(n).priority = 0;
+    world.run(3000);
+    const master = world.server(6);
+    crash(world, master);
+    world.write(master, 10);
+    world.run(3000);
+    expect(world.state(7).record.floor).to.include({ history: master.position.history, offset: SAVED + 10 });
+  });
+});
