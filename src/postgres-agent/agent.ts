@@ -86,7 +86,7 @@ export class Agent {
   /** Never rejects. @returns the last answer */
   async handle({ order, sentAtMs }: Request, call: Call): Promise<Answer> {
     try {
-      // Each order has a connection of its own, so one that was sent before a fence may be read after it.
+      // Each action has a connection of its own, so one that was sent before a fence may be read after it.
       if (order.kind === 'fence' || order.kind === 'stop')
         this.#fenceSentAtMs = Math.max(sentAtMs, this.#fenceSentAtMs);
       else if (call.leftMs() <= 0 || (order.kind === 'unfence' && sentAtMs < this.#fenceSentAtMs))

@@ -11,7 +11,7 @@ import type {
 } from '../contract/engine.js';
 import type { CopyOrder, CopyResult } from '../contract/history-copy.js';
 import { faulty } from '../contract/faulty.js';
-import { askAgent, copyThroughAgent } from './agent-link/ask-agent.js';
+import { AgentLink, askAgent, copyThroughAgent } from './agent-link/ask-agent.js';
 import type { AgentPlace, NoAnswer } from './agent-link/ask-agent.js';
 import type { Answer, Order } from './agent-link/messages.js';
 import type { Prober } from './sql/prober.js';
@@ -36,24 +36,32 @@ export class OwnServer implements EngineServer {
   readonly #options: OwnServerOptions;
   /** What the agent said last, if that makes the server unfit. */
   #fault: ProbeResult | null = null;
+  /** A new connection for each status would cost more than the question. */
+  readonly #statusLink: AgentLink;
   #isAsking = false;
+  /** Whether the group has changed while a status was asked for. */
+  #isNoteOwed = false;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #hasAnswered = false;
 
   constructor(options: OwnServerOptions) {
     this.#options = options;
     this.server = options.server;
+    this.#statusLink = new AgentLink(options.agent);
     this.onConnectionLost = options.onConnectionLost;
   }
 
   /** Tells the agent of the group, and hears its status. This also shows the agent that its monitor lives. */
   tellAgent(): void {
     const { agent, group } = this.#options;
+    this.#isNoteOwed = this.#isAsking;
+    if (this.#isAsking) return;
     this.#isAsking = true;
     this.#askedAtMs = agent.timers.nowMs();
-    void askAgent(agent, { kind: 'status', group: group() }, STATUS_LIMIT_MS).then((answer) => {
+    void this.#statusLink.ask({ kind: 'status', group: group() }, STATUS_LIMIT_MS).then((answer) => {
       this.#isAsking = false;
       this.#fault = faultIn(answer);
+      if (this.#isNoteOwed) this.tellAgent();
     });
   }
 
@@ -119,6 +127,8 @@ export class OwnServer implements EngineServer {
   onProcess(): void {}
 
   close(): Promise<void> {
+    this.#isNoteOwed = false;
+    this.#statusLink.close();
     return Promise.resolve(this.#options.prober.close());
   }
 

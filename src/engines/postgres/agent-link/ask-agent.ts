@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 import type { CopyOrder, CopyResult, CopySink } from '../../contract/history-copy.js';
 import { codeOf, reasonOf } from '../sql/session.js';
-import { linesOf } from './lines.js';
+import { linesOf, onEachLine } from './lines.js';
 import { answerShape, hostNowMs } from './messages.js';
 import type { Answer, Order } from './messages.js';
 
@@ -21,44 +21,59 @@ export interface NoAnswer {
 
 /** Sends one order on a connection of its own. The agent gives up an order whose connection ends. Never rejects. */
 export function askAgent(agent: AgentPlace, order: Order, limitMs: number): Promise<Answer | NoAnswer> {
-  const socket = send(agent, order, limitMs);
-  const cancel = limit(agent, socket, limitMs);
-  const line = new Promise<string | null>((resolve, reject) => {
-    let text = '';
-    socket.on('data', (piece: string) => {
-      text += piece;
-      if (text.endsWith('\n')) resolve(text);
-      else if (text.length > MOST_ANSWER_CHARS) reject(new Error('a line is too long'));
-    });
-    socket.on('error', reject).on('close', () => resolve(null));
-  });
-  return line
-    .then((text) => (text === null ? GONE : answerIn(text)))
-    .catch(noAnswer)
-    .finally(() => {
-      cancel();
-      socket.destroy();
-    });
+  const link = new AgentLink(agent);
+  return link.ask(order, limitMs).finally(() => link.close());
 }
 
-const MOST_ANSWER_CHARS = 65_536;
+/** A connection to the agent that is kept for the next order, and opened again when it has ended. */
+export class AgentLink {
+  readonly #agent: AgentPlace;
+  #socket: Socket | null = null;
+  #onAnswer: (answer: Answer | NoAnswer) => void = () => undefined;
+
+  constructor(agent: AgentPlace) {
+    this.#agent = agent;
+  }
+
+  /** One order at a time. Never rejects. */
+  ask(order: Order, limitMs: number): Promise<Answer | NoAnswer> {
+    const socket = this.#socket?.writable === true ? this.#socket : this.#connect();
+    send(socket, order, limitMs);
+    const cancel = limit(this.#agent, socket, limitMs);
+    return new Promise<Answer | NoAnswer>((resolve) => void (this.#onAnswer = resolve)).finally(cancel);
+  }
+
+  close(): void {
+    this.#socket?.destroy();
+  }
+
+  #connect(): Socket {
+    const socket = (this.#socket = connect(this.#agent.socket));
+    const tell = (answer: Answer | NoAnswer): void => (socket === this.#socket ? this.#onAnswer(answer) : undefined);
+    onEachLine(socket, (line) => tell(answerIn(line)));
+    return socket.on('error', (error) => tell(noAnswer(error))).on('close', () => tell(GONE));
+  }
+}
+
 const GONE: NoAnswer = { kind: 'absent', reason: 'lost its agent quorate-postgres in the middle of an action' };
 
 class Late extends Error {}
 
-function send(agent: AgentPlace, order: Order, limitMs: number): Socket {
-  const socket = connect(agent.socket).setEncoding('utf8');
+function send(socket: Socket, order: Order, limitMs: number): void {
   const sentAtMs = hostNowMs();
   socket.write(`${JSON.stringify({ order, sentAtMs, untilMs: sentAtMs + limitMs })}\n`);
-  return socket;
 }
 
 function limit({ timers }: AgentPlace, socket: Socket, limitMs: number): Cancel {
   return timers.after(limitMs, () => socket.destroy(new Late(`gave no answer within ${Math.round(limitMs)} ms`)));
 }
 
-function answerIn(line: string): Answer {
-  return answerShape.parse(JSON.parse(line));
+function answerIn(line: string): Answer | NoAnswer {
+  try {
+    return answerShape.parse(JSON.parse(line));
+  } catch (error) {
+    return noAnswer(error);
+  }
 }
 
 function noAnswer(error: unknown): NoAnswer {
@@ -69,7 +84,8 @@ function noAnswer(error: unknown): NoAnswer {
 
 /** For an order with many answers. The limit is for each of them. */
 async function* answersTo(agent: AgentPlace, order: Order, limitMs: number): AsyncGenerator<Answer | NoAnswer> {
-  const socket = send(agent, order, limitMs);
+  const socket = connect(agent.socket);
+  send(socket, order, limitMs);
   let cancel = limit(agent, socket, limitMs);
   try {
     for await (const line of linesOf(socket)) {

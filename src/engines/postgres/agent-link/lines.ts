@@ -12,3 +12,18 @@ export async function* linesOf(stream: Readable): AsyncGenerator<string> {
     if (unread.length > MOST_CHARS) throw new Error('a line is too long');
   }
 }
+
+const MOST_SHORT_CHARS = 65_536;
+
+/** For a stream that has one short line under way at a time. This costs much less than `linesOf`. A long line ends the stream. */
+export function onEachLine(stream: Readable, listener: (line: string) => void): void {
+  let unread = '';
+  stream.setEncoding('utf8').on('data', (piece: string) => {
+    unread += piece;
+    if (unread.length > MOST_SHORT_CHARS) return void stream.destroy(new Error('a line is too long'));
+    if (!unread.endsWith('\n')) return;
+    const line = unread;
+    unread = '';
+    listener(line);
+  });
+}
