@@ -18,9 +18,18 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
   const attach = (server: ServerId): EngineServer => {
     const listeners = new Set<() => void>();
     const onLost = (): void => listeners.forEach((listener) => listener());
-    const prober = new Prober({ server, login: loginOf(settings), clientName, acknowledgements, timers, onLost });
+    const isFar = home?.address !== splitAddress(server).host;
+    const prober = new Prober({
+      server,
+      login: loginOf(settings),
+      clientName,
+      acknowledgements,
+      isFar,
+      timers,
+      onLost,
+    });
     const onConnectionLost = (listener: () => void): void => void listeners.add(listener);
-    if (home?.address !== splitAddress(server).host) {
+    if (home === undefined || isFar) {
       const advise = async (limitMs: number) =>
         (await import('./advice/advise.js')).adviseOn({ settings, server, limitMs, timers });
       return { ...farServer(server, prober, home !== undefined), onConnectionLost, advise };

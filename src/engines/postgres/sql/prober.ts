@@ -16,6 +16,8 @@ export interface ProberOptions {
   readonly login: Login;
   readonly clientName: string;
   readonly acknowledgements: number;
+  /** Whether the server is on another host. */
+  readonly isFar: boolean;
   readonly timers: Timers;
   readonly onLost: () => void;
 }
@@ -29,6 +31,8 @@ interface Link {
 
 /** The shortest time between two knocks at a server that is well, in ms. Each costs it a process. */
 const KNOCK_MS = 1000;
+/** A standby on another host is knocked at so many times less often: the monitor beside it knocks, too. */
+const FAR_STANDBY_FACTOR = 3;
 const OLDEST_VERSION = 130_000;
 /** A server that ends closes its connections before its port. So only the second or third try is refused. */
 const TRIES = 3;
@@ -41,6 +45,7 @@ export class Prober {
   #link: Link | null = null;
   #knockedAtMs = Number.NEGATIVE_INFINITY;
   #linkedAtMs: number | null = null;
+  #isStandby = false;
 
   constructor(options: ProberOptions) {
     this.#options = options;
@@ -78,9 +83,10 @@ export class Prober {
   }
 
   async #ask(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
-    const { server, timers } = this.#options;
+    const { server, isFar, timers } = this.#options;
     if (this.#link?.session.isOpen() === false) this.#drop();
-    if (timers.nowMs() - this.#knockedAtMs >= Math.max(KNOCK_MS, attempt.limitMs)) {
+    const gapMs = Math.max(KNOCK_MS, attempt.limitMs) * (isFar && this.#isStandby ? FAR_STANDBY_FACTOR : 1);
+    if (timers.nowMs() - this.#knockedAtMs >= gapMs) {
       const said = await this.#knock(attempt);
       if (said !== '')
         return noDataReport(server, said) ?? faulty('other-engine', 'it does not speak as PostgreSQL does');
@@ -112,6 +118,7 @@ export class Prober {
     if ((!link.hasReported && !hasReadOwnWal(facts)) || agentSays(facts, 'opening')) return { kind: 'loading' };
     const place = await link.reader.place();
     link.hasReported = true;
+    this.#isStandby = facts.is_standby;
     const nowMs = timers.nowMs();
     if (isStreaming(facts) || !facts.is_standby || this.#linkedAtMs === null) this.#linkedAtMs = nowMs;
     return reportOf({ facts, place, acknowledgements, downMs: Math.round(nowMs - this.#linkedAtMs) });
