@@ -1,6 +1,6 @@
-import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { closeSync, existsSync, fsync, openSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../endpoint/host-port.js';
 import { readOrEmpty, standbySignal } from '../../engines/postgres/host/data-directory.js';
@@ -12,11 +12,12 @@ import { slotOf } from '../../engines/postgres/host/site.js';
 
 /** Waits until a file or a directory is on disk. */
 export async function flush(path: string): Promise<void> {
-  const handle = await open(path, 'r');
+  // Each call that goes to another thread can wait for a processor. So only the slow one does.
+  const handle = openSync(path, 'r');
   try {
-    await handle.sync();
+    await promisify(fsync)(handle);
   } finally {
-    await handle.close();
+    closeSync(handle);
   }
 }
 
