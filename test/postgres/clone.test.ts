@@ -4,6 +4,7 @@ import {
   mkdirSync,
   readFileSync,
   readdirSync,
+  renameSync,
   statSync,
   statfsSync,
   symlinkSync,
@@ -122,6 +123,57 @@ describe('a clone of PostgreSQL', () => {
     await group.beginClone(standby, master);
     await expectSameData(master, standby);
     expect(amountOf(standby, 'fetchedBytes')).to.be.below(15 * MB);
+  });
+
+  for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
+    it(`goes on with the successor if the master gets ${signal} while the differences are fetched`, async () => {
+      const group = groupOf();
+      const master = await group.startMaster(TABLES);
+      const [standby, successor] = [group.hosts[1], await group.beginClone(group.hosts[2], master)];
+      await successor.answers();
+      const file = inWorkDir(standby, `clone/${await fileOf(master, 'still')}`);
+      mkdirSync(inWorkDir(standby, 'clone'), { recursive: true });
+      const { uid, gid } = statSync(standby.files.dataDir);
+      for (const name of ['.', 'clone']) chownSync(inWorkDir(standby, name), uid, gid);
+      await master.killAgent();
+      await group.beginClone(standby, master);
+      await waitFor('a part of the table', () => sizeOf(file) > 2 * MB, 30_000);
+      master.files.signal(signal);
+      expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
+      for (const kind of ['promote', 'unfence'] as const)
+        expect(await successor.ask({ kind })).to.deep.equal({ kind: 'done' });
+      await standby.ask({ kind: 'follow', master: successor.id, mayDiscard: false });
+      await expectSameData(successor, standby);
+      expect(amountOf(standby, 'reusedBytes')).to.be.above(MB);
+      master.files.signal('SIGKILL');
+    });
+  }
+
+  it('works if pg_wal is a link on both hosts, and leaves the files behind its own link alone', async () => {
+    const group = groupOf();
+    const master = await group.startMaster(TABLES);
+    const linkWal = async (host: AgentHost): Promise<string> => {
+      await host.close();
+      const [link, target] = [join(host.files.dataDir, 'pg_wal'), `${host.files.dataDir}.wal`];
+      renameSync(link, target);
+      symlinkSync(target, link);
+      return target;
+    };
+    await linkWal(master);
+    await master.startAgent();
+    await master.answers();
+    for (const kind of ['promote', 'unfence'] as const)
+      expect(await master.ask({ kind })).to.deep.equal({ kind: 'done' });
+    const standby = await group.beginClone(group.hosts[1], master);
+    await expectSameData(master, standby);
+    const target = await linkWal(standby);
+    const names = readdirSync(target);
+    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    await master.files.sql('delete from public.keys; update public.busy set count = 1');
+    await group.beginClone(standby, master);
+    await expectSameData(master, standby);
+    expect(amountOf(standby, 'reusedBytes')).to.be.above(0);
+    expect(readdirSync(target)).to.deep.equal(names);
   });
 
   it('begins again if the role lacks the rights to go on', async () => {
