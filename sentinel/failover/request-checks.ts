@@ -52,7 +52,7 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
 export function weighRequests(state: State): void {
   for (const [id, request] of state.requests) {
     if (request.weighedSinceMs === null || state.now < request.weighedSinceMs) continue;
-    if (isOvertaken(state, request)) {
+    if (hasNewCoordinator(state, request)) {
       answer(state, id, request.from, settled(state, request.change) ?? { kind: 'otherLeader' });
       continue;
     }
@@ -84,7 +84,7 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
 }
 
 /** Whether the master has changed since the request, and its new keeper has the lease. Only that monitor can lead now. */
-function isOvertaken(state: State, { sinceMs }: PendingRequest): boolean {
+function hasNewCoordinator(state: State, { sinceMs }: PendingRequest): boolean {
   const refusal = leaseForbids(state, state.config.self);
   return state.reignSinceMs > sinceMs && refusal?.kind === 'leasePromised' && refusal.keeper === coordinatorOf(state);
 }
