@@ -1,14 +1,13 @@
 import { serversOf } from '../members/members.js';
 import { floorPeriodMs } from '../members/pace.js';
-import { borneOut, furthest, hasLeft, lagBehind } from '../model/position.js';
+import { borneOut, furthest, hasLeft, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs } from '../state/detector.js';
 import type { ServerHealth } from '../state/detector.js';
 import { healthOf } from '../state/server-health.js';
 import { save } from '../state/state.js';
 import type { State } from '../state/state.js';
-import { hasLostData, isAlone } from './lost-data.js';
-import { isSeenSince } from './successor.js';
+import { hasLostData, hasRestarted, isAlone } from './lost-data.js';
 
 interface Reports {
   readonly before: ServerReport | null;
@@ -23,14 +22,26 @@ export function maybeRaiseFloor(state: State, health: ServerHealth, { before, re
   const table = state.record.table;
   if (table?.phase !== 'stable' || table.master !== health.server || report.role !== 'master') return;
   if (report.position === null || hasLostData(state, health)) return;
-  if (health.restartedAtMs !== null && !isSeenSince(state, health.restartedAtMs)) return;
-  health.restartedAtMs = null;
+  if (hasRestarted(state, health) && !isNewHistorySettled(state, health, report.position)) return;
+  health.isRestarted = false;
   // The server may have copied other data since its last report. Then that report says nothing about the present ones.
   const earlier = before?.position ?? null;
   const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.floor;
   const position = isAlone(state) ? report.position : borneOut(known, report.position, state.config.maxLagBytes);
   if (position !== report.position) health.isReportWanted = true;
   remember(state, isAlone(state) ? position : nextFloor(state.record.floor, position));
+}
+
+/**
+ * Whether the history that a restart has begun counts from now on: a replica follows it, or it has more writes than a
+ * failover may lose. Until then the replicas with the old history can still take the master's place.
+ */
+function isNewHistorySettled(state: State, master: ServerHealth, position: Position): boolean {
+  const { floor } = state.record;
+  const writtenBytes = position.offset - (floor === null ? 0 : (reachIn(floor, position) ?? 0));
+  if (isAlone(state) || writtenBytes > state.config.maxLagBytes) return true;
+  const others = serversOf(state).filter((server) => server !== master.server);
+  return others.some((server) => healthOf(state, server).report?.position?.history === position.history);
 }
 
 function remember(state: State, floor: Position): void {
@@ -62,7 +73,7 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const isBest = others.every((server) => isWorse(state, healthOf(state, server), health));
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
   if (!isBest && waitedMs <= state.config.rebootAfterMs) return;
-  health.restartedAtMs = null;
+  health.isRestarted = false;
   save(state, { floor: position });
 }
 

@@ -1,18 +1,28 @@
 import { serversOf } from '../members/members.js';
-import { lagBehind } from '../model/position.js';
+import { hasLeft } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import type { ServerHealth } from '../state/detector.js';
+import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
+import { lacksData, likelySuccessors } from './successor.js';
 
 /**
- * Whether the master has come back without its data. A replica that still has the data must then take its place, before
- * it copies the empty data set.
+ * Whether the master has come back without its data, or from an old snapshot. A replica that still has the data must then
+ * take its place, before it copies what the master has.
  */
 export function hasLostData(state: State, health: ServerHealth): boolean {
-  const { table } = state.record;
-  if (table?.master !== health.server || isAlone(state)) return false;
-  return health.report?.role === 'master' && lacksData(state, health);
+  const { report, server } = health;
+  if (state.record.table?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
+  if (lacksData(state, report)) return true;
+  return report.position !== null && hasRestarted(state, health) && isSuccessorFurther(state, report.position);
+}
+
+/** Whether the master has begun a new history by a restart, and the floor is still in the old one. */
+export function hasRestarted({ record: { floor } }: State, { report, isRestarted }: ServerHealth): boolean {
+  const position = report?.position ?? null;
+  if (floor === null || position === null || position.history === floor.history) return false;
+  return isRestarted || hasLeft(position, floor);
 }
 
 /** Whether the group has only one server. Its data are then the data of the group, even if it has lost some. */
@@ -20,26 +30,9 @@ export function isAlone(state: State): boolean {
   return serversOf(state).length === 1;
 }
 
-/**
- * Whether the master is further behind its saved position (the floor) than the configuration allows. After a restart it
- * may lack nothing that a replica can still give.
- */
-export function lacksData(state: State, { report, restartedAtMs }: ServerHealth): boolean {
-  const { floor } = state.record;
-  const position = report?.position ?? null;
-  if (floor === null || position === null) return false;
-  const lag = lagBehind(floor, position);
-  if (lag === null || lag > state.config.maxLagBytes) return true;
-  if (restartedAtMs === null) return false;
-  return serversOf(state).some((server) => {
-    const other = replicaPosition(healthOf(state, server));
-    if (other === null || other.history === position.history || lagBehind(floor, other) === null) return false;
-    return (lagBehind(other, position) ?? 0) > 0;
-  });
-}
-
-/** The position of a replica that may be promoted; null for any other server. */
-function replicaPosition({ report, isDown, fault }: ServerHealth): Position | null {
-  const isFit = !isDown && fault === null && report?.upstream?.isSyncing === false && report.priority !== 0;
-  return isFit ? report.position : null;
+/** Whether a failover is possible, and would save more writes than the master has taken since its restart. */
+function isSuccessorFurther(state: State, master: Position): boolean {
+  const [successor] = currentPause(state) === null ? likelySuccessors(state) : [];
+  const position = successor === undefined ? null : (healthOf(state, successor).report?.position ?? null);
+  return position !== null && position.history !== master.history && position.offset > master.offset;
 }

@@ -164,7 +164,7 @@ function onRestarted(state: State, health: ServerHealth, before: ServerReport): 
   announce(state, { kind: 'serverRestarted', server: health.server });
   const isMaster = before.role === 'master' && health.report?.role === 'master';
   if (!isMaster || state.record.table?.master !== health.server) return;
-  health.restartedAtMs = state.now;
+  health.isRestarted = true;
   for (const each of state.serverHealth.values()) wantReport(state, each);
 }
 

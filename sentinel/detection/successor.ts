@@ -1,7 +1,7 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { JudgedReplica, Unfit } from '../model/outcome.js';
 import { furthest, sharedHistory } from '../model/position.js';
-import type { Position } from '../model/report.js';
+import type { Position, ServerReport } from '../model/report.js';
 import { canActOn, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
 import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
@@ -12,7 +12,6 @@ import type { Candidate, Exclusion, Rules } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
-import { lacksData } from './lost-data.js';
 import { neededWitnesses } from './witnesses.js';
 import { failedServer, isDrained } from '../state/pause.js';
 
@@ -193,8 +192,13 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
 export function presentMaster(state: State): ServerId | null {
   const master = state.record.table?.master ?? null;
   if (master === null || isOutOfUse(healthOf(state, master)) || !isAnswering(state, master)) return null;
-  const health = healthOf(state, master);
-  return health.report?.role === 'master' && !lacksData(state, health) ? master : null;
+  const { report } = healthOf(state, master);
+  return report?.role === 'master' && !lacksData(state, report) ? master : null;
+}
+
+/** Whether the server is further behind the master's saved position (the floor) than the configuration allows. */
+export function lacksData(state: State, report: ServerReport): boolean {
+  return missingBytes(report, state.record.floor) > state.config.maxLagBytes;
 }
 
 /**

@@ -15,8 +15,8 @@ export interface ServerHealth {
   answeredAtMs: number | null;
   /** Whether the server has confirmed that it was made a replica, and no report has come since. */
   isMadeReplica: boolean;
-  /** When it was found restarted as the master; null once its data count as those of the group, or it is a replica. */
-  restartedAtMs: number | null;
+  /** Whether it was restarted as the master, and its data do not count as those of the group yet. */
+  isRestarted: boolean;
   /** How long its latest answers took. */
   took: Recent;
   /** Since when the server, as a master, refuses writes without being fenced; null while it does not. */
@@ -59,7 +59,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     fault: null,
     answeredAtMs: null,
     isMadeReplica: false,
-    restartedAtMs: null,
+    isRestarted: false,
     took: [],
     refusingSinceMs: null,
     fullAtMs: null,
@@ -133,7 +133,7 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   health.report = result;
   health.isMadeReplica = false;
   health.reportedAtMs = now;
-  if (result.role === 'replica') health.restartedAtMs = null;
+  if (result.role === 'replica') health.isRestarted = false;
   const isRefusing = result.role === 'master' && result.refusal !== null;
   health.refusingSinceMs = isRefusing ? (health.refusingSinceMs ?? now) : null;
   if (isRefusing && result.refusal === 'memory-full') health.fullAtMs = now;

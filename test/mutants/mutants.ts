@@ -238,8 +238,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a master that comes back without its data is not the master',
     'detection/lost-data.ts',
-    "return health.report?.role === 'master' && lacksData(state, health);",
-    "return health.report?.role === 'replica' && lacksData(state, health);",
+    'if (lacksData(state, report)) return true;',
+    'if (lacksData(state, report)) return false;',
   ),
   mutant(
     'a successor is compared with the highest position that any voter saw',

@@ -18,10 +18,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
   }
 
   function crash(world: World, server: ModelServer, downMs = 0): void {
-    world.killServer(server.n);
-    world.run(downMs);
-    server.goBackTo(SAVED);
-    server.restart();
+    restart(world, server, downMs);
     world.run(2000);
     world.runUntil('all are well', () => isWell(world), 2000);
   }
@@ -73,6 +70,52 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
   });
 
+  for (const [what, settings, hinder] of [
+    ['failovers are paused', { lease }, pauseFailovers],
+    ['no replica has had a link for long', { lease }, (world: World) => world.run(12_000)],
+    ['it has taken more writes before most monitors see it', {}, (world: World) => [6, 7].map((n) => world.pause(n))],
+  ] as const) {
+    it(`goes on taking writes if ${what}`, () => {
+      const world = started(settings);
+      const master = world.server(5);
+      world.write(master, UNSAVED);
+      world.run(2000);
+      for (const n of [6, 7]) holdBackCopy(world.server(n));
+      hinder(world);
+      restart(world, master);
+      world.runUntil('writes', () => master.isWritable, 300);
+      world.write(master, 2 * UNSAVED);
+      for (const n of [6, 7]) world.wake(n);
+      world.run(3000);
+      expect(writableServers(world)).to.deep.equal([master.id]);
+    });
+  }
+
+  it('is replaced although most monitors were restarted with it', () => {
+    const world = started({ lease });
+    world.write(world.server(5), UNSAVED);
+    world.run(2000);
+    for (const n of [6, 7]) holdBackCopy(world.server(n));
+    for (const n of [6, 7]) world.kill(n);
+    restart(world, world.server(5));
+    for (const n of [6, 7]) world.start(n);
+    world.run(4000);
+    expect(writableServers(world)).to.deep.equal([world.server(6).id]);
+  });
+
+  it('can still be replaced by replicas that were away, if it then ends for good', () => {
+    const world = started({ lease });
+    world.write(world.server(5), UNSAVED);
+    world.run(2000);
+    for (const n of [6, 7]) world.server(n).isHung = true;
+    world.run(1500);
+    restart(world, world.server(5));
+    world.run(1500);
+    world.killServer(5);
+    for (const n of [6, 7]) world.server(n).wake();
+    world.runUntil('a successor', () => world.server(6).isWritable, 3000);
+  });
+
   it('has its new position remembered, also if the snapshot is older than its promotion', () => {
     const world = started({ lease });
     world.write(world.server(5), UNSAVED);
@@ -88,3 +131,21 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     expect(world.state(7).record.floor).to.include({ history: master.position.history, offset: SAVED + 10 });
   });
 });
+
+function restart(world: World, server: ModelServer, downMs = 0): void {
+  world.killServer(server.n);
+  world.run(downMs);
+  server.goBackTo(SAVED);
+  server.restart();
+}
+
+/** The replica gets nothing from the first master any more, as while Redis delays a full copy. */
+function holdBackCopy(replica: ModelServer): void {
+  const replicate = replica.replicate.bind(replica);
+  replica.replicate = (upstream) => replicate(upstream?.n === 5 ? null : upstream);
+}
+
+function pauseFailovers(world: World): void {
+  world.request(5, 'pause', { kind: 'pause', pause: { untilUnixMs: Number.MAX_SAFE_INTEGER, reason: '' } });
+  world.run(500);
+}
