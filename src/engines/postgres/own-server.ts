@@ -127,7 +127,6 @@ export class OwnServer implements EngineServer {
   onProcess(): void {}
 
   close(): Promise<void> {
-    this.#isNoteOwed = false;
     this.#statusLink.close();
     return Promise.resolve(this.#options.prober.close());
   }

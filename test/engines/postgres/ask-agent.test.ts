@@ -49,6 +49,16 @@ describe('a kept connection to the agent', () => {
     expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'failed', reason: 'new' });
   });
 
+  it('works with an agent that ends each connection after its answer', async () => {
+    onOrder = (socket) => socket.end(DONE);
+    for (let n = 0; n < 3; n++) expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'done' });
+  });
+
+  it('is not opened again after it was closed', async () => {
+    link.close();
+    expect(await link.ask(ORDER, 5000)).to.include({ kind: 'absent' });
+  });
+
   it('tells when the agent ends, and finds the next one', async () => {
     onOrder = (socket) => socket.destroy();
     expect(await link.ask(ORDER, 5000)).to.include({ kind: 'absent' });

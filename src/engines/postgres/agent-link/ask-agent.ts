@@ -29,22 +29,29 @@ export function askAgent(agent: AgentPlace, order: Order, limitMs: number): Prom
 export class AgentLink {
   readonly #agent: AgentPlace;
   #socket: Socket | null = null;
+  #isClosed = false;
   #onAnswer: (answer: Answer | NoAnswer) => void = () => undefined;
 
   constructor(agent: AgentPlace) {
     this.#agent = agent;
   }
 
-  /** One order at a time. Never rejects. */
-  ask(order: Order, limitMs: number): Promise<Answer | NoAnswer> {
-    const socket = this.#socket?.writable === true ? this.#socket : this.#connect();
-    send(socket, order, limitMs);
-    const cancel = limit(this.#agent, socket, limitMs);
-    return new Promise<Answer | NoAnswer>((resolve) => void (this.#onAnswer = resolve)).finally(cancel);
+  /** One order at a time. After the first one, an order may be sent twice. Never rejects. */
+  async ask(order: Order, limitMs: number): Promise<Answer | NoAnswer> {
+    const kept = this.#socket?.writable === true ? await this.#askOn(this.#socket, order, limitMs) : GONE;
+    // The end of a kept connection may be noticed late. Only a new one shows that no agent runs.
+    return kept.kind === 'absent' && !this.#isClosed ? this.#askOn(this.#connect(), order, limitMs) : kept;
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#socket?.destroy();
+  }
+
+  #askOn(socket: Socket, order: Order, limitMs: number): Promise<Answer | NoAnswer> {
+    send(socket, order, limitMs);
+    const cancel = limit(this.#agent, socket, limitMs);
+    return new Promise<Answer | NoAnswer>((resolve) => void (this.#onAnswer = resolve)).finally(cancel);
   }
 
   #connect(): Socket {
