@@ -45,10 +45,14 @@ describe('a watched group', () => {
     expect(metrics).to.include('quorate_server_role{group="telemetry",server="127.0.72.2:6379",role="master"} 1');
 
     await site.startServer(1);
-    await site.waitFor('two masters', 3, ({ notes }) =>
-      notes.some(({ text }) => text.includes('say that they are master')),
+    // The note comes when one monitor sees the server again. The status changes when the majority does.
+    await site.waitFor(
+      'two masters',
+      3,
+      ({ notes, servers }) =>
+        notes.some(({ text }) => text.includes('say that they are master')) &&
+        servers.some(({ host, status }) => host === site.address(1) && status.text === 'claims master'),
     );
-    expect(await site.status(1, 3)).to.equal('claims master');
     expect(await site.server(1).cli('CONFIG', 'GET', 'min-replicas-to-write')).to.match(/\n0$/m);
   });
 });
