@@ -8,6 +8,7 @@ import { healthOf } from '../state/server-health.js';
 import { save } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { hasLostData, hasRestarted, isAlone } from './lost-data.js';
+import { lacksData } from './successor.js';
 
 interface Reports {
   readonly before: ServerReport | null;
@@ -21,6 +22,7 @@ interface Reports {
 export function maybeRaiseFloor(state: State, health: ServerHealth, { before, report }: Reports): void {
   const table = state.record.table;
   if (table?.phase !== 'stable' || table.master !== health.server || report.role !== 'master') return;
+  if (hasDroppedRemnant(state, { before, report })) save(state, { floor: report.position });
   if (report.position === null || hasLostData(state, health)) return;
   if (hasRestarted(state, health) && !isNewHistorySettled(state, health, report.position)) return;
   health.isRestarted = false;
@@ -33,15 +35,30 @@ export function maybeRaiseFloor(state: State, health: ServerHealth, { before, re
 }
 
 /**
+ * Whether a process that had the data has forked below the floor. The stream from the old master may end in the middle of
+ * a record. PostgreSQL counts that part as received, and drops it when it forks. No write is lost by that.
+ */
+function hasDroppedRemnant(state: State, { before, report }: Reports): boolean {
+  const { floor } = state.record;
+  if (floor === null || report.position === null || before?.instance !== report.instance) return false;
+  const isForked = report.position.ancestors[0]?.history === floor.history && hasLeft(report.position, floor);
+  return isForked && before.position?.history === floor.history && !lacksData(state, before);
+}
+
+/**
  * Whether the history that a restart has begun counts from now on: a replica follows it, or it has more writes than a
- * failover may lose. Until then the replicas with the old history can still take the master's place.
+ * failover may lose. Until then the replicas with the old history can still take the master's place. If they are all away
+ * and the master lacks nothing, its first write is enough: after another restart it may not name the old history any more.
  */
 function isNewHistorySettled(state: State, master: ServerHealth, position: Position): boolean {
   const { floor } = state.record;
   const writtenBytes = position.offset - (floor === null ? 0 : (reachIn(floor, position) ?? 0));
   if (isAlone(state) || writtenBytes > state.config.maxLagBytes) return true;
-  const others = serversOf(state).filter((server) => server !== master.server);
-  return others.some((server) => healthOf(state, server).report?.position?.history === position.history);
+  const others = serversOf(state).flatMap((server) => (server === master.server ? [] : healthOf(state, server)));
+  if (others.some(({ report }) => report?.position?.history === position.history)) return true;
+  const known = [floor, ...others.map(({ report }) => report?.position ?? null)];
+  const lacksNothing = known.every((each) => each === null || !hasLeft(position, each));
+  return writtenBytes > 0 && lacksNothing && others.every(({ isDown }) => isDown);
 }
 
 function remember(state: State, floor: Position): void {

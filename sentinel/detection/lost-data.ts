@@ -5,7 +5,7 @@ import type { ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { lacksData, likelySuccessors } from './successor.js';
+import { lacksData, successors } from './successor.js';
 
 /**
  * Whether the master has come back without its data, or from an old snapshot. A replica that still has the data must then
@@ -32,7 +32,7 @@ export function isAlone(state: State): boolean {
 
 /** Whether a failover is possible, and would save more writes than the master has taken since its restart. */
 function isSuccessorFurther(state: State, master: Position): boolean {
-  const [successor] = currentPause(state) === null ? likelySuccessors(state) : [];
+  const [successor] = currentPause(state) === null ? successors(state) : [];
   const position = successor === undefined ? null : (healthOf(state, successor).report?.position ?? null);
   return position !== null && position.history !== master.history && position.offset > master.offset;
 }

@@ -42,8 +42,12 @@ export function probeDue(state: State): void {
 
 /** Asks every server for a report as soon as possible. */
 export function probeNow(state: State): void {
-  for (const health of state.serverHealth.values()) wantReport(state, health);
+  probeAllSoon(state);
   probeDue(state);
+}
+
+function probeAllSoon(state: State): void {
+  for (const health of state.serverHealth.values()) wantReport(state, health);
 }
 
 /** Asks one server for a report at the next opportunity. */
@@ -165,7 +169,7 @@ function onRestarted(state: State, health: ServerHealth, before: ServerReport): 
   const isMaster = before.role === 'master' && health.report?.role === 'master';
   if (!isMaster || state.record.table?.master !== health.server) return;
   health.isRestarted = true;
-  for (const each of state.serverHealth.values()) wantReport(state, each);
+  probeAllSoon(state);
 }
 
 /** Whether peers and the operator should hear of the report now rather than with the next heartbeat. */

@@ -91,6 +91,47 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     });
   }
 
+  it('is replaced by the replica that has its later writes, although the first one in the order hangs', () => {
+    const world = started({ lease });
+    world.server(6).isHung = true;
+    world.write(world.server(5), UNSAVED);
+    world.run(300);
+    restart(world, world.server(5));
+    world.run(4000);
+    expect(writableServers(world)).to.deep.equal([world.server(7).id]);
+  });
+
+  it('stays the master if the only replica that has more than it hangs', () => {
+    const world = started({ lease });
+    world.server(7).lagBytes = 2 * UNSAVED;
+    world.write(world.server(5), 2 * UNSAVED);
+    world.run(2000);
+    world.server(6).isHung = true;
+    world.run(100);
+    world.killServer(5);
+    world.server(5).goBackTo(SAVED + UNSAVED);
+    world.server(5).restart();
+    world.run(4000);
+    expect(writableServers(world)).to.deep.equal([world.server(5).id]);
+  });
+
+  it('takes writes at once after two restarts without a loss, while its replicas are away', () => {
+    const world = started({ lease });
+    const master = world.server(5);
+    for (const n of [6, 7]) world.killServer(n);
+    world.run(1500);
+    restart(world, master);
+    world.run(1500);
+    world.write(master, UNSAVED);
+    world.run(5000);
+    for (const n of [5, 6, 7]) world.kill(n);
+    world.killServer(5);
+    master.restart();
+    for (const n of [5, 6, 7]) world.start(n);
+    world.run(3000);
+    expect(writableServers(world)).to.deep.equal([master.id]);
+  });
+
   it('is replaced although most monitors were restarted with it', () => {
     const world = started({ lease });
     world.write(world.server(5), UNSAVED);
