@@ -7,7 +7,7 @@ import { asUser, userNamed } from '../../engines/postgres/host/owner.js';
 import type { Owner } from '../../engines/postgres/host/owner.js';
 import { using } from '../../engines/postgres/host/local-session.js';
 import { openSession } from '../../engines/postgres/sql/session.js';
-import type { Row } from '../../engines/postgres/sql/session.js';
+import type { Row, Session, SessionOptions } from '../../engines/postgres/sql/session.js';
 import { AppError } from '../../platform/errors.js';
 import { SERVER_PROGRAMS, processesIn, signal } from '../../postgres-agent/server/processes.js';
 import type { Launch } from '../process-handle.js';
@@ -117,12 +117,14 @@ export class PostgresHost {
 
   /** Runs statements as the superuser, through the socket file. */
   sql(text: string, database = 'postgres'): Promise<readonly Row[]> {
+    return using(this.connect({ database }), (session) => session.query(text));
+  }
+
+  /** Opens such a session. */
+  connect(more: Pick<SessionOptions, 'database' | 'isReplication'>): Session {
     const { name: user, uid } = this.owner;
     const login = { user, password: '', tls: null, asUser: (connect: () => void) => asUser(uid, connect) };
-    return using(
-      openSession({ host: this.home, port: POSTGRES_PORT, ...login, name: 'operator', database }),
-      (session) => session.query(text),
-    );
+    return openSession({ host: this.home, port: POSTGRES_PORT, ...login, name: 'operator', ...more });
   }
 
   /** All processes of the server, the postmaster first. */

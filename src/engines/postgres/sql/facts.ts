@@ -37,6 +37,7 @@ const factsShape = z.object({
   startup_wait: text,
   agent: text,
   sender: z.nullable(z.object({ host: z.string(), port: z.number() })),
+  wal_end: z.nullable(z.object({ timeline: z.number(), lsn: z.string() })),
   standbys: z.array(z.object({ name: z.string(), state: z.string(), sync_state: z.string(), reply_time: text })),
   slots: z.array(z.object({ name: z.string(), type: z.string(), active: z.boolean(), restart: text, status: text })),
 });
@@ -59,6 +60,11 @@ const FACTS_QUERY = `select json_build_object(
             where application_name like '${AGENT_NAME} %' and client_port = -1 and rolsuper),
   'sender', (select json_build_object('host', sender_host, 'port', sender_port) from pg_stat_wal_receiver
              where status = 'streaming' and sender_host is not null),
+  'wal_end', case when pg_is_in_recovery()
+    then (select json_build_object('timeline', received_tli, 'lsn', greatest(flushed_lsn, pg_last_wal_replay_lsn()))
+          from pg_stat_wal_receiver where status = 'streaming' and flushed_lsn is not null)
+    else json_build_object('timeline', ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::int,
+                           'lsn', pg_current_wal_flush_lsn()) end,
   'standbys', (select coalesce(json_agg(json_build_object('name', application_name, 'state', state,
                  'sync_state', sync_state, 'reply_time', reply_time) order by application_name), '[]')
                from pg_stat_replication where state in ('catchup', 'streaming')),
@@ -90,6 +96,16 @@ export function readerOf(session: Session): Reader {
       return { systemId: String(row?.['systemid']).slice(0, 20), line: known, offset };
     },
   };
+}
+
+/**
+ * The place of a server that is still on the timeline of an earlier place of the same session. This saves a round trip.
+ * Null if the facts do not show it: SQL does not tell the timeline of a standby that receives nothing.
+ */
+export function placeSince(earlier: WalPlace | null, { wal_end: end }: Facts): WalPlace | null {
+  return earlier !== null && end?.timeline === earlier.line[0].number
+    ? { ...earlier, offset: offsetOf(end.lsn) }
+    : null;
 }
 
 /** The text of a history file of the server. */

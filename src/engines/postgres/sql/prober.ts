@@ -3,13 +3,14 @@ import { splitAddress } from '../../../endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';
-import { agentSays, hasReadOwnWal, isStreaming, readerOf } from './facts.js';
+import { agentSays, hasReadOwnWal, isStreaming, placeSince, readerOf } from './facts.js';
 import type { Reader } from './facts.js';
 import { knock, noDataReport } from './knock.js';
 import type { Knock } from './knock.js';
 import { reportOf } from './report.js';
 import { codeOf, openSession, reasonOf } from './session.js';
 import type { Login, Session } from './session.js';
+import type { WalPlace } from './timeline.js';
 
 export interface ProberOptions {
   readonly server: ServerId;
@@ -25,8 +26,8 @@ export interface ProberOptions {
 interface Link {
   readonly session: Session;
   readonly reader: Reader;
-  /** Whether a report has come through it. */
-  hasReported: boolean;
+  /** The place in the last report that has come through it; null before the first. */
+  place: WalPlace | null;
 }
 
 /** The shortest time between two knocks at a server that is well, in ms. Each costs it a process. */
@@ -93,7 +94,7 @@ export class Prober {
       this.#knockedAtMs = timers.nowMs();
     }
     const link = (this.#link ??= this.#connect());
-    if (depth === 'report' || !link.hasReported) return this.#report(link);
+    if (depth === 'report' || link.place === null) return this.#report(link);
     await link.session.ping();
     return { kind: 'alive' };
   }
@@ -108,16 +109,16 @@ export class Prober {
   #connect(): Link {
     const { server, login, clientName: name, onLost } = this.#options;
     const session = openSession({ ...splitAddress(server), ...login, name, isReplication: true, onLost });
-    return { session, reader: readerOf(session), hasReported: false };
+    return { session, reader: readerOf(session), place: null };
   }
 
   async #report(link: Link): Promise<ProbeResult> {
     const { acknowledgements, timers } = this.#options;
     const facts = await link.reader.facts();
     if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
-    if ((!link.hasReported && !hasReadOwnWal(facts)) || agentSays(facts, 'opening')) return { kind: 'loading' };
-    const place = await link.reader.place();
-    link.hasReported = true;
+    if ((link.place === null && !hasReadOwnWal(facts)) || agentSays(facts, 'opening')) return { kind: 'loading' };
+    const place = placeSince(link.place, facts) ?? (await link.reader.place());
+    link.place = place;
     this.#isStandby = facts.is_standby;
     const nowMs = timers.nowMs();
     if (isStreaming(facts) || !facts.is_standby || this.#linkedAtMs === null) this.#linkedAtMs = nowMs;
