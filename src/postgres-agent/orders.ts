@@ -8,7 +8,7 @@ import { copyLostRows } from './lost-rows/copy-lost-rows.js';
 import { compareWith } from './rejoin/compare.js';
 import type { Comparison } from './rejoin/compare.js';
 import { linkTo } from './server/files.js';
-import { endReceiver } from './server/promotion.js';
+import { endReaders, endReceiver } from './server/promotion.js';
 import type { LeftMs } from './server/writes.js';
 import type { Parts } from './upkeep/parts.js';
 import { syncNamesOf } from './upkeep/standbys.js';
@@ -34,10 +34,13 @@ export class OtherCluster extends Error {
 /** Makes a standby follow nobody. It does not fork, and takes no write, before it is opened. */
 export async function promote(parts: Parts, call: Call): Promise<void> {
   const { site, sessions } = parts;
-  if (!(await awaitFacts(parts, call)).is_standby) return;
+  const facts = await awaitFacts(parts, call);
+  if (!facts.is_standby) return;
   const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(parts) };
   await sessions.set({ ...sync, primary_conninfo: '' });
   await endReceiver(parts, call.leftMs() / 2);
+  // So the replay goes on while the monitors write the table. The opening tries this again.
+  if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
 }
 
 /** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */

@@ -102,6 +102,11 @@ function hasBacklog({ received, replayed, startup_wait: wait }: Facts): boolean 
 async function pushReplay({ site, sessions, demandWanted }: Promotion, waitMs: number): Promise<void> {
   await pause(site.timers, waitMs);
   demandWanted();
+  await endReaders(sessions);
+}
+
+/** Ends the transactions of clients, if one of them holds up the replay. */
+export async function endReaders(sessions: Sessions): Promise<void> {
   // The signal ends the sleep of the process that replays.
   if (firstValue(await sessions.quick().query(END_READERS)) !== '0') await sessions.quick().query(WAKE_REPLAY);
 }
