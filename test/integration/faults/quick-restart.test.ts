@@ -1,8 +1,8 @@
 import { expect } from 'chai';
+import { DEBIAN_SETTINGS } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../site.js';
 
-const DEBIAN = ['appendonly no', 'save 3600 1 300 100 60 10000', 'repl-diskless-sync-delay 5'];
 const HOSTS = [1, 2, 3];
 
 describe('a master that is back from its snapshot before any monitor has missed it', function () {
@@ -13,7 +13,7 @@ describe('a master that is back from its snapshot before any monitor has missed 
 
   it('is replaced by a replica that has the writes since the snapshot', async () => {
     site = new Site(73);
-    await site.startServers({ args: DEBIAN });
+    await site.startServers({ args: DEBIAN_SETTINGS });
     await site.startMonitors();
     await site.settle();
     const master = site.server(1);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { Manifest } from '../../../src/lost-and-found/manifest.js';
 import { freshHost } from '../../kit/servers/loopback.js';
-import { startRedis } from '../../kit/servers/redis-server.js';
+import { DEBIAN_SETTINGS, startRedis } from '../../kit/servers/redis-server.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../site.js';
@@ -116,7 +116,7 @@ describe('a returning master with writes that no other server has', function () 
 
   it('causes no copy if the other servers have all its writes, also after several masters died with the settings of Debian', async () => {
     site = new Site(73);
-    await site.startServers({ args: ['appendonly no', 'save 3600 1 300 100 60 10000', 'repl-diskless-sync-delay 5'] });
+    await site.startServers({ args: DEBIAN_SETTINGS });
     await site.startMonitors();
     await site.settle();
     for (let crash = 0; crash < 3; crash++) {

@@ -52,6 +52,9 @@ process.once('exit', () => {
   for (const server of running) void server.kill('SIGKILL');
 });
 
+/** How a Redis of Debian saves and copies its data. */
+export const DEBIAN_SETTINGS = ['appendonly no', 'save 3600 1 300 100 60 10000', 'repl-diskless-sync-delay 5'];
+
 /** Starts a redis-server with a configuration file in a directory of its own, and waits until it answers. */
 export async function startRedis(start: RedisStart): Promise<RedisProcess> {
   const { host, port, replicaOf, args = [] } = start;

@@ -1,6 +1,7 @@
 import { open, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { AppError } from '../../../platform/errors.js';
+import { nodeFileSystem } from '../../../platform/files/file-system.js';
 
 /** The present content of a file; null when there is none. Throws AppError E_KEEPALIVED_FILE when it cannot be read. */
 export async function readPresent(file: string): Promise<string | null> {
@@ -26,7 +27,7 @@ export async function replaceFile(named: string, text: string, hasSecret: boolea
       owner: before === null ? null : { uid: before.uid, gid: before.gid },
     });
     await rename(temporary, file);
-    await syncDirectory(dirname(file));
+    await nodeFileSystem.syncDirectory(dirname(file));
   } catch (error) {
     await rm(temporary, { force: true }).catch(() => undefined);
     throw fileError('write', named, error);
@@ -45,15 +46,6 @@ async function writeDurably(file: string, text: string, { mode, owner }: Rights)
     await handle.writeFile(text);
     if (owner !== null) await handle.chown(owner.uid, owner.gid);
     await handle.chmod(mode);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r');
-  try {
     await handle.sync();
   } finally {
     await handle.close();
