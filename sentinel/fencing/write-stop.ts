@@ -15,6 +15,8 @@ export type WriteStop =
   | { readonly cause: 'no-lease' }
   /** The master is fenced although leases are off. */
   | { readonly cause: 'fenced' }
+  /** It cannot be opened before it has loaded or replayed its data. */
+  | { readonly cause: 'loading' }
   /** The monitor's user has no right to open it. */
   | { readonly cause: 'rights'; readonly reason: string }
   | { readonly cause: Exclude<WriteRefusal, 'few-replicas'> }
@@ -32,7 +34,8 @@ export function writeStop(state: State): WriteStop | null {
   if (view.refusal !== null) return { cause: view.refusal };
   const isClosed = views.some(({ view: { evidence } }) => evidence === 'fenced' || evidence === 'not-opened');
   if (state.config.lease === null) return isClosed ? { cause: 'fenced' } : null;
-  return closure(state, keeper);
+  const stop = closure(state, keeper);
+  return stop !== null && view.evidence === 'loading' ? { cause: 'loading' } : stop;
 }
 
 function hasSeen({ view }: { readonly view: View }): boolean {
@@ -62,7 +65,9 @@ export function obstacleHere({ guard: { obstacle } }: State): string | null {
 function shortageOf(state: State, master: ServerId): Shortage {
   const told = healthOf(state, master).report?.shortage ?? null;
   if (told !== null) return told;
-  return { linked: linkedReplicas(state, master).length, needed: leastReplicas(state) };
+  // The master has said that it has too few. The reports of the replicas may be newer.
+  const needed = leastReplicas(state);
+  return { linked: Math.min(linkedReplicas(state, master).length, Math.max(0, needed - 1)), needed };
 }
 
 /** The servers that answer and report a link to the master. */

@@ -22,7 +22,7 @@ export type ProbeResult =
 export type WriteRefusal = 'cannot-save' | 'memory-full' | 'few-replicas';
 
 /** Why clients cannot write to a master that answers: its own refusal, or a fence (`fencing/write-stop.ts`). */
-export type WriteStopCause = WriteRefusal | 'no-lease' | 'fenced' | 'rights';
+export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'rights';
 
 /** How many replicas a master finds connected, and how many it asks for before it takes writes. */
 export interface Shortage {
@@ -82,6 +82,8 @@ export interface ServerReport {
   readonly replicas: readonly ServerId[];
   /** The server knows that no monitor has ever opened it. So no other server can have replaced it. */
   readonly isNeverOpened?: true;
+  /** It has received much more than it has applied. As a master it would take no write until it has caught up. */
+  readonly hasBacklog?: true;
   /** More facts, by the names that the engine gives them. They are only shown. */
   readonly details?: Details;
   /** They are only shown, too. */

@@ -6,6 +6,8 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
   switch (stop.cause) {
     case 'no-lease':
       return `${cause}. If it lasts, ts show lease shows which ones do: repair the network to the others.`;
+    case 'loading':
+      return `${cause}. It takes writes when that is done: see the log of the server.`;
     case 'rights':
       return `${cause} (${stop.reason}). Grant it that right.`;
     case 'cannot-save':
@@ -28,6 +30,7 @@ export function causeText(cause: WriteStop['cause'] | 'monitor-late'): string {
 
 const CAUSES = {
   'no-lease': 'too few monitors grant a lease to the monitor on its host',
+  loading: 'it is still loading or replaying its data',
   rights: 'its monitor has no right to open it',
   'cannot-save': 'it cannot write its data to its disk',
   'memory-full': 'it has reached its memory limit',

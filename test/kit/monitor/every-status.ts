@@ -42,6 +42,7 @@ const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'not-opened'>>({
 });
 const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   'no-lease': { cause: 'no-lease' },
+  loading: { cause: 'loading' },
   fenced: { cause: 'fenced' },
   rights: { cause: 'rights', reason: 'NOPERM' },
   'cannot-save': { cause: 'cannot-save' },

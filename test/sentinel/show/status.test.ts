@@ -57,6 +57,11 @@ describe('the status of a server', () => {
     ['down (role-mismatch)', 5, () => told({ isDown: true, evidence: 'role-mismatch' })],
     ['refuses writes (fenced)', 5, () => told({ role: 'master', evidence: 'fenced' })],
     ['refuses writes (no lease)', 5, () => Lab.well({ settings: { lease } })],
+    [
+      'refuses writes (loading)',
+      5,
+      () => Lab.well({ settings: { lease } }).meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
+    ],
     ['refuses writes (rights)', 5, () => Lab.well({ settings: { lease } }).meet({ obstacle: 'NOPERM' })],
     ['refuses writes (cannot save)', 5, () => told({ role: 'master', refusal: 'cannot-save' })],
     ['refuses writes (memory full)', 5, () => told({ role: 'master', refusal: 'memory-full' })],
