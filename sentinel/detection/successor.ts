@@ -12,7 +12,7 @@ import type { Candidate, Exclusion, Rules } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
-import { neededWitnesses } from './witnesses.js';
+import { isCoveredBySync, neededWitnesses } from './witnesses.js';
 import { failedServer, isDrained } from '../state/pause.js';
 
 /** A replica's link may have been down for this many times `downAfter`, plus the time that the master has been down. */
@@ -267,7 +267,7 @@ function rulesOf(state: State, allowance: Allowance): Rules {
   const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {
     floor,
-    maxLagBytes: isRuleOn(state.config, 'floor') ? allowedBytes : Number.POSITIVE_INFINITY,
+    maxLagBytes: isRuleOn(state.config, 'floor') && !isCoveredBySync(state) ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,
     isUnconfirmed: allowance.acceptLossBytes === 0 && lacksWitnesses(state),
     failed: allowance.takesFailed === true ? null : failedServer(state),

@@ -1,4 +1,5 @@
 import { serversOf } from '../members/members.js';
+import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 /**
@@ -8,6 +9,17 @@ import type { State } from '../state/state.js';
 export function neededWitnesses(state: State): number {
   const { acknowledgements = 0 } = state.config;
   return acknowledgements === 0 ? 0 : Math.max(0, serversOf(state).length - acknowledgements - 1);
+}
+
+/**
+ * Whether the master is lost, and its commits waited for replicas when it was last seen. What the successor and its
+ * witnesses lack was then never acknowledged, however much it is.
+ */
+export function isCoveredBySync(state: State): boolean {
+  const master = state.record.table?.master;
+  if ((state.config.acknowledgements ?? 0) === 0 || master === undefined) return false;
+  const { isDown, report } = healthOf(state, master);
+  return isDown && report?.role === 'master' && report.isFenced === false && report.shortage === null;
 }
 
 /** Whether an operator waits for a failover, and has agreed that it may lose writes. */

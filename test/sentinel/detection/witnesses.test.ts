@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { successors, whyUnfit } from '../../../sentinel/detection/successor.js';
 import { neededWitnesses } from '../../../sentinel/detection/witnesses.js';
-import type { ProbeResult } from '../../../sentinel/model/report.js';
+import type { ProbeResult, ServerReport } from '../../../sentinel/model/report.js';
 import { Lab, M, S, beatOf, reportOf, viewOf } from '../../kit/worlds/lab.js';
 import { failed, inMove, vote } from '../../kit/worlds/leadership-lab.js';
 
@@ -77,6 +77,30 @@ describe('a failover with acknowledgements: 1', () => {
     failed(lab, 'promote', 6);
     expect(lab.state.record.table).to.include({ phase: 'promoting', master: S(5) });
     expect(lab.wanted('promote')[0]).to.include({ witnesses: 1 });
+  });
+});
+
+describe('replicas that lack more than max_lag of a lost master', () => {
+  function whyNot(acknowledgements: number, last: Partial<ServerReport> = {}) {
+    const lab = Lab.well({ self: 6, settings: { acknowledgements } });
+    const position = lab.state.record.floor ?? expect.fail('there is no floor');
+    const ahead = reportOf('master', {
+      position: { ...position, offset: position.offset + 1e9 },
+      isFenced: false,
+      ...last,
+    });
+    for (let n = 0; n < 3; n++) lab.see(5, ahead);
+    for (let n = 0; n < 5; n++) lab.see(5, REFUSED).see(6, reportOf('replica')).see(7, reportOf('replica')).pass(50);
+    return whyUnfit(lab.state, S(6));
+  }
+
+  it('can take its place if its commits waited for them', () => {
+    expect(whyNot(1)).to.equal(null);
+  });
+
+  it('cannot if replication is asynchronous, or if the master went on without them', () => {
+    expect(whyNot(0)).to.equal('too-far-behind');
+    expect(whyNot(1, { shortage: { linked: 0, needed: 1, isSync: true } })).to.equal('too-far-behind');
   });
 });
 
