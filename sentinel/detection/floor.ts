@@ -1,6 +1,6 @@
 import { serversOf } from '../members/members.js';
 import { floorPeriodMs } from '../members/pace.js';
-import { borneOut, furthest, hasLeft, lagBehind, reachIn } from '../model/position.js';
+import { borneOut, furthest, hasLeft, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs } from '../state/detector.js';
 import type { ServerHealth } from '../state/detector.js';
@@ -87,21 +87,26 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const position = health.report?.position ?? null;
   if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
   const others = serversOf(state).filter((server) => server !== health.server);
-  const isBest = others.every((server) => isWorse(state, healthOf(state, server), health));
+  const isBest = others.every((server) => isNoBetter(state, healthOf(state, server), health));
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
   if (!isBest && waitedMs <= state.config.rebootAfterMs) return;
   health.isRestarted = false;
   save(state, { floor: position });
 }
 
-/** Whether the server answers and has nothing of the lost history, and no data if the master has none. */
-function isWorse(
-  state: State,
-  { report, unansweredSinceMs, loadingSinceMs }: ServerHealth,
-  master: ServerHealth,
-): boolean {
+/**
+ * Whether the server answers, and has no more of the lost history than the master. If it has nothing of it, it must also
+ * have no data if the master has none.
+ */
+function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): boolean {
   const { floor } = state.record;
+  const { report, unansweredSinceMs, loadingSinceMs, reportedAtMs } = other;
   if (report === null || unansweredSinceMs !== null || loadingSinceMs !== null) return false;
-  if (floor === null || report.position === null || lagBehind(floor, report.position) !== null) return false;
-  return master.report?.hasData === true || report.hasData === false;
+  if (floor === null || report.position === null) return false;
+  const reach = reachIn(floor, report.position);
+  if (reach === null) return master.report?.hasData === true || report.hasData === false;
+  // An earlier report may lack writes that were still on their way.
+  const isFinal = (reportedAtMs ?? 0) > (master.downSinceMs ?? state.now) + state.periods.graceMs;
+  const own = master.report?.position ?? null;
+  return isFinal && own !== null && reach <= (reachIn(floor, own) ?? -1);
 }

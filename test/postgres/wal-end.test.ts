@@ -1,6 +1,8 @@
 import { expect } from 'chai';
 import { placeSince, readerOf } from '../../src/engines/postgres/sql/facts.js';
+import { pause, systemTimers } from '../../src/platform/timers.js';
 import { waitFor } from '../kit/wait-for.js';
+import { signalOne } from '../lab/postgres/kit/faults.js';
 import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
 import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
@@ -34,6 +36,16 @@ describe('the end of the WAL', () => {
     await lab.awaitSameRows(await lab.settle());
     // One failover writes the table twice.
     expect(await lab.table(asked)).to.include({ version: version + 2 });
+  });
+
+  it('may be such a record when all servers crash: the group does not wait for one that has it', async () => {
+    await sendPartOfRecord(5_000_000);
+    signalOne(master, 'SIGSTOP', /walwriter/);
+    await pause(systemTimers, 1500);
+    for (const { server } of lab.hosts) server.signal('SIGKILL');
+    await lab.shows(master, /down/);
+    // Less than `reboot_after`.
+    await lab.settle(9000);
   });
 
   it('is the same in the facts and for IDENTIFY_SYSTEM, also in a session that is older than a promotion', async () => {
