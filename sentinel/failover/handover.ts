@@ -37,12 +37,13 @@ export function maybeMark(state: State, leadership: Underway): Underway {
   return { ...leadership, task: { ...task, mark: report.position } };
 }
 
-/** Whether the successor has reached the position that the master had a moment ago. */
+/** Whether the successor has reached the position that the master had a moment ago, and could take writes soon. */
 export function isNear(state: State, leadership: Underway): boolean {
   const { task } = leadership;
   if (task.kind !== 'handover') return false;
   const isMarked = (healthOf(state, task.former).reportedAtMs ?? -1) >= leadership.sinceMs;
-  return isMarked && hasReached(state, leadership, task.mark);
+  const hasBacklog = healthOf(state, task.target).report?.hasBacklog === true;
+  return isMarked && !hasBacklog && hasReached(state, leadership, task.mark);
 }
 
 /** Lets the writes of the master wait, for a limited time. */

@@ -2,11 +2,13 @@ import type { ServerId } from '../../sentinel/index.js';
 import type { Answer } from '../engines/postgres/agent-link/messages.js';
 import { followedBy, hasReadOwnWal, isReplaying } from '../engines/postgres/sql/facts.js';
 import type { Facts } from '../engines/postgres/sql/facts.js';
+import { firstValue } from '../engines/postgres/sql/session.js';
 import { within } from '../platform/limit.js';
 import { pause } from '../platform/timers.js';
 import { copyLostRows } from './lost-rows/copy-lost-rows.js';
 import { compareWith } from './rejoin/compare.js';
 import type { Comparison } from './rejoin/compare.js';
+import { endCrashedTransactions, endsOnOwnTimeline } from './server/crash-recovery.js';
 import { linkTo } from './server/files.js';
 import { endReaders, endReceiver } from './server/promotion.js';
 import type { LeftMs } from './server/writes.js';
@@ -71,13 +73,15 @@ export async function follow(
       return rejoin.begin(master, timeline === theirs.line[0].number ? 'cloning' : 'rewinding', timeline);
   }
   await sessions.set(linkTo(site, master));
+  // While a reader holds up the replay, the standby does not connect to its new master, whose commits may wait for it.
+  if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
 }
 
 const PROGRESS_MS = 2000;
 
 /** Sends what only this server has. It must be a standby, so that nothing changes meanwhile. */
 export async function copy(parts: Parts, master: ServerId, { signal, send }: Call): Promise<Answer> {
-  const { site, sessions } = parts;
+  const { site, sessions, gate } = parts;
   let percent = 0;
   const tell = (): void => {
     cancel = site.timers.after(PROGRESS_MS, tell);
@@ -86,16 +90,31 @@ export async function copy(parts: Parts, master: ServerId, { signal, send }: Cal
   let cancel = site.timers.after(PROGRESS_MS, tell);
   try {
     if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
-    // Commits that are replayed after the copy would be rewound without being kept.
-    while (isReplaying(await sessions.facts())) {
-      signal.throwIfAborted();
-      await pause(site.timers, 100);
+    await awaitReplay(parts, signal);
+    if (endsOnOwnTimeline(site) && firstValue(await sessions.slow().query(HAS_LOCKS)) === 't') {
+      await endCrashedTransactions(parts);
+      await awaitReplay(parts, signal);
     }
+    if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby any more');
+    // A former primary is still closed, also for the sessions that read its rows.
+    await gate.find();
+    if (gate.isClosed) await gate.open();
     const { own, fork, isUndecided } = await compareOrRefuse(parts, master);
     if (isUndecided) throw new Error(`is ahead of ${master}, which has not been opened yet`);
     return await copyLostRows({ site, own, fork, signal, send, onPercent: (value) => void (percent = value) });
   } finally {
     cancel();
+  }
+}
+
+/** Whether the replay holds a lock that keeps readers from a table. */
+const HAS_LOCKS = "select exists (select from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock')";
+
+/** Commits that are replayed after the copy would be rewound without being kept. */
+async function awaitReplay({ site, postmaster, sessions }: Parts, signal: AbortSignal): Promise<void> {
+  while (postmaster.isRestarting || isReplaying(await sessions.facts())) {
+    signal.throwIfAborted();
+    await pause(site.timers, 100);
   }
 }
 

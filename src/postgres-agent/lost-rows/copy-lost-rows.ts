@@ -60,6 +60,8 @@ interface Found {
 
 const CATALOG =
   'The catalog has changed, for example by CREATE, ALTER, DROP, TRUNCATE or ANALYZE. That is only in the WAL.';
+const GONE =
+  'A changed table was later dropped or rewritten, for example by VACUUM FULL. Its rows may be only in the WAL.';
 
 async function copyDatabase(
   order: LostRowsOrder,
@@ -77,8 +79,11 @@ async function copyDatabase(
     );
     for (const relation of committed.relations.filter((each) => each.database === oid)) {
       const table = await describeTable(session, relation);
-      if (table === null) continue;
-      if (table.is_catalog) found.remarks.add(CATALOG);
+      if (table?.is_table === false) continue;
+      if (table === null) found.remarks.add(GONE);
+      else if (table.is_catalog) found.remarks.add(CATALOG);
+      else if (table.is_locked)
+        found.remarks.add(`A transaction that did not end locks ${table.name}. Its rows are only in the WAL.`);
       else if (found.tables.length >= MOST_TABLES)
         found.remarks.add(`Only ${MOST_TABLES} tables are listed. The rows of the others are only in the WAL.`);
       else

@@ -7,6 +7,8 @@ const tableShape = z.nullable(
   z.object({
     name: z.string(),
     is_catalog: z.boolean(),
+    is_table: z.boolean(),
+    is_locked: z.boolean(),
     columns: z.array(z.string()),
     most_rows: z.number(),
     serials: z.array(z.object({ column: z.string(), sequence: z.string() })),
@@ -19,10 +21,13 @@ export type Table = NonNullable<z.output<typeof tableShape>>;
 /** One row; null is NULL. */
 export type Values = readonly (string | null)[];
 
-/** Null for a table that is gone, and for the storage of large values: those come with their rows. */
+/** Null if the file is gone. The storage of large values is no table: they come with their rows. */
 export function describeTable(session: Session, { tablespace, filenode }: ChangedRelation): Promise<Table | null> {
   return session.json(
     `select json_build_object('name', c.oid::regclass::text, 'is_catalog', relnamespace = 'pg_catalog'::regnamespace,
+       'is_table', relkind = 'r',
+       'is_locked', exists (select from pg_locks where relation = c.oid and mode = 'AccessExclusiveLock'
+                            and database = (select oid from pg_database where datname = current_database())),
        'most_rows', current_setting('block_size')::int / 28,
        'columns', array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
                         and attgenerated = '' order by attnum),
@@ -31,7 +36,7 @@ export function describeTable(session: Session, { tablespace, filenode }: Change
                         and atttypid in ('int2'::regtype, 'int4'::regtype, 'int8'::regtype)
                         and seqrelid = case when attnum > 0 and not attisdropped then
                           pg_get_serial_sequence(coalesce(pg_partition_root(c.oid), c.oid)::regclass::text, attname)::regclass end))
-     from pg_class c where c.oid = pg_filenode_relation(${tablespace}, ${filenode}) and relkind = 'r'`,
+     from pg_class c where c.oid = pg_filenode_relation(${tablespace}, ${filenode})`,
     tableShape,
   );
 }

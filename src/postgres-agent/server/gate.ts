@@ -8,6 +8,7 @@ import { firstValue, literal } from '../../engines/postgres/sql/session.js';
 import { pause } from '../../platform/timers.js';
 import { flush } from './files.js';
 import { SERVER_PROGRAMS, processesIn, signal, titleOf, worksIn } from './processes.js';
+import { readSetting } from './run-program.js';
 import type { Sessions } from './sessions.js';
 
 export interface GateOptions {
@@ -44,10 +45,12 @@ export class Gate {
 
   /** Must be called before all else. It finds the file, and whether an earlier agent has left it closed. */
   async find(): Promise<void> {
-    if (this.#file !== null) return;
-    const file = firstValue(await this.#options.sessions.quick().query('show hba_file')) ?? '';
-    if (this.#file === null) this.#isClosed = isHbaClosed(file);
-    this.#file = file;
+    if (this.#file === null) this.#use(firstValue(await this.#options.sessions.quick().query('show hba_file')) ?? '');
+  }
+
+  /** The same without a session. */
+  async findWhileDown(): Promise<void> {
+    if (this.#file === null) this.#use(await readSetting(this.#options.site, 'hba_file'));
   }
 
   /** Writes the rules again if the members have changed, or somebody has replaced the file. */
@@ -131,6 +134,11 @@ export class Gate {
     const mistake = firstValue(await this.#options.sessions.quick().query(query));
     if (mistake !== null)
       throw new Error(`cannot be ${wanted}, because it ignores ${this.#file} for a mistake in ${mistake}`);
+  }
+
+  #use(file: string): void {
+    if (this.#file === null) this.#isClosed = isHbaClosed(file);
+    this.#file = file;
   }
 
   #write(isClosed: boolean): boolean {

@@ -7,7 +7,7 @@ import { listensWell } from '../../engines/postgres/host/wanted-settings.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
 import { isZombie } from './processes.js';
-import { placeOptions, readControl, runProgram } from './run-program.js';
+import { placeOptions, readControl, readSetting, runProgram } from './run-program.js';
 
 /** A standby does not start with less of these than its master has. Setting -> label in the control file. */
 export const MASTERS_LIMITS = {
@@ -42,14 +42,13 @@ export async function clearTheWay(site: Site): Promise<void> {
 export async function fitSettings(site: Site): Promise<void> {
   if (!existsSync(standbySignal(site))) return;
   const control = await readControl(site);
-  const setting = (name: string): Promise<string> => runProgram(site, ['postgres', '-C', name, ...placeOptions(site)]);
   const port = String(splitAddress(site.server).port);
   const values: Record<string, string> = {};
   for (const [name, label] of Object.entries(MASTERS_LIMITS)) {
-    if (Number(await setting(name)) < Number(control(label))) values[name] = control(label);
+    if (Number(await readSetting(site, name)) < Number(control(label))) values[name] = control(label);
   }
-  if (!listensWell(site, await setting('listen_addresses'))) values['listen_addresses'] = '*';
-  if ((await setting('port')) !== port) values['port'] = port;
+  if (!listensWell(site, await readSetting(site, 'listen_addresses'))) values['listen_addresses'] = '*';
+  if ((await readSetting(site, 'port')) !== port) values['port'] = port;
   await setOffline(site, values);
 }
 

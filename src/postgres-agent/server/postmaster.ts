@@ -64,6 +64,11 @@ export class Postmaster {
     return this.#state.kind === 'stopped' || (this.#state.kind === 'starting' && this.#state.isPlanned);
   }
 
+  /** Whether the agent is stopping the server, or has stopped it and not started it yet. */
+  get isStopped(): boolean {
+    return this.#state.kind === 'stopped';
+  }
+
   get isStarting(): boolean {
     return this.#state.kind === 'starting';
   }
@@ -127,7 +132,7 @@ export class Postmaster {
     await before;
     await this.#shutDown(isUrgent);
     // With a full disk this fails. The server is started all the same.
-    const work = whileDown?.().catch((err: unknown) => log.warn({ err }, 'the settings cannot be saved'));
+    const work = whileDown?.().catch((err: unknown) => log.warn({ err }, 'the work before the next start has failed'));
     void Promise.all([work, pause(site.timers, REST_MS)]).then(() =>
       this.#state === state ? this.start() : undefined,
     );

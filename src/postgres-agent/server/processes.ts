@@ -35,6 +35,11 @@ export function isZombie(pid: number): boolean {
   return /\) Z /.test(readOrEmpty(`/proc/${pid}/stat`));
 }
 
+/** Whether the process neither computes nor waits for the disk at this moment. */
+export function isSleeping(pid: number): boolean {
+  return /\) S /.test(readOrEmpty(`/proc/${pid}/stat`));
+}
+
 /** @returns false when the process has ended meanwhile */
 export function signal(pid: number, name: NodeJS.Signals): boolean {
   try {

@@ -5,9 +5,9 @@ import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import { openLocal, using } from '../../engines/postgres/host/local-session.js';
 import type { Site } from '../../engines/postgres/host/site.js';
+import { hasBacklog } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
-import { offsetOf } from '../../engines/postgres/sql/timeline.js';
 import { pause } from '../../platform/timers.js';
 import { flush, historyFile, reserveTimelines } from './files.js';
 import type { Gate } from './gate.js';
@@ -27,9 +27,6 @@ export interface Promotion {
   /** Throws when the promotion is not wanted any more. */
   readonly demandWanted: () => void;
 }
-
-/** With more WAL left to replay, the promotion could outlast the lease. So it is not begun yet. */
-const MOST_BACKLOG_BYTES = 32 * 1024 * 1024;
 
 /** A reader can hold up the replay, and so the promotion, by `max_standby_streaming_delay`. */
 const END_READERS = `select count(pg_terminate_backend(pid)) from pg_stat_get_activity(null)
@@ -92,11 +89,6 @@ export function wasPromoted(site: Site, running: PidFile): boolean {
 /** Writes all changed pages. Until that has happened on a new master, `pg_rewind` takes it for the old one. */
 export async function checkpoint(site: Site): Promise<void> {
   await using(openLocal(site), (session) => session.query('checkpoint'));
-}
-
-function hasBacklog({ received, replayed, startup_wait: wait }: Facts): boolean {
-  const isIdle = /^Recovery(?:Retrieve|Pause|ApplyDelay)/.test(wait ?? '');
-  return !isIdle && offsetOf(received ?? '0/0') - offsetOf(replayed ?? '0/0') > MOST_BACKLOG_BYTES;
 }
 
 async function pushReplay({ site, sessions, demandWanted }: Promotion, waitMs: number): Promise<void> {

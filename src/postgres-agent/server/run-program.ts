@@ -48,6 +48,11 @@ export async function readControl(site: Site): Promise<(label: string) => string
   return (label) => fields.get(label) ?? '';
 }
 
+/** The value that the files of the server give to a setting. It needs no session. */
+export function readSetting(site: Site, name: string): Promise<string> {
+  return runProgram(site, ['postgres', '-C', name, ...placeOptions(site)]);
+}
+
 /** The options with which `postgres` finds its files. */
 export function placeOptions({ dataDir, settings }: Site): readonly string[] {
   return ['-D', dataDir, ...(settings.config_file === undefined ? [] : [`--config-file=${settings.config_file}`])];

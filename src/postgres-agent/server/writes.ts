@@ -95,8 +95,10 @@ export class Writes {
     if (this.#cancelHold !== null && this.#drained !== null)
       this.#fenced = { identity: this.#drained, sinceMs: site.timers.nowMs() };
     this.interrupt();
-    void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'standby.signal cannot be written'));
     const running = postmaster.running();
+    // In this mode the server has no clients, and it does not start with `standby.signal`.
+    if (running?.status === 'single') return;
+    void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'standby.signal cannot be written'));
     if (running === null) return postmaster.kill();
     // A recovery can take minutes, and the server admits no session until then.
     const isRecovering = running.status === 'standby' || (running.status === 'starting' && wasStartedAsStandby(site));

@@ -7,6 +7,7 @@ import { followedBy, isStreaming } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { literal, reasonOf } from '../../engines/postgres/sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
+import { noteOwnTimeline } from '../server/crash-recovery.js';
 import { adopt } from './adoption.js';
 import { hostsOf } from './parts.js';
 import type { Parts } from './parts.js';
@@ -58,6 +59,7 @@ export class Chores {
     if (watch.facts === null || postmaster.isRestarting || postmaster.running() === null) return;
     const change = changer();
     const facts = await sessions.facts();
+    if (!facts.is_standby && facts.wal_end !== null) noteOwnTimeline(site, facts.wal_end.timeline);
     // This fails until the settings are right.
     const slotFailure = await keepSlots(this.#options, facts).then(() => null, reasonOf);
     await this.#prepare(facts, change);

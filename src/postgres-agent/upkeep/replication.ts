@@ -1,7 +1,7 @@
 import type { ServerId } from '../../../sentinel/index.js';
 import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
-import { followedBy, historyOf, isStreaming } from '../../engines/postgres/sql/facts.js';
+import { followedBy, historyOf, isReplaying, isStreaming } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
 import { segmentName } from '../../engines/postgres/sql/timeline.js';
@@ -9,6 +9,7 @@ import { compareWith } from '../rejoin/compare.js';
 import type { Comparison } from '../rejoin/compare.js';
 import { historyFile, timelinesIn } from '../server/files.js';
 import { MASTERS_LIMITS } from '../server/launch.js';
+import { endReaders } from '../server/promotion.js';
 import { readControl } from '../server/run-program.js';
 import type { Parts } from './parts.js';
 import { advanceSlots } from './slots.js';
@@ -34,6 +35,7 @@ export async function mendReplication(parts: Parts, { master, facts, isStalled, 
     log.warn({ master, bytes: fork.bytes }, 'this standby has WAL that the master lacks');
     return change(() => sessions.set({ primary_conninfo: '' }));
   }
+  if (!isStreaming(facts) && isReplaying(facts)) await endReaders(sessions);
   await advanceSlots(parts, facts, masterFacts);
   if (!isStalled || followedBy(masterFacts) !== null) return;
   const reason = (await lacksSettings(parts, facts))

@@ -8,6 +8,7 @@ import { within } from '../../platform/limit.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import type { Parts } from './parts.js';
 import { StandbyWatch } from './standbys.js';
+import { StuckStart } from './stuck-start.js';
 
 export interface WatchOptions extends Parts {
   /** When the monitor last spoke. */
@@ -34,24 +35,28 @@ export class Watch {
   loginFailure: string | null = null;
   readonly #options: WatchOptions;
   readonly #told = new WeakMap<Session, string>();
+  readonly #stuckStart: StuckStart;
   #isAsking = false;
 
   constructor(options: WatchOptions) {
     this.#options = options;
     this.standbys = new StandbyWatch(options.site.timers.nowMs());
+    this.#stuckStart = new StuckStart(options);
   }
 
   async look(): Promise<void> {
     const { site, postmaster, rejoin } = this.#options;
     await rejoin.tend();
     const isOurs = !rejoin.lacksData() && isAdopted(site);
-    if (!isOurs || postmaster.running() === null) {
+    const running = isOurs ? postmaster.running() : null;
+    if (running === null) {
       this.facts = null;
       this.loginFailure = null;
       if (isOurs) await postmaster.revive();
       return;
     }
-    if (!this.#isAsking && postmaster.running()?.status === 'ready')
+    await this.#stuckStart.look(running);
+    if (!this.#isAsking && running.status === 'ready')
       await within({ timers: site.timers, limitMs: ANSWER_MS, work: this.#ask(), onLimit: () => undefined });
     await this.#guard();
   }

@@ -17,7 +17,7 @@ export interface PidFile {
   readonly port: number;
   /** Empty when it has no socket file. */
   readonly socketDir: string;
-  /** `starting`, `standby` (it takes no connections), `ready` or `stopping`. */
+  /** `starting`, `standby` (it takes no connections), `ready`, `stopping`, or `single` in single-user mode. */
   readonly status: string;
 }
 
@@ -33,7 +33,7 @@ export function readPidFile({ dataDir }: Site): PidFile | null {
     identity: `${pid}/${started}`,
     port: Number(port),
     socketDir,
-    status: status.trim(),
+    status: Number(pid) < 0 ? 'single' : status.trim(),
   };
 }
 

@@ -114,7 +114,7 @@ export async function historyOf(session: Session, timeline: number): Promise<str
 }
 
 /** The server that a standby is told to follow; null on a primary, and on a standby that follows nobody. */
-export function followedBy({ is_standby, conninfo }: Facts): ServerId | null {
+export function followedBy({ is_standby, conninfo }: Pick<Facts, 'is_standby' | 'conninfo'>): ServerId | null {
   if (!is_standby || conninfo === '') return null;
   const valueOf = (key: string) => new RegExp(`(?:^|\\s)${key}\\s*=\\s*'?([^\\s']+)`).exec(conninfo)?.[1];
   const id = joinAddress(valueOf('host') ?? '', valueOf('port') ?? 5432);
@@ -135,4 +135,13 @@ export function hasReadOwnWal({ is_standby, received, startup_wait }: Facts): bo
 export function isReplaying({ received, replayed, startup_wait }: Facts): boolean {
   if (received === null || replayed === null || offsetOf(replayed) >= offsetOf(received)) return false;
   return startup_wait !== 'RecoveryWalStream' && startup_wait !== 'RecoveryRetrieveRetryInterval';
+}
+
+/** With more WAL left to replay, a promotion could outlast the lease. So it is not begun yet. */
+const MOST_BACKLOG_BYTES = 32 * 1024 * 1024;
+
+/** Whether a standby has so much WAL to replay that it cannot be promoted at once. */
+export function hasBacklog({ received, replayed, startup_wait: wait }: Facts): boolean {
+  const isIdle = /^Recovery(?:Retrieve|Pause|ApplyDelay)/.test(wait ?? '');
+  return !isIdle && offsetOf(received ?? '0/0') - offsetOf(replayed ?? '0/0') > MOST_BACKLOG_BYTES;
 }

@@ -2,7 +2,7 @@ import { healthyReport, serverId } from '../../../../sentinel/index.js';
 import type { Details, ServerReport, Shortage } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../endpoint/host-port.js';
 import { sizeText } from '../../../values/measure-text.js';
-import { agentSays, followedBy, isStreaming } from './facts.js';
+import { agentSays, followedBy, hasBacklog, isStreaming } from './facts.js';
 import type { AgentWord, Facts } from './facts.js';
 import { lsnOf, offsetOf, positionOf } from './timeline.js';
 import type { WalPlace } from './timeline.js';
@@ -37,6 +37,7 @@ export function reportOf(reading: Reading): ServerReport {
     replicas: master === null ? replicas.map(({ name }) => serverId(name)) : [],
     details: detailsOf(reading),
     ...(says('never-opened') ? { isNeverOpened: true } : {}),
+    ...(hasBacklog(facts) ? { hasBacklog: true } : {}),
   };
 }
 
