@@ -31,6 +31,8 @@ export interface Rules {
   readonly maxLinkDownMs: number;
   /** Too few servers answer to be sure that one of them has every acknowledged write. */
   readonly isUnconfirmed?: boolean;
+  /** The master still serves, so every successor will get all its writes. */
+  readonly isPlanned?: boolean;
   /** The former master that waits for an operator. */
   readonly failed?: ServerId | null;
 }
@@ -70,13 +72,14 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
 
 /**
  * The servers that can be promoted, best first. First come those that clients can reach, that accept writes, that
- * have a keeper and that are not drained; then priority, position, place in the order and id decide.
+ * have a keeper and that are not drained; then priority, position, place in the order and id decide. A backlog counts after the
+ * position, and in a planned move before it.
  */
 export function rank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
   const rules = rulesAmong(candidates, given);
   const fit = candidates.filter((candidate) => unfitness(candidate, rules) === null);
   const latest = latestPosition(fit, rules.floor);
-  return fit.toSorted((a, b) => compare(a, b, latest));
+  return fit.toSorted((a, b) => compare(a, b, { latest, isPlanned: rules.isPlanned === true }));
 }
 
 /**
@@ -106,14 +109,21 @@ function latestPosition(candidates: readonly Candidate[], floor: Position | null
   return later.toSorted((a, b) => b.offset - a.offset || (a.history < b.history ? -1 : 1))[0] ?? floor;
 }
 
-function compare(a: Candidate, b: Candidate, latest: Position | null): number {
+function compare(
+  a: Candidate,
+  b: Candidate,
+  { latest, isPlanned }: { latest: Position | null; isPlanned: boolean },
+): number {
+  const byBacklog = Number(a.report?.hasBacklog === true) - Number(b.report?.hasBacklog === true);
   return (
     Number(b.isWellReached) - Number(a.isWellReached) ||
     Number(isRefusing(a)) - Number(isRefusing(b)) ||
     Number(b.isGuarded) - Number(a.isGuarded) ||
     Number(a.isDrained === true) - Number(b.isDrained === true) ||
     priorityOf(a) - priorityOf(b) ||
+    (isPlanned ? byBacklog : 0) ||
     reachOf(b, latest) - reachOf(a, latest) ||
+    byBacklog ||
     a.place - b.place ||
     (a.server < b.server ? -1 : Number(a.server > b.server))
   );

@@ -270,6 +270,7 @@ function rulesOf(state: State, allowance: Allowance): Rules {
     maxLagBytes: isRuleOn(state.config, 'floor') && !isCoveredBySync(state) ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,
     isUnconfirmed: allowance.acceptLossBytes === 0 && lacksWitnesses(state),
+    isPlanned: !state.isOdown && presentMaster(state) !== null,
     failed: allowance.takesFailed === true ? null : failedServer(state),
   };
 }

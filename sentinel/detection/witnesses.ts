@@ -12,14 +12,14 @@ export function neededWitnesses(state: State): number {
 }
 
 /**
- * Whether the master is lost, and its commits waited for replicas when it was last seen. What the successor and its
- * witnesses lack was then never acknowledged, however much it is.
+ * Whether the master is lost, and acknowledged no write without its replicas. What the successor and its witnesses lack was
+ * then never acknowledged, however much it is.
  */
 export function isCoveredBySync(state: State): boolean {
   const master = state.record.table?.master;
-  if ((state.config.acknowledgements ?? 0) === 0 || master === undefined) return false;
+  if (master === undefined) return false;
   const { isDown, report } = healthOf(state, master);
-  return isDown && report?.role === 'master' && report.isFenced === false && report.shortage === null;
+  return isDown && report?.isSyncAssured === true;
 }
 
 /** Whether an operator waits for a failover, and has agreed that it may lose writes. */

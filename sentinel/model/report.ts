@@ -82,6 +82,8 @@ export interface ServerReport {
   readonly replicas: readonly ServerId[];
   /** The server knows that no monitor has ever opened it. So no other server can have replaced it. */
   readonly isNeverOpened?: true;
+  /** Its commits wait for replicas, and will never go on without them. */
+  readonly isSyncAssured?: true;
   /** It has received much more than it has applied. As a master it would take no write until it has caught up. */
   readonly hasBacklog?: true;
   /** More facts, by the names that the engine gives them. They are only shown. */

@@ -24,6 +24,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       login: loginOf(settings),
       clientName,
       acknowledgements,
+      waitsWhenAlone: postgres?.when_alone === 'wait',
       isFar,
       timers,
       onLost,

@@ -7,11 +7,18 @@ import { lineOf } from '../../../src/engines/postgres/sql/timeline.js';
 import { P, factsOf, standbyOf } from './kit.js';
 
 const place = { systemId: '7', line: lineOf(1, ''), offset: 0x1000 };
-const report = (facts: Partial<Facts>, acknowledgements = 0) =>
-  reportOf({ facts: factsOf(facts), place, acknowledgements, downMs: 700 });
+const report = (facts: Partial<Facts>, acknowledgements = 0, waitsWhenAlone = true) =>
+  reportOf({ facts: factsOf(facts), place, acknowledgements, waitsWhenAlone, downMs: 700 });
 const FOLLOWING = { is_standby: true, conninfo: 'host=10.0.0.2 port=5432', sender: { host: '10.0.0.2', port: 5432 } };
 
 describe('the report of a PostgreSQL', () => {
+  it('assures synchronous commits only if they wait now, and never go on alone', () => {
+    const sync = { sync_names: 'ANY 1 (a)', standbys: [standbyOf(P(2), { sync_state: 'quorum' })] };
+    expect(report(sync, 1)).to.include({ isSyncAssured: true });
+    for (const other of [report(sync, 1, false), report(sync), report({}, 1), report({ ...sync, is_standby: true }, 1)])
+      expect(other).not.to.have.property('isSyncAssured');
+  });
+
   for (const [what, facts, expected] of [
     ['an open primary', {}, { role: 'master', isFenced: false, refusal: null }],
     ['a closed primary', { agent: 'quorate-postgres closed' }, { role: 'master', isFenced: true }],

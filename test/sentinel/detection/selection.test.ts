@@ -24,6 +24,17 @@ function upstream(change: Partial<{ isLinked: boolean; downMs: number | null; is
   return { upstream: { master: S(5), isLinked: true, downMs: 0, isSyncing: false, ...change } };
 }
 
+describe('a replica with a backlog', () => {
+  const busy = candidate(6, { report: reportOf('replica', { hasBacklog: true }) });
+  const first = (offset: number, isPlanned: boolean) =>
+    rank([busy, candidate(7, { report: reportOf('replica', { position: at(offset) }) })], { ...rules, isPlanned })[0]
+      ?.server;
+
+  it('is chosen in a failover only if it has more writes, and in a planned move not even then', () => {
+    expect([first(1000, false), first(990, false), first(990, true)]).to.deep.equal([S(7), S(6), S(7)]);
+  });
+});
+
 describe('selection', () => {
   const rows: readonly [string, Candidate, Rules, string | null][] = [
     ['a healthy replica', candidate(6), rules, null],

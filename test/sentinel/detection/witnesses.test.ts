@@ -81,12 +81,12 @@ describe('a failover with acknowledgements: 1', () => {
 });
 
 describe('replicas that lack more than max_lag of a lost master', () => {
-  function whyNot(acknowledgements: number, last: Partial<ServerReport> = {}) {
-    const lab = Lab.well({ self: 6, settings: { acknowledgements } });
+  function whyNot(last: Partial<ServerReport>) {
+    const lab = Lab.well({ self: 6, settings });
     const position = lab.state.record.floor ?? expect.fail('there is no floor');
     const ahead = reportOf('master', {
       position: { ...position, offset: position.offset + 1e9 },
-      isFenced: false,
+
       ...last,
     });
     for (let n = 0; n < 3; n++) lab.see(5, ahead);
@@ -95,12 +95,11 @@ describe('replicas that lack more than max_lag of a lost master', () => {
   }
 
   it('can take its place if its commits waited for them', () => {
-    expect(whyNot(1)).to.equal(null);
+    expect(whyNot({ isSyncAssured: true })).to.equal(null);
   });
 
-  it('cannot if replication is asynchronous, or if the master went on without them', () => {
-    expect(whyNot(0)).to.equal('too-far-behind');
-    expect(whyNot(1, { shortage: { linked: 0, needed: 1, isSync: true } })).to.equal('too-far-behind');
+  it('cannot if it may have gone on without them', () => {
+    expect(whyNot({})).to.equal('too-far-behind');
   });
 });
 

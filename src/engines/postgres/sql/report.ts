@@ -12,6 +12,8 @@ export interface Reading {
   readonly facts: Facts;
   readonly place: WalPlace;
   readonly acknowledgements: number;
+  /** Whether `when_alone` lets commits wait. */
+  readonly waitsWhenAlone: boolean;
   /** For how long the server has not been seen to receive WAL, in ms. */
   readonly downMs: number;
 }
@@ -23,6 +25,7 @@ export function reportOf(reading: Reading): ServerReport {
   const says = (word: AgentWord): boolean => agentSays(facts, word);
   const shortage = shortageOf(reading);
   const isWaiting = shortage !== null && facts.sync_names !== '';
+  const isSync = reading.acknowledgements > 0 && !facts.is_standby && shortage === null;
   const isLinked = isStreaming(facts);
   const replicas = facts.standbys.filter(({ name }) => readAddress(name) !== null);
   const isFenced = facts.is_standby || says('closed') ? true : says('open') ? false : null;
@@ -37,6 +40,7 @@ export function reportOf(reading: Reading): ServerReport {
     replicas: master === null ? replicas.map(({ name }) => serverId(name)) : [],
     details: detailsOf(reading),
     ...(says('never-opened') ? { isNeverOpened: true } : {}),
+    ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
     ...(hasBacklog(facts) ? { hasBacklog: true } : {}),
   };
 }
