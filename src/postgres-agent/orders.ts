@@ -91,7 +91,9 @@ export async function copy(parts: Parts, master: ServerId, { signal, send }: Cal
   try {
     if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
     await awaitReplay(parts, signal);
-    if (endsOnOwnTimeline(site) && firstValue(await sessions.slow().query(HAS_LOCKS)) === 't') {
+    const isLocked = endsOnOwnTimeline(site) && firstValue(await sessions.slow().query(HAS_LOCKS)) === 't';
+    // A server that is only behind must not add to its WAL.
+    if (isLocked && (await compareOrRefuse(parts, master)).fork.bytes > 0) {
       await endCrashedTransactions(parts);
       await awaitReplay(parts, signal);
     }

@@ -1,6 +1,8 @@
+import { renameSync, rmSync } from 'node:fs';
 import { expect } from 'chai';
 import { APP } from '../../src/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../kit/wait-for.js';
+import { runTool } from '../lab/hosts/system-tool.js';
 import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
 import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
@@ -87,6 +89,19 @@ describe('a long transaction', () => {
     });
     expect(said).to.include('so it follows the present one');
     await expectSound(lab);
+  });
+
+  it('with many subtransactions does not make a master that is back from a snapshot write WAL of its own', async () => {
+    const { dataDir } = master.server;
+    await overflowSnapshots();
+    await lab.writers.stop();
+    runTool('cp', ['-a', dataDir, `${dataDir}.snapshot`]);
+    await master.server.sql('insert into public.other select generate_series(1, 1000)', APP);
+    await lab.crash(master);
+    await lab.shows(lab.others(master)[0], new RegExp(`master (?!${master.address})\\d`));
+    rmSync(dataDir, { recursive: true });
+    renameSync(`${dataDir}.snapshot`, dataDir);
+    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('so it follows the present one');
   });
 
   it('that locks a table does not keep its lost rows from being saved', async () => {

@@ -75,7 +75,7 @@ async function copyDatabase(
   if (database === null) return void found.remarks.add(CATALOG);
   await using(openLocal(site, { database }), async (session) => {
     await session.query(
-      'set extra_float_digits = 3; set datestyle = iso; set intervalstyle = postgres; set enable_seqscan = off; set jit = off',
+      'set extra_float_digits = 3; set datestyle = iso; set intervalstyle = postgres; set enable_seqscan = off; set jit = off; set lock_timeout = 5000',
     );
     for (const relation of committed.relations.filter((each) => each.database === oid)) {
       const table = await describeTable(session, relation);

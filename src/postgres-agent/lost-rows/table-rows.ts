@@ -26,7 +26,9 @@ export function describeTable(session: Session, { tablespace, filenode }: Change
   return session.json(
     `select json_build_object('name', c.oid::regclass::text, 'is_catalog', relnamespace = 'pg_catalog'::regnamespace,
        'is_table', relkind = 'r',
-       'is_locked', exists (select from pg_locks where relation = c.oid and mode = 'AccessExclusiveLock'
+       'is_locked', exists (select from pg_locks where mode = 'AccessExclusiveLock'
+                            and (relation in (c.oid, reltoastrelid)
+                                 or relation in (select indexrelid from pg_index where indrelid in (c.oid, reltoastrelid)))
                             and database = (select oid from pg_database where datname = current_database())),
        'most_rows', current_setting('block_size')::int / 28,
        'columns', array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped

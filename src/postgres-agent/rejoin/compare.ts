@@ -43,7 +43,7 @@ export function compare(own: Reading, master: Reading): Comparison {
 }
 
 /** The facts must belong to the same timeline as the place. */
-async function read(session: Session): Promise<Reading> {
+export async function read(session: Session): Promise<Reading> {
   const reader = readerOf(session);
   for (;;) {
     const [before, facts, place] = [await reader.place(), await reader.facts(), await reader.place()];
