@@ -27,8 +27,8 @@ export const SCENARIOS: readonly Scenario[] = [
   { name: 'rest', measure: measureRest },
 ];
 
-/** About 16 s after its start Node collects the garbage of the start. Without this wait many faults would meet that. */
-const START_MS = 6000;
+/** About 11, 17 and 25 s after its start Node collects the garbage of the start. The fault comes between the last two. */
+const START_MS = 11_000;
 const WARM_MS = 3000;
 const LIMIT_MS = 90_000;
 
