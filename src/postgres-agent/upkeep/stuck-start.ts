@@ -1,9 +1,15 @@
+import { join } from 'node:path';
+import type { ServerId } from '../../../sentinel/index.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
+import { askServer } from '../../engines/postgres/host/other-server.js';
+import type { Site } from '../../engines/postgres/host/site.js';
 import { followedBy } from '../../engines/postgres/sql/facts.js';
-import { endCrashedTransactions, endsOnOwnTimeline, isBehindOthers } from '../server/crash-recovery.js';
-import { linkTo, setOffline } from '../server/files.js';
+import { lsnOf, offsetOf } from '../../engines/postgres/sql/timeline.js';
+import { read } from '../rejoin/compare.js';
+import { endCrashedTransactions, endsOnOwnTimeline } from '../server/crash-recovery.js';
+import { linkTo, setOffline, timelinesIn } from '../server/files.js';
 import { SERVER_PROGRAMS, isSleeping, processesIn, signal, titleOf } from '../server/processes.js';
-import { readSetting } from '../server/run-program.js';
+import { readControl, readSetting, runProgram } from '../server/run-program.js';
 import type { Parts } from './parts.js';
 
 /** A replay that has slept for this long waits for more WAL, in ms. With a `restore_command` it may wait for that. */
@@ -60,4 +66,24 @@ export class StuckStart {
     await setOffline(site, linkTo(site, master));
     signal(running.pid, 'SIGHUP');
   }
+}
+
+/** Whether another server has WAL which this one has lost of its last timeline, as after a return to a snapshot of its disk. */
+async function isBehindOthers(site: Site, servers: readonly ServerId[]): Promise<boolean> {
+  const timeline = Math.max(...timelinesIn(site).withWal);
+  const known = offsetOf((await readControl(site))('Minimum recovery ending location'));
+  const isAhead = async (server: ServerId): Promise<boolean> => {
+    const { facts, place } = await askServer(site, server, read);
+    const number = place.line.findIndex((each) => each.number === timeline);
+    const from = Math.max(known, place.line[number]?.begin ?? Number.POSITIVE_INFINITY);
+    const end = place.line[number - 1]?.begin ?? (facts.is_standby ? offsetOf(facts.replayed ?? '0/0') : place.offset);
+    if (end <= from) return false;
+    const range = ['-t', String(timeline), '-s', lsnOf(from), '-e', lsnOf(end)];
+    return runProgram(site, ['pg_waldump', '--quiet', '-p', join(site.dataDir, 'pg_wal'), ...range]).then(
+      () => false,
+      () => true,
+    );
+  };
+  const others = servers.filter((server) => server !== site.server);
+  return (await Promise.all(others.map((server) => isAhead(server).catch(() => false)))).includes(true);
 }
