@@ -157,10 +157,10 @@ describe('the agent', () => {
     await standby.ask({ kind: 'promote' });
     await master.write('lost');
     await master.restart();
-    const copy = async () => (await master.ask({ kind: 'copy', master: standby.id })).kind;
-    expect(await copy()).to.equal('failed');
+    const copy = (server = master.attach()) => copyInto(new Map(), server, { master: standby.id });
+    expect(await copy()).to.include({ kind: 'failed' });
     await standby.ask({ kind: 'unfence' });
-    expect(await copy()).to.equal('bytes');
+    expect(await copy()).to.include({ kind: 'copied' });
   });
 
   it('writes SQL with which psql finds a database, whatever its name is', async () => {
