@@ -106,7 +106,7 @@ export class Rejoin {
     const transfer = { site, log, master, signal: job.control.signal, onPercent };
     const hadData = isAdopted(site);
     await postmaster.stop();
-    forgetOwnTimeline(site);
+    await forgetOwnTimeline(site);
     this.#placeholder.open();
     if (timeline !== null) {
       await awaitCheckpoint(transfer);

@@ -1,20 +1,21 @@
-import { rmSync, writeFileSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOrEmpty, standbySignal } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { startsAsStandby, timelinesIn } from './files.js';
+import { flush, replaceFile, startsAsStandby, timelinesIn } from './files.js';
 import type { Gate } from './gate.js';
 import type { Postmaster } from './postmaster.js';
 import { placeOptions, runProgram } from './run-program.js';
 
 /** Notes that this server writes the timeline as a primary. */
-export function noteOwnTimeline(site: Site, timeline: number): void {
-  if (readOrEmpty(markerOf(site)) !== String(timeline)) writeFileSync(markerOf(site), String(timeline));
+export async function noteOwnTimeline(site: Site, timeline: number): Promise<void> {
+  if (readOrEmpty(markerOf(site)) !== String(timeline)) await replaceFile(markerOf(site), String(timeline));
 }
 
 /** For a server that gets the data of another one. */
-export function forgetOwnTimeline(site: Site): void {
+export async function forgetOwnTimeline(site: Site): Promise<void> {
   rmSync(markerOf(site), { force: true });
+  await flush(site.workDir);
 }
 
 /** Whether the WAL of the server ends on the timeline that it wrote as a primary. Only then may it add to that WAL. */
@@ -37,7 +38,7 @@ export function endCrashedTransactions(parts: { site: Site; postmaster: Postmast
     try {
       rmSync(standbySignal(site), { force: true });
       await runProgram(site, ['postgres', '--single', ...placeOptions(site), 'postgres']);
-      forgetOwnTimeline(site);
+      await forgetOwnTimeline(site);
     } finally {
       await startsAsStandby(site);
     }

@@ -59,16 +59,17 @@ export class Chores {
     if (watch.facts === null || postmaster.isRestarting || postmaster.running() === null) return;
     const change = changer();
     const facts = await sessions.facts();
-    if (!facts.is_standby && facts.wal_end !== null) noteOwnTimeline(site, facts.wal_end.timeline);
-    // This fails until the settings are right.
-    const slotFailure = await keepSlots(this.#options, facts).then(() => null, reasonOf);
+    const own = facts.is_standby ? null : facts.wal_end;
+    // The first fails on a full disk, the second until the settings are right. The other chores go on then.
+    const noteFailure = own === null ? null : await noteOwnTimeline(site, own.timeline).then(() => null, reasonOf);
+    const failure = (await keepSlots(this.#options, facts).then(() => null, reasonOf)) ?? noteFailure;
     await this.#prepare(facts, change);
     if (postmaster.isRestarting) return;
     // After a crash a master must come back as a standby of nobody.
     if (!facts.is_standby && facts.conninfo !== '') await change(() => sessions.set({ primary_conninfo: '' }));
     await this.#keepSync(facts, change);
     await this.#keepFollowing(facts, change);
-    if (slotFailure !== null) throw new Error(slotFailure);
+    if (failure !== null) throw new Error(failure);
   }
 
   async #prepare(facts: Facts, change: Following['change']): Promise<void> {
