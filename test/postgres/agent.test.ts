@@ -157,7 +157,8 @@ describe('the agent', () => {
     await standby.ask({ kind: 'promote' });
     await master.write('lost');
     await master.restart();
-    const copy = (server = master.attach()) => copyInto(new Map(), server, { master: standby.id });
+    const copy = (server = master.attach()) =>
+      copyInto(new Map(), server, { master: standby.id }).finally(() => void server.close());
     expect(await copy()).to.include({ kind: 'failed' });
     await standby.ask({ kind: 'unfence' });
     expect(await copy()).to.include({ kind: 'copied' });

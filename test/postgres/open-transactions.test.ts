@@ -1,6 +1,8 @@
-import { renameSync, rmSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { APP } from '../../src/local-hosts/postgres/postgres-host.js';
+import { pause, systemTimers } from '../../src/platform/timers.js';
 import { waitFor } from '../kit/wait-for.js';
 import { runTool } from '../lab/hosts/system-tool.js';
 import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
@@ -68,6 +70,21 @@ describe('a long transaction', () => {
     await overflowSnapshots();
     master.server.signal('SIGKILL');
     expect(await agentLogDuring(master, () => expectSound(lab))).to.include('transactions that a crash has ended');
+  });
+
+  it('with many subtransactions is ended later if that fails, after ever longer pauses', async () => {
+    await overflowSnapshots();
+    const failures = (): number =>
+      readFileSync(join(master.dir, 'agent.log'), 'utf8').split('the work before the next start has failed').length - 1;
+    // A standby ignores this file. Any other start fails for want of a `restore_command`.
+    const obstacle = join(master.server.dataDir, 'recovery.signal');
+    writeFileSync(obstacle, '');
+    master.server.signal('SIGKILL');
+    await waitFor('the second failure', () => failures() >= 2, 30_000);
+    await pause(systemTimers, 5000);
+    expect(failures()).to.equal(2);
+    rmSync(obstacle);
+    await expectSound(lab);
   });
 
   it('with many subtransactions does not leave the group without a master when all servers crash', async () => {

@@ -6,7 +6,7 @@ import type { Site } from '../../engines/postgres/host/site.js';
 import { listensWell } from '../../engines/postgres/host/wanted-settings.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
-import { isZombie } from './processes.js';
+import { isInState } from './processes.js';
 import { placeOptions, readControl, readSetting, runProgram } from './run-program.js';
 
 /** A standby does not start with less of these than its master has. Setting -> label in the control file. */
@@ -22,7 +22,7 @@ export const MASTERS_LIMITS = {
 export async function clearTheWay(site: Site): Promise<void> {
   // PostgreSQL takes a zombie for a running server. Zombies stay where the first process of a container collects none.
   const found = readPidFile(site);
-  if (found !== null && isZombie(found.pid)) {
+  if (found !== null && isInState(found.pid, 'zombie')) {
     rmSync(join(found.socketDir, `.s.PGSQL.${found.port}.lock`), { force: true });
     rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
   }

@@ -30,14 +30,11 @@ export function titleOf(pid: number): string {
   return readOrEmpty(`/proc/${pid}/cmdline`);
 }
 
-/** Whether the process has ended, but its parent has not noticed. */
-export function isZombie(pid: number): boolean {
-  return /\) Z /.test(readOrEmpty(`/proc/${pid}/stat`));
-}
+const STATES = { zombie: 'Z', sleeping: 'S' };
 
-/** Whether the process neither computes nor waits for the disk at this moment. */
-export function isSleeping(pid: number): boolean {
-  return /\) S /.test(readOrEmpty(`/proc/${pid}/stat`));
+/** A zombie has ended, but its parent has not noticed. A sleeping process neither computes nor waits for the disk. */
+export function isInState(pid: number, state: keyof typeof STATES): boolean {
+  return readOrEmpty(`/proc/${pid}/stat`).includes(`) ${STATES[state]} `);
 }
 
 /** @returns false when the process has ended meanwhile */

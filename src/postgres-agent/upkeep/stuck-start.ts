@@ -8,18 +8,22 @@ import { lsnOf, offsetOf } from '../../engines/postgres/sql/timeline.js';
 import { read } from '../rejoin/compare.js';
 import { endCrashedTransactions, endsOnOwnTimeline } from '../server/crash-recovery.js';
 import { linkTo, setOffline, timelinesIn } from '../server/files.js';
-import { SERVER_PROGRAMS, isSleeping, processesIn, signal, titleOf } from '../server/processes.js';
+import { SERVER_PROGRAMS, isInState, processesIn, signal, titleOf } from '../server/processes.js';
 import { readControl, readSetting, runProgram } from '../server/run-program.js';
 import type { Parts } from './parts.js';
 
 /** A replay that has slept for this long waits for more WAL, in ms. With a `restore_command` it may wait for that. */
 const STUCK_MS = { usual: 1500, restoring: 15_000 };
+/** After each recovery that has not helped the wait is twice as long, up to this, in ms. */
+const MOST_STUCK_MS = 60_000;
 
 /** Helps a standby that admits no session before it gets more WAL. No order can do that, because all need a session. */
 export class StuckStart {
   readonly #parts: Parts;
   /** Since when the replay has slept at every look; null if it has not. */
   #sinceMs: number | null = null;
+  /** How many recoveries were tried since the server last admitted sessions. */
+  #recoveries = 0;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -28,9 +32,10 @@ export class StuckStart {
   async look(running: PidFile): Promise<void> {
     const { site, log, group } = this.#parts;
     const nowMs = site.timers.nowMs();
+    if (running.status === 'ready') this.#recoveries = 0;
     this.#sinceMs = this.#isWaiting(running) ? (this.#sinceMs ?? nowMs) : null;
     const sleptMs = nowMs - (this.#sinceMs ?? nowMs);
-    if (sleptMs < STUCK_MS.usual) return;
+    if (sleptMs < Math.min(MOST_STUCK_MS, STUCK_MS.usual * 2 ** this.#recoveries)) return;
     if (sleptMs < STUCK_MS.restoring && (await readSetting(site, 'restore_command')) !== '') return;
     this.#sinceMs = null;
     const followed = followedBy({ is_standby: true, conninfo: await readSetting(site, 'primary_conninfo') });
@@ -42,6 +47,7 @@ export class StuckStart {
     if (await isBehindOthers(site, group().servers)) return this.#followMaster(running);
     if (!this.#isStillWaiting(running)) return;
     log.warn({ server: site.server }, 'the server waits for transactions that a crash has ended');
+    this.#recoveries += 1;
     await endCrashedTransactions(this.#parts);
   }
 
@@ -49,7 +55,7 @@ export class StuckStart {
     const { site, postmaster } = this.#parts;
     if (postmaster.isStopped || !['starting', 'standby'].includes(status)) return false;
     const pids = processesIn(site.dataDir, SERVER_PROGRAMS);
-    return pids.some((pid) => /^postgres: (?:\S+: )?startup/.test(titleOf(pid)) && isSleeping(pid));
+    return pids.some((pid) => /^postgres: (?:\S+: )?startup/.test(titleOf(pid)) && isInState(pid, 'sleeping'));
   }
 
   #isStillWaiting({ identity }: PidFile): boolean {
