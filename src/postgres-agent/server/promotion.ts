@@ -28,11 +28,11 @@ export interface Promotion {
   readonly demandWanted: () => void;
 }
 
-/** A reader can hold up the replay, and so the promotion, by `max_standby_streaming_delay`. */
-const END_READERS = `select count(pg_terminate_backend(pid)) from pg_stat_get_activity(null)
-  where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid() and exists (
-    select from pg_stat_get_activity(null) where backend_type = 'startup'
-    and (wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin')))`;
+/** A reader can hold up the replay, and so the promotion, by `max_standby_streaming_delay`. No row if none does. */
+const END_READERS = `select (select count(pg_terminate_backend(pid)) from pg_stat_get_activity(null)
+    where backend_type = 'client backend' and xact_start is not null and pid <> pg_backend_pid())
+  from pg_stat_get_activity(null) where backend_type = 'startup'
+  and (wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin'))`;
 
 /**
  * Makes a primary of a standby that follows nobody. PostgreSQL removes `standby.signal` then. Until the caller has put it
@@ -99,8 +99,8 @@ async function pushReplay({ site, sessions, demandWanted }: Promotion, waitMs: n
 
 /** Ends the transactions of clients, if one of them holds up the replay. */
 export async function endReaders(sessions: Sessions): Promise<void> {
-  // The signal ends the sleep of the process that replays.
-  if (firstValue(await sessions.quick().query(END_READERS)) !== '0') await sessions.quick().query(WAKE_REPLAY);
+  // The process that replays sleeps for up to a second, also if the reader has ended meanwhile. The signal wakes it.
+  if (firstValue(await sessions.quick().query(END_READERS)) !== null) await sessions.quick().query(WAKE_REPLAY);
 }
 
 const WAKE_REPLAY = 'select pg_sleep(0.005), pg_reload_conf()';
