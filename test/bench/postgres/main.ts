@@ -39,13 +39,23 @@ if (options.help || obstacle !== null) {
 }
 process.env['TMPDIR'] = options.dir;
 
-const rows: string[][] = [];
-let failures = 0;
-for (const scenario of SCENARIOS.filter(({ name }) => options.only.split(',').includes(name))) {
-  for (const contestant of CONTESTANTS.filter(({ name }) => options.monitors.split(',').includes(name))) {
-    if (scenario.isPooled !== true || contestant.hasPooler) rows.push(...(await rowsOf(scenario, contestant)));
-  }
+interface Series {
+  readonly scenario: Scenario;
+  readonly contestant: Contestant;
+  readonly runs: Figures[];
 }
+
+const allSeries = chosen(SCENARIOS, options.only).flatMap((scenario) =>
+  chosen(CONTESTANTS, options.monitors)
+    .filter(({ hasPooler }) => scenario.isPooled !== true || hasPooler)
+    .map((contestant): Series => ({ scenario, contestant, runs: [] })),
+);
+let failures = 0;
+// The speed of a machine drifts. When the series take turns, that meets all of them alike.
+for (let run = 0; run < Number(options.runs); run += 1) {
+  for (const series of allSeries) await measureOnce(series);
+}
+const rows = allSeries.flatMap(rowsOf);
 process.stdout.write(renderTextTable(['Scenario', 'Supervisor', 'What', 'Median', 'Least', 'Most', 'Runs'], rows));
 const version = execFileSync('patroni', ['--version'], { encoding: 'utf8' }).trim();
 process.stdout.write(
@@ -53,20 +63,24 @@ process.stdout.write(
 );
 process.exit(failures === 0 ? 0 : 1);
 
-async function rowsOf(scenario: Scenario, contestant: Contestant): Promise<string[][]> {
-  const runs: Figures[] = [];
-  for (let run = 0; run < Number(options.runs); run += 1) {
-    const cluster = await contestant.open({ isPooled: scenario.isPooled === true, isStock: scenario.name === 'rest' });
-    const figures = await scenario
-      .measure(cluster)
-      .catch(String)
-      .finally(() => cluster.close());
-    process.stderr.write(
-      `${scenario.name}, ${contestant.name}: ${JSON.stringify(figures, (_, value) => (typeof value === 'number' ? shown(value) : value))}\n`,
-    );
-    if (typeof figures === 'string') failures += 1;
-    else runs.push(figures);
-  }
+function chosen<Item extends { readonly name: string }>(all: readonly Item[], names: string): readonly Item[] {
+  return all.filter(({ name }) => names.split(',').includes(name));
+}
+
+async function measureOnce({ scenario, contestant, runs }: Series): Promise<void> {
+  const cluster = await contestant.open({ isPooled: scenario.isPooled === true, isStock: scenario.name === 'rest' });
+  const figures = await scenario
+    .measure(cluster)
+    .catch(String)
+    .finally(() => cluster.close());
+  process.stderr.write(
+    `${scenario.name}, ${contestant.name}: ${JSON.stringify(figures, (_, value) => (typeof value === 'number' ? shown(value) : value))}\n`,
+  );
+  if (typeof figures === 'string') failures += 1;
+  else runs.push(figures);
+}
+
+function rowsOf({ scenario, contestant, runs }: Series): string[][] {
   return [...new Set(runs.flatMap(Object.keys))].map((what) => {
     const values = runs.flatMap((figures) => figures[what] ?? []);
     return [
