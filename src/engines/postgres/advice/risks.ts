@@ -28,7 +28,7 @@ const NO_WAITING = 'local|off|false|no|0';
 
 const RISKS: readonly Risk[] = [
   [
-    "select slot_name from pg_replication_slots s where slot_type = 'logical' and to_jsonb(s) ->> 'failover' is distinct from 'true'",
+    "select slot_name from pg_replication_slots where slot_type = 'logical'",
     'has logical slots that a failover would lose',
     'their consumers must then make new ones, and miss the changes in between',
   ],
