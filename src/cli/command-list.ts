@@ -140,7 +140,7 @@ export const COMMANDS = [
   {
     name: 'verify',
     argument: null,
-    summary: 'does a write reach each standby of PostgreSQL?',
+    summary: 'check that a write reaches PostgreSQL standbys',
     example: 'ts verify',
     options: ['group', 'json'],
   },
