@@ -23,28 +23,8 @@ import type { Certificates } from '../kit/certificates.js';
 import { freshHost } from '../kit/servers/loopback.js';
 import { waitFor } from '../kit/wait-for.js';
 import { useAgentGroups } from './kit/agent-group.js';
-import type { AgentHost } from './kit/agent-host.js';
+import { DONE, forkAndRewind, promote } from './kit/orders.js';
 import { copyInto } from '../integration/copy/copy-bed.js';
-
-const DONE = { kind: 'done' };
-
-async function promote(host: AgentHost): Promise<void> {
-  expect([await host.ask({ kind: 'promote' }), await host.ask({ kind: 'unfence' })]).to.deep.equal([DONE, DONE]);
-}
-
-/** Lets both take a write, and then rewinds the former master. */
-async function forkAndRewind(master: AgentHost, standby: AgentHost): Promise<void> {
-  const follow = (mayDiscard: boolean) => master.ask({ kind: 'follow', master: standby.id, mayDiscard });
-  await promote(standby);
-  expect([await master.write('lost'), await standby.write('kept')]).to.deep.equal([true, true]);
-  await master.restart();
-  expect(await follow(false)).to.deep.equal({ kind: 'failed', reason: `has WAL that ${standby.id} lacks` });
-  expect(await master.has('lost')).to.equal(true);
-  expect(await follow(true)).to.deep.equal(DONE);
-  await waitFor('the write of the new master', () => master.has('kept'));
-  expect(await master.has('lost')).to.equal(false);
-  expect(master.agentLog()).to.include('the server is rewound');
-}
 
 describe('the agent', () => {
   const groupOf = useAgentGroups();
@@ -268,9 +248,9 @@ describe('PostgreSQL with tls', () => {
   before(async () => (certificates = await makeCertificates(addresses.slice(0, 2))));
   after(() => certificates.remove());
 
-  function tlsGroup() {
+  function tlsGroup(more = {}) {
     const lines = ['ssl = on', "ssl_cert_file = '../cert.pem'", "ssl_key_file = '../key.pem'"];
-    const group = groupOf({ lines, group: { tls: { ca_file: certificates.files.ca } } }, addresses);
+    const group = groupOf({ lines, group: { tls: { ca_file: certificates.files.ca }, ...more } }, addresses);
     for (const { files } of group.hosts) {
       for (const name of ['cert', 'key'] as const) {
         copyFileSync(certificates.files[name], join(files.home, `${name}.pem`));
@@ -287,6 +267,11 @@ describe('PostgreSQL with tls', () => {
     const ours = "select distinct ssl from pg_stat_ssl join pg_stat_activity using (pid) where usename = 'quorate'";
     expect(await master.files.sql(ours).finally(() => void far.close())).to.deep.equal([{ ssl: 't' }]);
     await forkAndRewind(master, standby);
+  });
+
+  it('gets a warning for a virtual address that its certificate does not cover', async () => {
+    const master = await tlsGroup({ virtual_addresses: [{ address: '192.0.2.9', interface: 'none0' }] }).startMaster();
+    expect(await master.checkConfig()).to.include('a certificate that is not valid for the virtual address 192.0.2.9');
   });
 
   it('is faulty, not down, if its certificate is not valid for its address', async () => {

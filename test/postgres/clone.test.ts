@@ -13,6 +13,7 @@ import {
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { pause, systemTimers } from '../../src/platform/timers.js';
+import { answered } from '../contract/engine-contract.js';
 import { waitFor } from '../kit/wait-for.js';
 import { requireLab } from '../lab/hosts/permission.js';
 import { runTool } from '../lab/hosts/system-tool.js';
@@ -96,6 +97,15 @@ describe('a clone of PostgreSQL', () => {
     await group.beginClone(standby, master);
     await expectSameData(master, standby);
     expect(existsSync(join(standby.files.dataDir, doomed))).to.equal(false);
+  });
+
+  it('tells the monitors how far it is', async () => {
+    const group = groupOf({ before: slowly('20M') });
+    const server = (await group.beginClone(group.hosts[1], await group.startMaster(TABLES))).attach();
+    await waitFor('the progress', async () => {
+      const copy = answered(await server.probe(1000)).upstream?.copy;
+      return copy?.way === 'cloning' && Number(copy.percent) > 10 && Number(copy.percent) < 90;
+    }).finally(() => void server.close());
   });
 
   it('goes on with another master', async () => {

@@ -109,11 +109,27 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
   it('is cloned again after it has lost its disk', async () => {
     const sinceMs = sharedNowMs();
     await lab.wipe(master);
-    await master.agent.restart();
     const { next } = await replaced(lab, master, sinceMs);
     await lab.writers.stop();
+    // A clone begins with a checkpoint.
+    signalOne(next, 'SIGSTOP', /checkpointer/);
+    await master.agent.restart();
+    await lab.shows(next, new RegExp(`${master.address} cloning`));
+    next.server.signal('SIGCONT');
     await lab.settle();
     await lab.awaitSameRows(next);
     expect((await tsOn(master, 'verify')).code).to.equal(0);
+  });
+
+  it('fails `ts verify` while a standby does not replay, and keeps no marker', async () => {
+    const [paused] = lab.others(master);
+    await paused.server.sql('select pg_wal_replay_pause()');
+    const { code, stdout } = await tsOn(master, 'verify');
+    await paused.server.sql('select pg_wal_replay_resume()');
+    expect(code).not.to.equal(0);
+    expect(stdout.match(/^FAIL.*/gm)?.join()).to.match(
+      new RegExp(`^FAIL +\\w+: ${paused.name} has that write: it did not arrive[^,]*$`),
+    );
+    expect(await master.server.sql("select from pg_class where relname like 'verify%'")).to.deep.equal([]);
   });
 });

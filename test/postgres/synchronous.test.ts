@@ -1,5 +1,8 @@
 import { expect } from 'chai';
+import { firstValue } from '../../src/engines/postgres/sql/session.js';
 import { APP } from '../../src/local-hosts/postgres/postgres-host.js';
+import { signal } from '../../src/postgres-agent/server/processes.js';
+import { waitFor } from '../kit/wait-for.js';
 import { sharedNowMs } from '../lab/clients/client-plan.js';
 import { between } from '../lab/hosts/cut.js';
 import { closePort } from '../lab/postgres/kit/faults.js';
@@ -32,6 +35,35 @@ describe('PostgreSQL with acknowledgements: 1', () => {
       expect((await expectSound(lab)).lost).to.deep.equal([]);
     });
   }
+
+  it('ends a client that cancels its commits before there is a new master, and keeps what it was told is written', async () => {
+    await master.server.sql('create table public.cancelled (id int)', APP);
+    await waitFor('the table', async () => {
+      await Promise.all(lab.others(master).map(({ server }) => server.sql('table public.cancelled', APP)));
+      return true;
+    });
+    const session = master.server.connect({ database: APP });
+    const pid = Number(firstValue(await session.query('set synchronous_commit = on; select pg_backend_pid()')));
+    const sinceMs = lab.cutOff(master);
+    const cancelling = setInterval(() => signal(pid, 'SIGINT'), 30);
+    const successes = new Map<number, number>();
+    for (let id = 1; session.isOpen() && sharedNowMs() < sinceMs + 20_000; id += 1) {
+      await session.query(`insert into public.cancelled values (${id})`).then(
+        () => successes.set(id, sharedNowMs()),
+        () => undefined,
+      );
+    }
+    clearInterval(cancelling);
+    const { afterMs } = await replaced(lab, master, sinceMs);
+    expect(successes.size).to.be.above(0);
+    expect(Math.max(...successes.values())).to.be.below(sinceMs + afterMs);
+    await expectSound(lab);
+    const { lost } = JSON.parse((await tsOn(master, 'lost', 'list', '--json')).stdout);
+    const kept = await Promise.all(
+      lost.map(async ({ id }: { id: string }) => (await tsOn(master, 'lost', 'show', id, '--csv', 'cancelled')).stdout),
+    );
+    expect(kept.join('').split('\n').map(Number)).to.include.members([...successes.keys()]);
+  });
 
   it('gives the successor the writes of a standby that cannot be promoted', async () => {
     const [behind, ahead] = lab.others(master);
@@ -88,6 +120,7 @@ describe('PostgreSQL with when_alone: continue', () => {
     await Promise.all(lab.others(master).map(stopStandby));
     await master.server.sql("set synchronous_commit = on; insert into public.writes values ('alone', 1)", APP);
     await lab.shows(master, /sync lost.*A failover could lose these writes/);
+    expect(await lab.metrics(master)).to.match(/^quorate_server_sync_lost\{.*\} 1$/m);
     for (const { server, inside } of lab.others(master)) await server.start(inside);
     await lab.settle();
     expect((await tsOn(master, 'show', 'server', master.address)).stdout).to.match(/Synchronous: +ANY 1 /);

@@ -3,7 +3,12 @@ import { request } from 'node:http';
 const LIMIT_MS = 2000;
 
 /** The JSON that a monitor answers to a GET request. */
-export function getDocument(socket: string, path: string): Promise<unknown> {
+export async function getDocument(socket: string, path: string): Promise<unknown> {
+  return JSON.parse(await getText(socket, path));
+}
+
+/** The same as text. */
+export function getText(socket: string, path: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const asked = request({ socketPath: socket, path, timeout: LIMIT_MS }, (answer) => {
       let text = '';
@@ -13,7 +18,7 @@ export function getDocument(socket: string, path: string): Promise<unknown> {
       answer.on('end', () => {
         if (answer.statusCode !== 200)
           return reject(new Error(`${path} is answered with ${answer.statusCode}: ${text}`));
-        Promise.resolve(text).then(JSON.parse).then(resolve, reject);
+        resolve(text);
       });
     });
     asked.on('timeout', () => asked.destroy(new Error(`${path} is not answered within ${LIMIT_MS} ms`)));

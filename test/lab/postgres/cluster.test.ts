@@ -38,6 +38,10 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     expect((await tsOn(master, 'show', 'server', lab.host(2).address)).stdout).to.match(
       /Timeline: +1\n[^]*Lag seconds: +\d[^]*Slots: +quorate_/,
     );
+    expect(await lab.metrics(master))
+      .to.match(/^quorate_server_timeline\{.*\} 1$/m)
+      .and.match(/^quorate_replica_lag_seconds\{.*\} \d/m)
+      .and.match(/^quorate_server_kept_wal_bytes\{.*\} \d/m);
   });
 
   it('lose nothing in a planned move, and need no rewind', async () => {

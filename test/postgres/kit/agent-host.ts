@@ -20,6 +20,7 @@ import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { signal } from '../../../src/postgres-agent/server/processes.js';
 import type { ContractServer } from '../../contract/engine-contract.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { tsOn } from '../../lab/postgres/kit/postgres-lab.js';
 
 const AGENT = new URL('../../../bin/quorate-postgres', import.meta.url).pathname;
 const GROUP = 'main';
@@ -143,6 +144,12 @@ export class AgentHost implements ContractServer {
   /** It asks as the superuser: a server that is held or fenced lets no client in, not even to read. */
   async has(key: string): Promise<boolean> {
     return (await this.files.sql(`select from public.keys where key = '${key}'`)).length > 0;
+  }
+
+  /** The warnings of `ts check config`. */
+  async checkConfig(): Promise<string> {
+    const { dir } = this.#place;
+    return (await tsOn({ inside: [], dir }, 'check', 'config', join(dir, 'quorate.yaml'))).stderr;
   }
 
   agentLog(): string {

@@ -10,7 +10,7 @@ import type { ProcessHandle } from '../../../../src/local-hosts/process-handle.j
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { sharedNowMs } from '../../clients/client-plan.js';
 import { between } from '../../hosts/cut.js';
-import { getDocument } from '../../hosts/host-sockets.js';
+import { getDocument, getText } from '../../hosts/host-sockets.js';
 import { startOn, startScript } from '../../hosts/lab-host.js';
 import { beginLab } from '../../hosts/lab-life.js';
 import { LAB_GROUP } from '../../hosts/monitor-program.js';
@@ -88,7 +88,7 @@ export interface Printed {
 }
 
 /** Runs `ts` on a host, with its configuration. */
-export function tsOn({ inside, dir }: Files, ...args: readonly string[]): Promise<Printed> {
+export function tsOn({ inside, dir }: Pick<Files, 'inside' | 'dir'>, ...args: readonly string[]): Promise<Printed> {
   const [command, ...words] = [...inside, join(BIN, 'ts'), ...args, '--config', join(dir, 'quorate.yaml')];
   return new Promise((resolve) => {
     execFile(command, words, { maxBuffer: 1 << 28 }, (error, stdout, stderr) =>
@@ -140,6 +140,10 @@ export class PostgresLab {
   /** The group as the monitor of this host shows it. */
   async table({ dir }: Files): Promise<GroupDocument> {
     return (await getDocument(join(dir, 'http.sock'), `/api/v1/groups/${LAB_GROUP}`)) as GroupDocument;
+  }
+
+  metrics({ dir }: Files): Promise<string> {
+    return getText(join(dir, 'http.sock'), '/metrics');
   }
 
   async master(asked: Files = this.host(1)): Promise<PostgresLabHost> {

@@ -1,0 +1,88 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { pause, systemTimers } from '../../src/platform/timers.js';
+import { isInState } from '../../src/postgres-agent/server/processes.js';
+import { answered } from '../contract/engine-contract.js';
+import { waitFor } from '../kit/wait-for.js';
+import { useAgentGroups } from './kit/agent-group.js';
+import type { AgentHost } from './kit/agent-host.js';
+import { DONE, forkAndRewind, promote } from './kit/orders.js';
+
+async function reportOf(host: AgentHost) {
+  const server = host.attach();
+  return answered(await server.probe(5000).finally(() => void server.close()));
+}
+
+describe('the traps of PostgreSQL that its agent avoids alone', () => {
+  const groupOf = useAgentGroups();
+
+  it('a postmaster that stays a zombie does not keep the server from starting', async () => {
+    const master = await groupOf().startMaster();
+    const { owner, dataDir, home } = master.files;
+    await master.killAgent();
+    await master.kill('SIGKILL');
+    const parent = spawn('sh', ['-c', 'sleep 0.2 & echo $!; exec sleep 60'], { uid: owner.uid, gid: owner.gid });
+    try {
+      const zombie = Number(String(await once(parent.stdout, 'data')));
+      await waitFor('the zombie', () => isInState(zombie, 'zombie'));
+      for (const lock of [join(dataDir, 'postmaster.pid'), join(home, '.s.PGSQL.5432.lock')])
+        writeFileSync(lock, readFileSync(lock, 'utf8').replace(/^\d+/, String(zombie)));
+      await master.startAgent();
+      await master.answers();
+    } finally {
+      parent.kill();
+    }
+  });
+
+  it('the lock of a socket in the data directory is not copied along', async () => {
+    const group = groupOf();
+    for (const { files } of group.hosts)
+      appendFileSync(files.configFile, `unix_socket_directories = '${files.home}, ${files.dataDir}'\n`);
+    const [master, standby] = await group.startPair();
+    const lockOf = ({ files }: AgentHost) => readFileSync(join(files.dataDir, '.s.PGSQL.5432.lock'), 'utf8');
+    expect(lockOf(standby)).not.to.equal(lockOf(master));
+  });
+
+  it('a server that is rewound keeps its own settings', async () => {
+    const [master, standby] = await groupOf().startPair();
+    await master.files.sql("alter system set work_mem = '5MB'");
+    await standby.files.sql("alter system set work_mem = '6MB'");
+    await forkAndRewind(master, standby);
+    expect(await master.files.sql('show work_mem')).to.deep.equal([{ work_mem: '5MB' }]);
+  });
+
+  it('before the first checkpoint of a new master its new timeline is reported, and a rewind waits', async () => {
+    const [master, standby] = await groupOf().startPair();
+    const [{ pid } = {}] = await standby.files.sql(
+      "select pid from pg_stat_activity where backend_type = 'checkpointer'",
+    );
+    process.kill(Number(pid), 'SIGSTOP');
+    await promote(standby);
+    expect([await master.write('lost'), await standby.write('kept')]).to.deep.equal([true, true]);
+    expect(await standby.files.sql('select from pg_control_checkpoint() where timeline_id = 1')).to.have.length(1);
+    expect((await reportOf(standby)).details?.['timeline']).to.be.above(1);
+    await master.restart();
+    expect(await master.ask({ kind: 'follow', master: standby.id, mayDiscard: true })).to.deep.equal(DONE);
+    await pause(systemTimers, 2000);
+    expect(master.agentLog()).not.to.match(/rewound|cloned/);
+    process.kill(Number(pid), 'SIGCONT');
+    await waitFor('the write of the new master', () => master.has('kept'));
+    expect(master.agentLog()).to.include('the server is rewound');
+  });
+
+  it('the position of a restarted standby does not go back, although PostgreSQL says that it has received less', async () => {
+    const [master, standby] = await groupOf().startPair();
+    await master.write('last');
+    await waitFor('the write', () => standby.has('last'));
+    const before = (await reportOf(standby)).position;
+    await master.close();
+    await standby.kill('SIGKILL');
+    await waitFor('an answer', () => reportOf(standby).then(() => true));
+    const isLess = 'select where pg_last_wal_receive_lsn() < pg_last_wal_replay_lsn()';
+    await waitFor('the lower number', async () => (await standby.files.sql(isLess)).length > 0);
+    expect((await reportOf(standby)).position?.offset).to.be.at.least(before?.offset ?? Number.NaN);
+  });
+});
