@@ -265,6 +265,7 @@ class RunningGroup implements Group {
     const acting = actOnServer(effect, {
       server: this.#reach(effect.server),
       others: () => [...this.#servers.values()].filter(({ server }) => server !== effect.server),
+      master: this.#state.record.table?.master ?? null,
       floor: this.#state.record.floor,
       timers,
       limitMs: actionLimitMs(this.#state, effect.server),

@@ -49,13 +49,40 @@ async function gather(offsets: readonly Other[], witnesses: number, isFed = true
         : Promise.resolve(answer(offset === 'empty' ? null : offset));
     return { server: S(2 + place), probe } as unknown as EngineServer;
   });
-  const work = gatherWrites({ server, others: () => others, witnesses, floor: null, limitMs: 100, timers });
+  const work = gatherWrites({
+    server,
+    others: () => others,
+    witnesses,
+    master: null,
+    floor: null,
+    limitMs: 100,
+    timers,
+  });
   for (;;) {
     const lack = await Promise.race([work, new Promise<undefined>((resolve) => void setImmediate(resolve, undefined))]);
     if (lack !== undefined) return { lack, followed, own, tookMs: timers.nowMs() };
     timers.advance(5);
   }
 }
+
+describe('a successor in a history that no monitor has seen on the lost master', () => {
+  const fixed = (n: number, position: Position) =>
+    ({ server: S(n), probe: () => Promise.resolve(reportOf('replica', { position })) }) as unknown as EngineServer;
+
+  // Replicas follow server 5.
+  for (const [what, master, other, floor, isCovered] of [
+    ['needs nothing that the master before has kept to itself', 5, at(900), at(200), true],
+    ['needs that if it does not follow the lost master', 6, at(900), at(200), false],
+    ['needs that if the lost master was seen beyond the fork', 5, at(900), at(201), false],
+    ['needs the writes of another new history', 5, forked(900, 'h2'), forked(250, 'h2'), false],
+  ] as const) {
+    it(what, async () => {
+      const servers = { server: fixed(1, forked(300)), others: () => [fixed(2, other)], master: S(master) };
+      const lack = await gatherWrites({ ...servers, witnesses: 1, floor, limitMs: 100, timers: createManualTimers() });
+      expect(lack === null).to.equal(isCovered);
+    });
+  }
+});
 
 describe('gathering writes', () => {
   it('does not wait for the lost master if a witness is not ahead', async () => {

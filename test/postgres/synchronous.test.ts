@@ -5,7 +5,7 @@ import { signal } from '../../src/postgres-agent/server/processes.js';
 import { waitFor } from '../kit/wait-for.js';
 import { sharedNowMs } from '../lab/clients/client-plan.js';
 import { between } from '../lab/hosts/cut.js';
-import { closePort } from '../lab/postgres/kit/faults.js';
+import { awaitFork, closePort } from '../lab/postgres/kit/faults.js';
 import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
 import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
@@ -76,6 +76,22 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     await lab.shows(behind, new RegExp(`master ${behind.address}`));
     await ahead.agent.restart();
     await replaced(lab, master, cutMs);
+    expect((await expectSound(lab)).lost).to.deep.equal([]);
+  });
+
+  it('replaces a successor whose host crashes as soon as the other standby has its timeline', async () => {
+    const senders = await master.server.sql("select pid from pg_stat_replication where state = 'streaming'");
+    for (const { pid } of senders) signal(Number(pid), 'SIGSTOP');
+    await master.server.sql(
+      "insert into public.writes values ('unsent', 1); delete from public.writes where client = 'unsent'",
+      APP,
+    );
+    master.server.signal('SIGKILL');
+    const standbys = lab.others(master);
+    await Promise.all(standbys.map((each) => awaitFork([each])));
+    const next = await lab.master(standbys[0]);
+    await lab.crash(next);
+    await lab.shows(standbys[standbys[0] === next ? 1 : 0], new RegExp(`master (?!${next.address})\\d`));
     expect((await expectSound(lab)).lost).to.deep.equal([]);
   });
 

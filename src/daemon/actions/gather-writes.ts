@@ -1,5 +1,5 @@
 import { forkOf } from '../../../sentinel/index.js';
-import type { Position } from '../../../sentinel/index.js';
+import type { Position, ServerId, ServerReport } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../engines/contract/engine.js';
 import { oneByOne } from '../../platform/one-by-one.js';
 import { pause } from '../../platform/timers.js';
@@ -11,7 +11,8 @@ export interface Gathering {
   readonly others: () => readonly EngineServer[];
   /** How many of them it must be compared with. */
   readonly witnesses: number;
-  /** The highest known position of the lost master. */
+  /** The lost master, and its highest known position. */
+  readonly master: ServerId | null;
   readonly floor: Position | null;
   readonly limitMs: number;
   readonly timers: Timers;
@@ -29,7 +30,7 @@ export function gatherWrites(gathering: Gathering): Promise<string | null> {
   let covered = 0;
   return new Promise((resolve) => {
     const asked = others().map(async (other) => {
-      const position = await positionOf(other, limitMs);
+      const position = (await reportOf(other, limitMs))?.position ?? null;
       await inTurn(async () => {
         if (position === null || covered >= witnesses) return;
         if (await cover(gathering, { other, position, untilMs })) covered += 1;
@@ -51,11 +52,15 @@ interface Witness {
 const LOOK_MS = 5;
 
 /** Whether the successor has all writes of the witness, or gets them in time. */
-async function cover({ server, floor, timers }: Gathering, { other, position, untilMs }: Witness): Promise<boolean> {
+async function cover(gathering: Gathering, { other, position, untilMs }: Witness): Promise<boolean> {
+  const { server, master, floor, timers } = gathering;
   const leftMs = (): number => Math.ceil(untilMs - timers.nowMs());
   for (let isFollowing = false; leftMs() > 0; isFollowing = true) {
-    const own = await positionOf(server, leftMs());
-    const standing = own === null ? 'apart' : standingOf(own, position, floor);
+    const report = await reportOf(server, leftMs());
+    const own = report?.position ?? null;
+    if (own === null) return false;
+    if (report?.upstream?.master === master && isLeftBehind(position, own, floor)) return true;
+    const standing = standingOf(own, position, floor);
     if (standing !== 'behind') return standing === 'covers';
     if (isFollowing) await pause(timers, LOOK_MS);
     else await server.follow(other.server, { keepsClients: true, limitMs: leftMs() });
@@ -76,7 +81,15 @@ export function standingOf(own: Position, other: Position, floor: Position | nul
   return forkOf(other, own)?.bytes === 0 ? 'behind' : 'apart';
 }
 
-async function positionOf(server: EngineServer, limitMs: number): Promise<Position | null> {
+/**
+ * A master can be lost before any monitor has seen the history that it began. Then only its replica shows that history.
+ * Whether `other` is still in the history before, which the lost master left with all that the floor knows of.
+ */
+function isLeftBehind(other: Position, replica: Position, floor: Position | null): boolean {
+  return other.history === floor?.history && replica.history !== floor.history && forkOf(replica, floor)?.bytes === 0;
+}
+
+async function reportOf(server: EngineServer, limitMs: number): Promise<ServerReport | null> {
   const result = await server.probe(limitMs);
-  return result.kind === 'answered' ? result.position : null;
+  return result.kind === 'answered' ? result : null;
 }

@@ -1,9 +1,11 @@
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { POSTGRES_PORT } from '../../../../src/local-hosts/postgres/postgres-host.js';
 import { titleOf } from '../../../../src/postgres-agent/server/processes.js';
+import { waitFor } from '../../../kit/wait-for.js';
 import { runTool } from '../../hosts/system-tool.js';
-import type { Files, PostgresLab } from './postgres-lab.js';
+import type { Files, PostgresLab, PostgresLabHost } from './postgres-lab.js';
 
 /** Kills one process of the server: the first whose title matches, or the postmaster. */
 export function signalOne({ server }: Files, name: NodeJS.Signals, title?: RegExp): void {
@@ -34,4 +36,17 @@ export function slowDisk(lab: PostgresLab, { server }: Files, delayMs: number): 
 /** Whether strace has reached the server. */
 export function isTraced({ server }: Files): boolean {
   return !/^TracerPid:\s+0$/m.test(readFileSync(`/proc/${server.pids()[0]}/status`, 'latin1'));
+}
+
+/** Resolves as soon as one of these servers has WAL of a new timeline. */
+export async function awaitFork(hosts: readonly PostgresLabHost[]): Promise<PostgresLabHost> {
+  const lastTimeline = ({ server }: PostgresLabHost): string | undefined =>
+    readdirSync(join(server.dataDir, 'pg_wal'))
+      .flatMap((name) => /^([\dA-F]{8})[\dA-F]{16}$/.exec(name)?.[1] ?? [])
+      .toSorted()
+      .at(-1);
+  const before = hosts.map(lastTimeline);
+  const forked = () => hosts.find((host, place) => lastTimeline(host) !== before[place]);
+  await waitFor('a new timeline', () => forked() !== undefined);
+  return forked() as PostgresLabHost;
 }
