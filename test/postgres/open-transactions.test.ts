@@ -5,6 +5,7 @@ import { APP } from '../../src/local-hosts/postgres/postgres-host.js';
 import { pause, systemTimers } from '../../src/platform/timers.js';
 import { waitFor } from '../kit/wait-for.js';
 import { runTool } from '../lab/hosts/system-tool.js';
+import { awaitFork } from '../lab/postgres/kit/faults.js';
 import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
 import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
@@ -91,6 +92,15 @@ describe('a long transaction', () => {
     await overflowSnapshots();
     for (const { server } of lab.hosts) server.signal('SIGKILL');
     await lab.shows(master, /down/);
+    await expectSound(lab);
+  });
+
+  it('with many subtransactions does not leave the group without a master when the successor crashes at once', async () => {
+    await overflowSnapshots();
+    master.server.signal('SIGKILL');
+    const next = await awaitFork(lab.others(master));
+    next.server.signal('SIGKILL');
+    await lab.shows(next, new RegExp(`${next.address} down`));
     await expectSound(lab);
   });
 

@@ -1,15 +1,18 @@
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readOrEmpty, standbySignal } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { flush, replaceFile, startsAsStandby, timelinesIn } from './files.js';
+import { flush, startsAsStandby, timelinesIn } from './files.js';
 import type { Gate } from './gate.js';
 import type { Postmaster } from './postmaster.js';
 import { placeOptions, runProgram } from './run-program.js';
 
-/** Notes that this server writes the timeline as a primary. */
+/** Notes at once that this server writes the timeline as a primary. Resolves when the note is on disk. */
 export async function noteOwnTimeline(site: Site, timeline: number): Promise<void> {
-  if (readOrEmpty(markerOf(site)) !== String(timeline)) await replaceFile(markerOf(site), String(timeline));
+  if (readOrEmpty(markerOf(site)) === String(timeline)) return;
+  writeFileSync(markerOf(site), String(timeline));
+  await flush(markerOf(site));
+  await flush(site.workDir);
 }
 
 /** For a server that gets the data of another one. */

@@ -124,19 +124,23 @@ export function historyFile({ dataDir }: Site, timeline: number): string {
 /**
  * Makes the next promotion take a timeline that no other server can take: each has its own remainder. Two standbys that
  * are promoted from the same master would otherwise get the same number, and PostgreSQL would mix their histories.
- * @returns the numbers that are skipped
+ * @returns that timeline, and the numbers that are skipped
  */
-export function reserveTimelines(site: Site, servers: readonly ServerId[]): readonly number[] {
+export function reserveTimelines(
+  site: Site,
+  servers: readonly ServerId[],
+): { readonly next: number; readonly skipped: readonly number[] } {
   const { withWal, withHistory } = timelinesIn(site);
   const place = Math.max(0, servers.toSorted().indexOf(site.server));
   const highest = Math.max(...withWal, ...withHistory);
   const skipped: number[] = [];
-  for (let next = Math.max(1, ...withWal) + 1; next <= highest || next % servers.length !== place; next += 1) {
+  let next = Math.max(1, ...withWal) + 1;
+  for (; next <= highest || next % servers.length !== place; next += 1) {
     if (!withHistory.includes(next)) skipped.push(next);
   }
   // No server is ever before 0/1, so none follows such a timeline.
   for (const timeline of skipped) writeFileSync(historyFile(site, timeline), '1\t0/1\tnever used\n', { mode: 0o600 });
-  return skipped;
+  return { next, skipped };
 }
 
 /** A standby does not start if it knows a later timeline that it cannot follow. It fetches again those that it can. */

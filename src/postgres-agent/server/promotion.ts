@@ -9,6 +9,7 @@ import { hasBacklog } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
 import { pause } from '../../platform/timers.js';
+import { noteOwnTimeline } from './crash-recovery.js';
 import { flush, historyFile, reserveTimelines } from './files.js';
 import type { Gate } from './gate.js';
 import { signal } from './processes.js';
@@ -45,7 +46,10 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
   // An earlier attempt may have taken too long. PostgreSQL is then still working on it, and has chosen its timeline.
   if (!wasPromoted(site, running)) {
     removeUnloggedContent(site);
-    writeFileSync(markerOf(site), [running.identity, ...reserveTimelines(site, servers)].join(' '));
+    const { next, skipped } = reserveTimelines(site, servers);
+    writeFileSync(markerOf(site), [running.identity, ...skipped].join(' '));
+    // The server may crash before the next chores. They tell of it if the note cannot be written.
+    void noteOwnTimeline(site, next).catch(() => undefined);
   }
   await gate.closeOnDisk();
   demandWanted();
