@@ -114,7 +114,8 @@ const HAS_LOCKS = "select exists (select from pg_locks where locktype = 'relatio
 
 /** Commits that are replayed after the copy would be rewound without being kept. */
 async function awaitReplay({ site, postmaster, sessions }: Parts, signal: AbortSignal): Promise<void> {
-  while (postmaster.isRestarting || isReplaying(await sessions.facts())) {
+  const isDone = (facts: Facts): boolean => hasReadOwnWal(facts) && !isReplaying(facts);
+  while (postmaster.isRestarting || !isDone(await sessions.facts())) {
     signal.throwIfAborted();
     await pause(site.timers, 100);
   }

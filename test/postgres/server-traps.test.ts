@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { pause, systemTimers } from '../../src/platform/timers.js';
@@ -71,6 +71,40 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     process.kill(Number(pid), 'SIGCONT');
     await waitFor('the write of the new master', () => master.has('kept'));
     expect(master.agentLog()).to.include('the server is rewound');
+  });
+
+  it('a standby that waits for its restore_command tells no position before it has replayed its own WAL', async () => {
+    const [master, standby] = await groupOf().startPair();
+    await standby.files.sql('select pg_wal_replay_pause()');
+    for (const key of ['first', 'second'])
+      await master.write(key).then(() => master.files.sql('select pg_switch_wal()'));
+    await master.write('last');
+    const [{ file, lsn } = {}] = await master.files.sql(
+      'select lsn, pg_walfile_name(lsn) as file from pg_current_wal_flush_lsn() as lsn',
+    );
+    const hasAll = `select where pg_last_wal_receive_lsn() >= '${lsn}'`;
+    await waitFor('the WAL', async () => (await standby.files.sql(hasAll)).length > 0);
+    const obstacle = join(standby.files.home, 'obstacle');
+    writeFileSync(obstacle, '');
+    const command = `sleep 0.1; while test %f = ${file} -a -e ${obstacle}; do sleep 0.1; done; false`;
+    expect(await standby.ask({ kind: 'promote' })).to.deep.equal(DONE);
+    // Reading ahead would meet the obstacle before the server admits sessions.
+    appendFileSync(standby.files.configFile, `maintenance_io_concurrency = 0\nrestore_command = '${command}'\n`);
+    await standby.kill('SIGKILL');
+    await waitFor('the replay', () => standby.has('second'));
+    const server = standby.attach();
+    try {
+      for (let looks = 0; looks < 14; looks += 1) {
+        expect((await server.probe(5000)).kind).not.to.equal('answered');
+        await pause(systemTimers, 500);
+      }
+    } finally {
+      server.close();
+      rmSync(obstacle);
+    }
+    await standby.answers();
+    expect(await standby.has('last')).to.equal(true);
+    expect(await standby.checkConfig()).to.include('has a restore_command');
   });
 
   it('the position of a restarted standby does not go back, although PostgreSQL says that it has received less', async () => {

@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import type { ServerId } from '../../../sentinel/index.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
@@ -8,8 +7,9 @@ import { lsnOf, offsetOf } from '../../engines/postgres/sql/timeline.js';
 import { read } from '../rejoin/compare.js';
 import { endCrashedTransactions, endsOnOwnTimeline } from '../server/crash-recovery.js';
 import { linkTo, setOffline, timelinesIn } from '../server/files.js';
+import { isInOwnWal } from '../server/own-wal.js';
 import { SERVER_PROGRAMS, isInState, processesIn, signal, titleOf } from '../server/processes.js';
-import { readControl, readSetting, runProgram } from '../server/run-program.js';
+import { readControl, readSetting } from '../server/run-program.js';
 import type { Parts } from './parts.js';
 
 /** A replay that has slept for this long waits for more WAL, in ms. With a `restore_command` it may wait for that. */
@@ -43,8 +43,7 @@ export class StuckStart {
       if (followed !== group().master && group().servers.includes(followed)) await this.#followMaster(running);
       return;
     }
-    if (!endsOnOwnTimeline(site)) return;
-    if (await isBehindOthers(site, group().servers)) return this.#followMaster(running);
+    if (!endsOnOwnTimeline(site) || (await isBehindOthers(site, group().servers))) return this.#followMaster(running);
     if (!this.#isStillWaiting(running)) return;
     log.warn({ server: site.server }, 'the server waits for transactions that a crash has ended');
     this.#recoveries += 1;
@@ -84,11 +83,7 @@ async function isBehindOthers(site: Site, servers: readonly ServerId[]): Promise
     const from = Math.max(known, place.line[number]?.begin ?? Number.POSITIVE_INFINITY);
     const end = place.line[number - 1]?.begin ?? (facts.is_standby ? offsetOf(facts.replayed ?? '0/0') : place.offset);
     if (end <= from) return false;
-    const range = ['-t', String(timeline), '-s', lsnOf(from), '-e', lsnOf(end)];
-    return runProgram(site, ['pg_waldump', '--quiet', '-p', join(site.dataDir, 'pg_wal'), ...range]).then(
-      () => false,
-      () => true,
-    );
+    return !(await isInOwnWal(site, ['-t', String(timeline), '-s', lsnOf(from), '-e', lsnOf(end)]));
   };
   const others = servers.filter((server) => server !== site.server);
   return (await Promise.all(others.map((server) => isAhead(server).catch(() => false)))).includes(true);

@@ -1,11 +1,12 @@
 import { isDiskFull } from '../../engines/postgres/host/data-directory.js';
 import { STANDBY_SILENCE_MS } from '../../engines/postgres/settings/keys.js';
-import { agentName } from '../../engines/postgres/sql/facts.js';
-import type { Facts } from '../../engines/postgres/sql/facts.js';
+import { agentName, followedBy, hasReadOwnWal } from '../../engines/postgres/sql/facts.js';
+import type { AgentWord, Facts } from '../../engines/postgres/sql/facts.js';
 import { codeOf, literal, reasonOf } from '../../engines/postgres/sql/session.js';
 import type { Session } from '../../engines/postgres/sql/session.js';
 import { within } from '../../platform/limit.js';
 import { isAdopted } from '../rejoin/copy-data.js';
+import { hasWalAfter } from '../server/own-wal.js';
 import type { Parts } from './parts.js';
 import { StandbyWatch } from './standbys.js';
 import { StuckStart } from './stuck-start.js';
@@ -37,6 +38,8 @@ export class Watch {
   readonly #told = new WeakMap<Session, string>();
   readonly #stuckStart: StuckStart;
   #isAsking = false;
+  /** The session with the run of the server that has replayed all its own WAL. */
+  #replayed: Session | null = null;
 
   constructor(options: WatchOptions) {
     this.#options = options;
@@ -64,8 +67,11 @@ export class Watch {
   /** Tells the monitors whether the server is open, through the name of the agent's session. */
   async tell(): Promise<void> {
     const { site, sessions, writes } = this.#options;
-    const name = agentName([...writes.words(), ...(isDiskFull(site) ? (['disk-full'] as const) : [])]);
     const session = sessions.quick();
+    const words: AgentWord[] = [...writes.words()];
+    if (isDiskFull(site)) words.push('disk-full');
+    if (this.#replayed === session) words.push('replayed');
+    const name = agentName(words);
     if (this.#told.get(session) === name) return;
     this.#told.set(session, name);
     await session.query(`set application_name = ${literal(name)}`);
@@ -83,6 +89,7 @@ export class Watch {
       postmaster.noteAnswer();
       if (this.#options.isGroupKnown()) await gate.mend();
       await this.#tendGate(facts);
+      await this.#noteReplay(facts);
       await this.tell();
     } catch (error) {
       const code = codeOf(error);
@@ -90,6 +97,14 @@ export class Watch {
     } finally {
       this.#isAsking = false;
     }
+  }
+
+  /** With a slow `restore_command` a standby never sleeps between its tries, and so never shows that it has read all. */
+  async #noteReplay(facts: Facts): Promise<void> {
+    const { site, sessions } = this.#options;
+    const session = sessions.quick();
+    if (hasReadOwnWal(facts) || followedBy(facts) !== null || facts.replayed === null) return;
+    if (!(await hasWalAfter(site, facts.replayed))) this.#replayed = session;
   }
 
   async #tendGate(facts: Facts): Promise<void> {

@@ -33,6 +33,11 @@ const RISKS: readonly Risk[] = [
     'their consumers must then make new ones, and miss the changes in between',
   ],
   [
+    "select setting from pg_settings where name = 'restore_command' and setting <> ''",
+    'has a restore_command, which a change of master runs about ten times on each server while clients wait',
+    'remove it, unless it is fast: replication slots keep the WAL for the standbys',
+  ],
+  [
     "select spcname from pg_tablespace where pg_tablespace_location(oid) <> ''",
     'has tablespaces, which a clone needs empty at the same paths',
     'make these directories on each host; if a rewind fails, empty them by hand',

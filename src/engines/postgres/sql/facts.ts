@@ -10,7 +10,7 @@ import type { WalPlace } from './timeline.js';
 export const AGENT_NAME = 'quorate-postgres';
 
 /** What the agent says of its server. */
-export type AgentWord = 'open' | 'opening' | 'closed' | 'never-opened' | 'disk-full';
+export type AgentWord = 'open' | 'opening' | 'closed' | 'never-opened' | 'disk-full' | 'replayed';
 
 /** The `application_name` of the agent's session. It needs no disk, and it ends with the agent. */
 export function agentName(words: readonly AgentWord[]): string {
@@ -127,8 +127,9 @@ export function isStreaming(facts: Facts): boolean {
 }
 
 /** Whether a standby has replayed all WAL that it found at its start. Until then it has more than it reports. */
-export function hasReadOwnWal({ is_standby, received, startup_wait }: Facts): boolean {
-  return !is_standby || received !== null || startup_wait === 'RecoveryRetrieveRetryInterval';
+export function hasReadOwnWal(facts: Facts): boolean {
+  const isWaiting = facts.startup_wait === 'RecoveryRetrieveRetryInterval' || agentSays(facts, 'replayed');
+  return !facts.is_standby || facts.received !== null || isWaiting;
 }
 
 /** Whether a standby has WAL that it is still to replay. The last record that it has received may be incomplete. */

@@ -4,7 +4,7 @@ import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';
 import { agentSays, hasReadOwnWal, isStreaming, placeSince, readerOf } from './facts.js';
-import type { Facts, Reader } from './facts.js';
+import type { Reader } from './facts.js';
 import { knock, noDataReport } from './knock.js';
 import type { Knock } from './knock.js';
 import { reportOf } from './report.js';
@@ -29,16 +29,12 @@ interface Link {
   readonly reader: Reader;
   /** The place in the last report that has come through it; null before the first. */
   place: WalPlace | null;
-  /** Before the first report: how far the server has replayed, and since when. */
-  replay: { readonly lsn: string | null; readonly sinceMs: number } | null;
 }
 
 /** The shortest time between two knocks at a server that is well, in ms. Each costs it a process. */
 const KNOCK_MS = 1000;
 /** A standby on another host is knocked at so many times less often: the monitor beside it knocks, too. */
 const FAR_STANDBY_FACTOR = 3;
-/** A standby of nobody that has replayed nothing for this long has no more WAL, in ms. */
-const STILL_MS = 5000;
 const OLDEST_VERSION = 130_000;
 /** A server that ends closes its connections before its port. So only the second or third try is refused. */
 const TRIES = 3;
@@ -114,28 +110,20 @@ export class Prober {
   #connect(): Link {
     const { server, login, clientName: name, onLost } = this.#options;
     const session = openSession({ ...splitAddress(server), ...login, name, isReplication: true, onLost });
-    return { session, reader: readerOf(session), place: null, replay: null };
+    return { session, reader: readerOf(session), place: null };
   }
 
   async #report(link: Link): Promise<ProbeResult> {
     const { acknowledgements, waitsWhenAlone, timers } = this.#options;
     const facts = await link.reader.facts();
     if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
-    if ((link.place === null && !this.#isAtEndOfWal(link, facts)) || agentSays(facts, 'opening'))
-      return { kind: 'loading' };
+    if ((link.place === null && !hasReadOwnWal(facts)) || agentSays(facts, 'opening')) return { kind: 'loading' };
     const place = placeSince(link.place, facts) ?? (await link.reader.place());
     link.place = place;
     this.#isStandby = facts.is_standby;
     const nowMs = timers.nowMs();
     if (isStreaming(facts) || !facts.is_standby || this.#linkedAtMs === null) this.#linkedAtMs = nowMs;
     return reportOf({ facts, place, acknowledgements, waitsWhenAlone, downMs: Math.round(nowMs - this.#linkedAtMs) });
-  }
-
-  /** With a slow `restore_command` a standby never sleeps between its tries, and so never shows that it has read all. */
-  #isAtEndOfWal(link: Link, facts: Facts): boolean {
-    const nowMs = this.#options.timers.nowMs();
-    if (link.replay?.lsn !== facts.replayed) link.replay = { lsn: facts.replayed, sinceMs: nowMs };
-    return hasReadOwnWal(facts) || (facts.conninfo === '' && nowMs - link.replay.sinceMs > STILL_MS);
   }
 
   #giveUp(attempt: Attempt): void {
