@@ -51,6 +51,13 @@ describe('the files of a server', () => {
     expect(timelinesIn(site).withHistory).to.have.members([2, 3]);
   });
 
+  it('lose the WAL of a timeline whose history was never written, and the numbers skipped for it', () => {
+    const site = onTimeline(1, 1, [2, 3]);
+    writeFileSync(join(site.dataDir, 'pg_wal', segmentName(4, 0, 1)), '');
+    forgetLaterTimelines(site, 1);
+    expect(timelinesIn(site)).to.deep.equal({ withWal: [1], withHistory: [] });
+  });
+
   it('get each setting once, in quotes', async () => {
     const site = siteOf();
     const file = join(site.dataDir, 'postgresql.auto.conf');

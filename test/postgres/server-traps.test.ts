@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { pause, systemTimers } from '../../src/platform/timers.js';
@@ -90,6 +90,9 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     expect(await standby.ask({ kind: 'promote' })).to.deep.equal(DONE);
     // Reading ahead would meet the obstacle before the server admits sessions.
     appendFileSync(standby.files.configFile, `maintenance_io_concurrency = 0\nrestore_command = '${command}'\n`);
+    // Files that PostgreSQL has only prepared.
+    for (let number = 100; number < 160; number += 1)
+      writeFileSync(join(standby.files.dataDir, 'pg_wal', `000000010000000F00000${number}`), Buffer.alloc(8192));
     await standby.kill('SIGKILL');
     await waitFor('the replay', () => standby.has('second'));
     const server = standby.attach();
@@ -99,13 +102,47 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
         await pause(systemTimers, 500);
       }
     } finally {
-      server.close();
+      void server.close();
       rmSync(obstacle);
     }
     await standby.answers();
     expect(await standby.has('last')).to.equal(true);
     expect(await standby.checkConfig()).to.include('has a restore_command');
   });
+
+  // A promotion renames the first file of the new timeline into place, and then its history.
+  for (const [what, renames] of [
+    ['before', 1],
+    ['after', 2],
+  ] as const) {
+    it(`a standby that crashes in its promotion, ${what} it has written the history, can be promoted again`, async () => {
+      const [master, standby] = await groupOf().startPair();
+      await master.write('last');
+      await waitFor('the write', () => standby.has('last'));
+      const wal = join(standby.files.dataDir, 'pg_wal');
+      const [{ pid } = {}] = await standby.files.sql("select pid from pg_stat_activity where backend_type = 'startup'");
+      const inject = `inject=/^rename:signal=STOP:when=${renames}`;
+      const tracer = spawn('strace', ['-qq', '-e', 'trace=/^rename', '-e', inject, '-p', String(pid)], {
+        stdio: 'ignore',
+      });
+      await waitFor('the tracer', () => /TracerPid:\s*[1-9]/.test(readFileSync(`/proc/${pid}/status`, 'utf8')));
+      await standby.ask({ kind: 'promote' });
+      const opening = standby.ask({ kind: 'unfence' });
+      await waitFor('the fork', () => readdirSync(wal).some((name) => /^0000000[2-4][\dA-F]{16}$/.test(name)));
+      await pause(systemTimers, 300);
+      expect(
+        readdirSync(wal)
+          .filter((name) => /^0000000[2-4][\dA-F]{16}$/.test(name))
+          .map((name) => existsSync(join(wal, `${name.slice(0, 8)}.history`))),
+      ).to.deep.equal([what === 'after']);
+      await standby.restart();
+      tracer.kill();
+      expect(await opening).to.include({ kind: 'failed' });
+      expect(readdirSync(wal).filter((name) => /^0000000[2-4]/.test(name))).to.deep.equal([]);
+      await promote(standby);
+      expect([await standby.has('last'), await standby.write('next')]).to.deep.equal([true, true]);
+    });
+  }
 
   it('the position of a restarted standby does not go back, although PostgreSQL says that it has received less', async () => {
     const [master, standby] = await groupOf().startPair();

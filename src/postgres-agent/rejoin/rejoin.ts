@@ -9,7 +9,7 @@ import type { Log } from '../../platform/log.js';
 import { oneByOne } from '../../platform/one-by-one.js';
 import { pause } from '../../platform/timers.js';
 import type { Transfer } from '../clone/fetch-clone.js';
-import { forgetOwnTimeline } from '../server/crash-recovery.js';
+import { forgetOwnTimeline } from '../server/own-wal.js';
 import type { Postmaster } from '../server/postmaster.js';
 import { readControl } from '../server/run-program.js';
 import { clone, demandReplaceable, giveUpData, isAdopted, isUnusable, removeLeftovers, rewind } from './copy-data.js';

@@ -116,6 +116,13 @@ export function timelinesIn({ dataDir }: Site): {
   return { withWal: numbersOf(/^[\dA-F]{24}$/), withHistory: numbersOf(/^[\dA-F]{8}\.history$/) };
 }
 
+/** The paths of the files with the WAL of a timeline. */
+export function segmentsOf({ dataDir }: Site, timeline: number): readonly string[] {
+  const form = new RegExp(`^${historyName(timeline).slice(0, 8)}[\\dA-F]{16}$`);
+  const directory = join(dataDir, 'pg_wal');
+  return readdirSync(directory).flatMap((name) => (form.test(name) ? join(directory, name) : []));
+}
+
 /** The path of a history file. */
 export function historyFile({ dataDir }: Site, timeline: number): string {
   return join(dataDir, 'pg_wal', historyName(timeline));
@@ -146,6 +153,14 @@ export function reserveTimelines(
 /** A standby does not start if it knows a later timeline that it cannot follow. It fetches again those that it can. */
 export function forgetLaterTimelines(site: Site, reached: number): void {
   const { withWal, withHistory } = timelinesIn(site);
-  const own = Math.max(reached, ...withWal);
+  // A promotion copies the last file of WAL before it writes the history, and may crash in between.
+  const unborn = withWal.filter((timeline) => timeline > reached && !withHistory.includes(timeline));
+  for (const timeline of unborn) removeSegments(site, timeline);
+  const own = Math.max(reached, ...withWal.filter((timeline) => !unborn.includes(timeline)));
   for (const timeline of withHistory) if (timeline > own) rmSync(historyFile(site, timeline));
+}
+
+/** Only for a timeline on which nothing was ever committed. */
+export function removeSegments(site: Site, timeline: number): void {
+  for (const file of segmentsOf(site, timeline)) rmSync(file);
 }

@@ -7,6 +7,7 @@ import { listensWell } from '../../engines/postgres/host/wanted-settings.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
 import { isInState } from './processes.js';
+import { settlePromotion } from './promotion.js';
 import { placeOptions, readControl, readSetting, runProgram } from './run-program.js';
 
 /** A standby does not start with less of these than its master has. Setting -> label in the control file. */
@@ -35,7 +36,9 @@ export async function clearTheWay(site: Site): Promise<void> {
   const timelines = ["Latest checkpoint's TimeLineID", "Min recovery ending loc's timeline"].map((label) =>
     Number(control(label)),
   );
-  forgetLaterTimelines(site, Math.max(...timelines));
+  const reached = Math.max(...timelines);
+  if (found !== null) await settlePromotion(site, found, reached);
+  forgetLaterTimelines(site, reached);
 }
 
 /** Fits the settings of a standby that is down to this host, and to its master. They may have been copied with the data. */

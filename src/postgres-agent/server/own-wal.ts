@@ -1,21 +1,67 @@
-import { join } from 'node:path';
+import { rmSync, writeFileSync } from 'node:fs';
+import { mkdtemp, open, rm, symlink } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
+import { reasonOf } from '../../engines/postgres/sql/session.js';
 import { lineOf, offsetOf } from '../../engines/postgres/sql/timeline.js';
-import { historyFile, timelinesIn } from './files.js';
+import { flush, historyFile, segmentsOf, timelinesIn } from './files.js';
 import { runProgram } from './run-program.js';
 
-/** Whether `pg_waldump` can read from the server's own files what the options name. */
-export function isInOwnWal(site: Site, options: readonly string[]): Promise<boolean> {
-  return runProgram(site, ['pg_waldump', '--quiet', '-p', join(site.dataDir, 'pg_wal'), ...options]).then(
-    () => true,
-    () => false,
-  );
+/** Notes that this server writes the timeline as a primary. */
+export async function noteOwnTimeline(site: Site, timeline: number): Promise<void> {
+  if (readOrEmpty(markerOf(site)) === String(timeline)) return;
+  writeFileSync(markerOf(site), String(timeline));
+  await flush(markerOf(site));
+  await flush(site.workDir);
 }
 
-/** Whether the server's own files have a complete record after this place. */
+/** For a server that gets the data of another one. */
+export async function forgetOwnTimeline(site: Site): Promise<void> {
+  rmSync(markerOf(site), { force: true });
+  await flush(site.workDir);
+}
+
+/** Whether the WAL of the server ends on the timeline that it wrote as a primary. Only then may it add to that WAL. */
+export function endsOnOwnTimeline(site: Site): boolean {
+  return readOrEmpty(markerOf(site)) === String(Math.max(...timelinesIn(site).withWal));
+}
+
+const END_OF_WAL = /could not find (?:a valid record|file)|error in WAL record/;
+
+/** Whether the server's own files have the records that these options of `pg_waldump` name. Rejects if it cannot tell. */
+export async function isInOwnWal(site: Site, timeline: number, range: readonly string[]): Promise<boolean> {
+  const directory = await mkdtemp(join(site.workDir, 'own-wal-'));
+  try {
+    // `pg_waldump` takes the size of a segment from any file, and fails if that one was only prepared.
+    for (const file of segmentsOf(site, timeline))
+      if (await isWritten(file)) await symlink(file, join(directory, basename(file)));
+    await runProgram(site, ['pg_waldump', '--quiet', '-p', directory, '-t', String(timeline), ...range]);
+    return true;
+  } catch (error) {
+    if (END_OF_WAL.test(reasonOf(error))) return false;
+    throw error;
+  } finally {
+    await rm(directory, { recursive: true });
+  }
+}
+
+/** Whether the server's own files have a complete record after this place. Rejects if it cannot tell. */
 export async function hasWalAfter(site: Site, lsn: string): Promise<boolean> {
   const timeline = Math.max(...timelinesIn(site).withWal);
   const [{ begin }] = lineOf(timeline, readOrEmpty(historyFile(site, timeline)));
-  return offsetOf(lsn) < begin || isInOwnWal(site, ['-t', String(timeline), '-s', lsn, '-n', '1']);
+  return offsetOf(lsn) < begin || isInOwnWal(site, timeline, ['-s', lsn, '-n', '1']);
+}
+
+async function isWritten(file: string): Promise<boolean> {
+  const handle = await open(file);
+  try {
+    return (await handle.read(Buffer.alloc(2))).buffer.some((byte) => byte !== 0);
+  } finally {
+    await handle.close();
+  }
+}
+
+function markerOf({ workDir }: Site): string {
+  return join(workDir, 'own-timeline');
 }

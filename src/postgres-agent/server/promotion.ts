@@ -9,8 +9,8 @@ import { hasBacklog } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
 import { pause } from '../../platform/timers.js';
-import { noteOwnTimeline } from './crash-recovery.js';
-import { flush, historyFile, reserveTimelines } from './files.js';
+import { noteOwnTimeline } from './own-wal.js';
+import { flush, historyFile, removeSegments, reserveTimelines } from './files.js';
 import type { Gate } from './gate.js';
 import { signal } from './processes.js';
 import type { Sessions } from './sessions.js';
@@ -47,9 +47,7 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
   if (!wasPromoted(site, running)) {
     removeUnloggedContent(site);
     const { next, skipped } = reserveTimelines(site, servers);
-    writeFileSync(markerOf(site), [running.identity, ...skipped].join(' '));
-    // The server may crash before the next chores. They tell of it if the note cannot be written.
-    void noteOwnTimeline(site, next).catch(() => undefined);
+    writeFileSync(markerOf(site), [running.identity, next, ...skipped].join(' '));
   }
   await gate.closeOnDisk();
   demandWanted();
@@ -57,7 +55,7 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
   for (let looks = 1; firstValue(await sessions.quick().query('select pg_is_in_recovery()')) === 't'; looks += 1) {
     await (looks % 10 === 0 ? pushReplay(promotion, 0) : pause(site.timers, Math.min(50, 2 + looks / 10)));
   }
-  const skipped = readOrEmpty(markerOf(site)).split(' ').slice(1).map(Number);
+  const skipped = readOrEmpty(markerOf(site)).split(' ').slice(2).map(Number);
   // Standbys ask for the history of every number, and so does a recovery from the archive.
   for (const timeline of skipped)
     writeFileSync(`${historyFile(site, timeline).replace(/[^/]+$/, 'archive_status/$&')}.ready`, '');
@@ -88,6 +86,18 @@ const RECEIVER = "select pid from pg_stat_get_activity(null) where backend_type 
 /** Whether this run of the server was told to end its recovery. That cannot be taken back. */
 export function wasPromoted(site: Site, running: PidFile): boolean {
   return readOrEmpty(markerOf(site)).split(' ')[0] === running.identity;
+}
+
+/**
+ * For a server that has crashed in this run, perhaps in its promotion or just after it. `reached` is the timeline in its
+ * control file. PostgreSQL writes that before it admits a write, so a later timeline has none and is given up.
+ */
+export async function settlePromotion(site: Site, crashed: PidFile, reached: number): Promise<void> {
+  if (!wasPromoted(site, crashed)) return;
+  const timeline = Number(readOrEmpty(markerOf(site)).split(' ')[1]);
+  if (reached < timeline) removeSegments(site, timeline);
+  // A full disk must not keep the server from starting.
+  else await noteOwnTimeline(site, reached).catch(() => undefined);
 }
 
 /** Writes all changed pages. Until that has happened on a new master, `pg_rewind` takes it for the old one. */

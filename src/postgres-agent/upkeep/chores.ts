@@ -7,7 +7,7 @@ import { followedBy, isStreaming } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { literal, reasonOf } from '../../engines/postgres/sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
-import { noteOwnTimeline } from '../server/crash-recovery.js';
+import { noteOwnTimeline } from '../server/own-wal.js';
 import { adopt } from './adoption.js';
 import { hostsOf } from './parts.js';
 import type { Parts } from './parts.js';

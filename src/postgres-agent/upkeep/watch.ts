@@ -104,7 +104,7 @@ export class Watch {
     const { site, sessions } = this.#options;
     const session = sessions.quick();
     if (hasReadOwnWal(facts) || followedBy(facts) !== null || facts.replayed === null) return;
-    if (!(await hasWalAfter(site, facts.replayed))) this.#replayed = session;
+    if (!(await hasWalAfter(site, facts.replayed).catch(() => true))) this.#replayed = session;
   }
 
   async #tendGate(facts: Facts): Promise<void> {
