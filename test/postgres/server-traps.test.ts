@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFileSync, existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { pause, systemTimers } from '../../src/platform/timers.js';
+import { timelinesIn } from '../../src/postgres-agent/server/files.js';
 import { isInState } from '../../src/postgres-agent/server/processes.js';
 import { answered } from '../contract/engine-contract.js';
 import { waitFor } from '../kit/wait-for.js';
@@ -120,6 +121,7 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
       await master.write('last');
       await waitFor('the write', () => standby.has('last'));
       const wal = join(standby.files.dataDir, 'pg_wal');
+      const forks = () => timelinesIn(standby.files).withWal.filter((timeline) => timeline > 1);
       const [{ pid } = {}] = await standby.files.sql("select pid from pg_stat_activity where backend_type = 'startup'");
       const inject = `inject=/^rename:signal=STOP:when=${renames}`;
       const tracer = spawn('strace', ['-qq', '-e', 'trace=/^rename', '-e', inject, '-p', String(pid)], {
@@ -128,13 +130,11 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
       await waitFor('the tracer', () => /TracerPid:\s*[1-9]/.test(readFileSync(`/proc/${pid}/status`, 'utf8')));
       await standby.ask({ kind: 'promote' });
       const opening = standby.ask({ kind: 'unfence' });
-      await waitFor('the fork', () => readdirSync(wal).some((name) => /^0000000[2-4][\dA-F]{16}$/.test(name)));
+      await waitFor('the fork', () => forks().length > 0);
       await pause(systemTimers, 300);
-      expect(
-        readdirSync(wal)
-          .filter((name) => /^0000000[2-4][\dA-F]{16}$/.test(name))
-          .map((name) => existsSync(join(wal, `${name.slice(0, 8)}.history`))),
-      ).to.deep.equal([what === 'after']);
+      expect(forks().map((timeline) => timelinesIn(standby.files).withHistory.includes(timeline))).to.deep.equal([
+        what === 'after',
+      ]);
       await standby.restart();
       tracer.kill();
       expect(await opening).to.include({ kind: 'failed' });

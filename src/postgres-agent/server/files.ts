@@ -106,7 +106,7 @@ function tlsValues({ workDir, login: { tls } }: Site): Readonly<Record<string, s
 }
 
 /** The timelines of the files in `pg_wal`: those with WAL, and those with a history. */
-export function timelinesIn({ dataDir }: Site): {
+export function timelinesIn({ dataDir }: Pick<Site, 'dataDir'>): {
   readonly withWal: readonly number[];
   readonly withHistory: readonly number[];
 } {

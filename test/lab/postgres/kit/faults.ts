@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
-import { readFileSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { POSTGRES_PORT } from '../../../../src/local-hosts/postgres/postgres-host.js';
+import { timelinesIn } from '../../../../src/postgres-agent/server/files.js';
 import { titleOf } from '../../../../src/postgres-agent/server/processes.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { runTool } from '../../hosts/system-tool.js';
@@ -40,11 +40,7 @@ export function isTraced({ server }: Files): boolean {
 
 /** Resolves as soon as one of these servers has WAL of a new timeline. */
 export async function awaitFork(hosts: readonly PostgresLabHost[]): Promise<PostgresLabHost> {
-  const lastTimeline = ({ server }: PostgresLabHost): string | undefined =>
-    readdirSync(join(server.dataDir, 'pg_wal'))
-      .flatMap((name) => /^([\dA-F]{8})[\dA-F]{16}$/.exec(name)?.[1] ?? [])
-      .toSorted()
-      .at(-1);
+  const lastTimeline = ({ server }: PostgresLabHost): number => Math.max(...timelinesIn(server).withWal);
   const before = hosts.map(lastTimeline);
   const forked = () => hosts.find((host, place) => lastTimeline(host) !== before[place]);
   await waitFor('a new timeline', () => forked() !== undefined);
