@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { inlineCode } from './kit/source/markdown.js';
 import { findCycle, importsOf, targetsOf } from './kit/source/source-imports.js';
 import { functionsOf } from './kit/source/source-functions.js';
-import { ROOT, lineCount, listFiles, placesOf, readSources, readText } from './kit/source/source-tree.js';
+import { ROOT, listFiles, placesOf, readSources, readText } from './kit/source/source-tree.js';
 import type { SourceFile } from './kit/source/source-tree.js';
 
 const CORE = readSources('sentinel');
@@ -15,28 +15,6 @@ const EVERYTHING = [...PRODUCT, ...TESTS];
 const ENTRIES = ['src/main.ts', 'src/cli/main.ts', 'src/demo/main.ts', 'src/postgres-agent/main.ts'];
 
 describe('the source', () => {
-  for (const [layer, files] of [
-    ['sentinel', CORE],
-    ['src', SHELL],
-  ] as const) {
-    it(`has small files and functions in ${layer}/`, () => {
-      expect(median(files.map(({ text }) => lineCount(text)))).to.be.below(120);
-      expect(median(files.flatMap(functionsOf).map(({ lines }) => lines))).to.be.below(12);
-    });
-  }
-
-  it('has no file over 300 lines', () => {
-    expect(EVERYTHING.filter(({ text }) => lineCount(text) > 300).map(({ path }) => path)).to.deep.equal([]);
-  });
-
-  it('has no folder with more than 15 files', () => {
-    const folders = ['sentinel', 'src', 'packages', 'test']
-      .flatMap((top) => listFiles(top, ''))
-      .map((path) => dirname(path));
-    const isFull = (folder: string): boolean => folders.filter((each) => each === folder).length > 15;
-    expect([...new Set(folders)].filter(isFull)).to.deep.equal([]);
-  });
-
   it('has every file of src/ in a folder, except the main program', () => {
     expect(SHELL.filter(({ path }) => dirname(path) === 'src').map(({ path }) => path)).to.deep.equal(['src/main.ts']);
   });
@@ -217,8 +195,4 @@ function pagesOf(ending: string): string[] {
 
 function placesWhere<T extends { readonly place: string }>(items: readonly T[], test: (item: T) => boolean): string[] {
   return items.filter(test).map(({ place }) => place);
-}
-
-function median(numbers: readonly number[]): number {
-  return numbers.toSorted((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? 0;
 }

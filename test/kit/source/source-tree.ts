@@ -54,8 +54,3 @@ export function placesOf(pattern: RegExp, part: 'text' | 'code' | 'comments', fi
 export function lineAt(text: string, index: number): number {
   return text.slice(0, index).split('\n').length;
 }
-
-/** How many lines an editor shows. */
-export function lineCount(text: string): number {
-  return text.split('\n').length - Number(text.endsWith('\n'));
-}
