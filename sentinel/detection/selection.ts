@@ -64,6 +64,7 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
   if (!isActedOn) return 'no-monitor';
   if (candidate.server === rules.failed) return 'failed';
   if (report.priority === 0) return 'priority-0';
+  if (report.isUnpromotable === true) return 'unpromotable';
   if (hasNeverSynced(report, rules.floor)) return 'never-synced';
   if (missingBytes(report, rules.floor) > rules.maxLagBytes) return 'too-far-behind';
   if (linkDownMs(report) > rules.maxLinkDownMs) return 'link-down-too-long';

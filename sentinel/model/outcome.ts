@@ -145,6 +145,8 @@ export type Unfit =
   | 'priority-0'
   /** It has failed as the master, and only an operator may bring it back. */
   | 'failed'
+  /** Its engine has found that a promotion would fail. */
+  | 'unpromotable'
   | 'never-synced'
   | 'link-down-too-long'
   | 'too-far-behind'

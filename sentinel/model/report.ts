@@ -86,6 +86,8 @@ export interface ServerReport {
   readonly isSyncAssured?: true;
   /** It has received much more than it has applied. As a master it would take no write until it has caught up. */
   readonly hasBacklog?: true;
+  /** The engine has verified that a promotion would fail: a command, right or file is missing. A concern says which. */
+  readonly isUnpromotable?: true;
   /** More facts, by the names that the engine gives them. They are only shown. */
   readonly details?: Details;
   /** They are only shown, too. */

@@ -43,6 +43,7 @@ const unfit = z.enum([
   'no-monitor',
   'priority-0',
   'failed',
+  'unpromotable',
   'never-synced',
   'link-down-too-long',
   'too-far-behind',

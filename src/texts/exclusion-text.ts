@@ -23,6 +23,7 @@ const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
   'no-monitor': 'only the monitor on its host could promote it, and that one is absent or cannot',
   failed: 'it has failed as the master, and waits for ts init',
   'priority-0': 'its priority is 0',
+  unpromotable: 'its promotion would fail; ts show server says why',
   'never-synced': "it has no copy of the master's data",
   'link-down-too-long': 'it lost the master too long ago',
   'too-far-behind': 'it lacks more of the writes than max_lag allows',

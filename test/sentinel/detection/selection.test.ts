@@ -42,6 +42,7 @@ describe('selection', () => {
     ['one that never answered', candidate(6, { report: null }), rules, 'unreachable'],
     ['one without a monitor that could promote it', candidate(6, { isActedOn: false }), rules, 'no-monitor'],
     ['one with priority 0', replicaWith({ priority: 0 }), rules, 'priority-0'],
+    ['one whose promotion would fail', replicaWith({ isUnpromotable: true }), rules, 'unpromotable'],
     ['one that is still receiving its first copy', replicaWith(upstream({ isSyncing: true })), rules, 'never-synced'],
     ['one with another history', replicaWith({ position: at(1000, 'x') }), rules, 'never-synced'],
     [
