@@ -3,7 +3,7 @@ import { keepLedger } from './checkers/acknowledged.js';
 import type { Ledger } from './checkers/acknowledged.js';
 import { watchBallots } from './checkers/ballots.js';
 import { watchClaims } from './checkers/claims.js';
-import { boundMs, endingOf } from './checkers/convergence.js';
+import { boundMs, endingOf, noteExcuses } from './checkers/convergence.js';
 import type { Ending } from './checkers/convergence.js';
 import { watchLateActions } from './checkers/late-actions.js';
 import { watchLeases } from './checkers/lease-cover.js';
@@ -11,7 +11,7 @@ import { watchHistories } from './checkers/histories.js';
 import { watchMembers } from './checkers/members.js';
 import { watchHolders } from './checkers/one-holder.js';
 import { watchNeedless } from './checkers/needless.js';
-import { watchWriters } from './checkers/one-writer.js';
+import { countWriters, watchWriters } from './checkers/one-writer.js';
 import { watchPromises } from './checkers/promises/kept-promises.js';
 import { watchStaleEpochs } from './checkers/promises/stale-epochs.js';
 import { watchPromotions } from './checkers/promotions.js';
@@ -20,6 +20,7 @@ import { startClients } from './world/clients.js';
 import { happen, repair, revive } from './scenario/faults.js';
 import { endure } from './scenario/lasting-trouble.js';
 import { summaryOf } from './model/group-health.js';
+import type { Excused } from './model/excuses.js';
 import type { ModelServer } from './model/model-server.js';
 import type { LastingTrouble } from './scenario/lasting-trouble.js';
 import type { Scenario } from './scenario/scenario.js';
@@ -35,6 +36,7 @@ export interface SeedResult {
   readonly failovers: number;
   readonly acknowledged: number;
   readonly lost: number;
+  readonly excused: Excused;
   readonly virtualMs: number;
   /**
    * How long nobody could write after the master was lost in lasting trouble, in virtual ms; 0 without such trouble.
@@ -85,6 +87,7 @@ export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResu
     failovers,
     enduredMs,
     ...writes,
+    excused: world.excused.counts,
     virtualMs: world.now,
     settledMs,
     log: world.log,
@@ -104,7 +107,8 @@ function newRun(scenario: Scenario, options: SeedOptions): Run {
     ledger = keepLedger(site);
     return ledger.observer;
   };
-  const guards = scenario.settings.lease === null ? [] : [watchWriters, watchLeases, watchPromises, watchHistories];
+  const guards =
+    scenario.settings.lease === null ? [countWriters] : [watchWriters, watchLeases, watchPromises, watchHistories];
   const judges = [
     watchHolders,
     watchBallots,
@@ -179,6 +183,7 @@ function settle({ world, ledger }: Run, lateAnswerMs = 0): Ending {
     ending = endingOf(world);
   }
   if (ending.kind === 'open') throw new Violation('recovery', `not well ${limitMs} ms after\n${summaryOf(world)}`);
+  noteExcuses(world, world.now - beganMs - REST_MS);
   if (ending.kind === 'well') ledger.settle(ending.master);
   return ending;
 }

@@ -4,6 +4,8 @@ import type { SeedResult } from './run-seed.js';
 import { drawScenario } from './scenario/scenario.js';
 import type { ScenarioOptions } from './scenario/scenario.js';
 import type { BreakableRule } from './model/site.js';
+import { addExcused } from './model/excuses.js';
+import type { Excused } from './model/excuses.js';
 import { traceMessages } from './message-trace.js';
 
 export interface SimulateOptions {
@@ -32,6 +34,8 @@ export interface Totals {
   readonly explained: number;
   readonly acknowledged: number;
   readonly lost: number;
+  /** The cases in which a checker saw its rule broken, and accepted that. */
+  readonly excused: Excused;
   readonly virtualMs: number;
   /** The longest time from the end of the faults until the group was well, in virtual ms. */
   readonly recoveredMs: number;
@@ -50,6 +54,7 @@ const NOTHING: Totals = {
   explained: 0,
   acknowledged: 0,
   lost: 0,
+  excused: {},
   virtualMs: 0,
   recoveredMs: 0,
   enduredMs: 0,
@@ -118,6 +123,7 @@ function add(totals: Totals, result: SeedResult): Totals {
     explained: totals.explained + Number(!isBroken && result.ending === 'explained'),
     acknowledged: totals.acknowledged + result.acknowledged,
     lost: totals.lost + result.lost,
+    excused: addExcused(totals.excused, result.excused),
     virtualMs: totals.virtualMs + result.virtualMs,
     recoveredMs: Math.max(totals.recoveredMs, result.ending === 'well' ? result.settledMs : 0),
     enduredMs: Math.max(totals.enduredMs, result.enduredMs),

@@ -3,10 +3,12 @@ import { runTs } from '../kit/run-ts.js';
 import { createManualTimers } from '../kit/manual-timers.js';
 
 describe('ts simulate', () => {
-  it('prints the result of the seeds in one line, and exits with 0', async () => {
+  it('prints the result of the seeds, and exits with 0', async () => {
     const { code, stdout, stderr } = await simulate('--seeds', '3', '--monitors', '3');
     expect([code, stderr]).to.deep.equal([0, '']);
-    expect(stdout).to.match(/^3 seeds; \d+ failovers; 0 violations; .* seeds\/s; .* failovers\/s\n$/);
+    expect(stdout).to.match(
+      /^3 seeds; \d+ failovers; 0 violations; .* seeds\/s; .* failovers\/s\n( {2}excused .*\n)*$/,
+    );
   });
 
   it('reports a broken rule with the seed, the command that repeats it and the end of the trace, and exits with 1', async () => {
@@ -32,6 +34,16 @@ describe('ts simulate', () => {
     const document: unknown = JSON.parse(stdout);
     expect(document).to.include({ seeds: 2, violations: 0, violation: null });
     expect(document).to.have.property('failoversPerSecond');
+  });
+
+  it('counts the cases that the checkers excuse by their reason, as text and as JSON', async () => {
+    const words = ['--seeds', '3', '--leases', 'no', '--monitors', '3'];
+    const [, total, cases] =
+      /; (\d+) cases excused;.*\n {2}excused one-writer\/leases-off: (\d+)/.exec((await simulate(...words)).stdout) ??
+      [];
+    expect(Number(cases)).to.be.within(1, Number(total));
+    const document: unknown = JSON.parse((await simulate(...words, '--json')).stdout);
+    expect(document).to.have.nested.property('excused.one-writer/leases-off.cases', Number(cases));
   });
 
   it('explores a small world state by state', async () => {

@@ -26,7 +26,7 @@ export function keepLedger(site: Site): Ledger {
   const settle = (server: ModelServer): void => {
     if (safe === null || isHeldBy(server, safe)) return;
     const origin = originOf(server);
-    if (origin !== safe.origin && emptied.has(origin)) return;
+    if (origin !== safe.origin && emptied.has(origin)) return site.excuse('acknowledged-writes/came-back-empty');
     const text = `${server.id} lacks what all servers held: ${safe.history} up to ${safe.offset}`;
     throw new Violation('acknowledged-writes', text);
   };

@@ -10,6 +10,9 @@ import { electoratesOf, isMajorityOf } from '../model/voters.js';
  */
 export function watchBallots(site: Site): Observer {
   const book: Book = {
+    site,
+    forgottenEpochs: new Map(),
+    forgottenVotes: new Map(),
     promised: new Map(),
     votes: new Map(),
     grants: new Map(),
@@ -18,7 +21,7 @@ export function watchBallots(site: Site): Observer {
     stood: new Set([0]),
   };
   return {
-    onForgotten: ({ monitor }) => forget(book, monitor, site),
+    onForgotten: ({ monitor }) => forget(book, monitor),
     onStored: (host, record) => {
       checkPromise(book, host, record);
       if (record.table !== null) checkText(book, record.table);
@@ -39,17 +42,24 @@ export function watchBallots(site: Site): Observer {
  * The monitor must not vote for another candidate after its restart. A vote is dropped only if the process that counted
  * it is gone: that of the monitor itself, or of a candidate that crashed before the epoch was on its disk.
  */
-function forget({ promised, votes, stood }: Book, monitor: MonitorId, site: Site): void {
+function forget({ site, promised, votes, stood, forgottenEpochs, forgottenVotes }: Book, monitor: MonitorId): void {
+  forgottenEpochs.set(monitor, promised.get(monitor) ?? 0);
   promised.delete(monitor);
   for (const epoch of stood) {
     const candidate = votes.get(`${monitor} ${epoch}`);
     const host = candidate === undefined ? undefined : site.hosts.get(candidate);
     const known = (host?.state?.record ?? host?.disk)?.promised ?? epoch;
-    if (candidate === monitor || known < epoch) votes.delete(`${monitor} ${epoch}`);
+    if (candidate === undefined || (candidate !== monitor && known >= epoch)) continue;
+    votes.delete(`${monitor} ${epoch}`);
+    forgottenVotes.set(`${monitor} ${epoch}`, candidate);
   }
 }
 
 interface Book {
+  readonly site: Site;
+  /** What was dropped from `promised` and `votes` when a monitor lost its state. */
+  readonly forgottenEpochs: Map<MonitorId, number>;
+  readonly forgottenVotes: Map<string, MonitorId>;
   readonly promised: Map<MonitorId, number>;
   /** The candidate that each voter voted for, by voter and epoch. */
   readonly votes: Map<string, MonitorId>;
@@ -70,6 +80,8 @@ interface Ballot {
 function checkPromise(book: Book, { monitor }: Host, { promised, votedFor }: DurableRecord): void {
   const before = book.promised.get(monitor) ?? 0;
   if (promised < before) throw new Violation('epochs', `${monitor} went back from epoch ${before} to ${promised}`);
+  if (promised < (book.forgottenEpochs.get(monitor) ?? 0)) book.site.excuse('epochs/state-lost');
+  book.forgottenEpochs.delete(monitor);
   book.promised.set(monitor, promised);
   if (votedFor === monitor) book.stood.add(promised);
   if (!book.stood.has(promised)) throw new Violation('epochs', `${monitor} took epoch ${promised}: nobody ever stood`);
@@ -80,6 +92,8 @@ function countVote(book: Book, { voter, epoch, candidate }: Ballot): void {
   const key = `${voter} ${epoch}`;
   const before = book.votes.get(key) ?? candidate;
   if (before !== candidate) throw new Violation('votes', `${voter} voted for ${before} and ${candidate} in ${epoch}`);
+  if ((book.forgottenVotes.get(key) ?? candidate) !== candidate) book.site.excuse('votes/state-lost');
+  book.forgottenVotes.delete(key);
   book.votes.set(key, candidate);
   const race = `${epoch} ${candidate}`;
   book.grants.set(race, (book.grants.get(race) ?? new Set()).add(voter));

@@ -31,16 +31,26 @@ export function endingOf(site: Site): Ending {
 export function boundMs(site: Site, hasLostData: boolean): number {
   const [host] = site.hosts.values();
   if (host === undefined) return 0;
-  const { downAfterMs, rebootAfterMs, lease } = site.configOf(host.monitor);
+  const { rebootAfterMs } = site.configOf(host.monitor);
   const pictures = picturesOf(site);
   return (
     (hasLostData || looksEmptied(site, pictures) ? rebootAfterMs : 0) +
     (isHistoryOwed(pictures) ? HISTORY_RETRY_MS : 0) +
-    6000 +
-    2 * downAfterMs +
-    2 * (lease?.lengthMs ?? 0) +
-    (lease?.unguardedMs ?? 0)
+    usualBoundMs(site)
   );
+}
+
+/** Counts a recovery that was accepted although it is not complete, or took `tookMs`, more than the usual limit. */
+export function noteExcuses(site: Site, tookMs: number): void {
+  if (hasForeign(site) && !isWell(site)) site.excuse('recovery/foreign-voter');
+  else if (tookMs >= usualBoundMs(site)) site.excuse('recovery/longer-limit');
+}
+
+function usualBoundMs(site: Site): number {
+  const [host] = site.hosts.values();
+  if (host === undefined) return 0;
+  const { downAfterMs, lease } = site.configOf(host.monitor);
+  return 6000 + 2 * downAfterMs + 2 * (lease?.lengthMs ?? 0) + (lease?.unguardedMs ?? 0);
 }
 
 /** Whether the master answers, but cannot prove after a restart that it has its data, and nobody can take its place. */

@@ -1,3 +1,4 @@
+import type { Excuse } from '../model/excuses.js';
 import { isAwake } from '../model/host.js';
 import type { Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
@@ -17,12 +18,12 @@ export interface Excuses {
   /** Must be called at every moment. */
   update(): void;
   /**
-   * Whether nobody could fence the server, because its keeper was dead or paused, and the others could not prevent that
+   * Why nobody could fence the server, because its keeper was dead or paused, and the others could not prevent that
    * either. Their excuses: the host was removed; or it was cut off from the majority before they noticed the dead
    * keeper; or it came back, or woke up, while it was already being replaced; or it kept so many replicas without the
-   * majority that its own limit could not stop it.
+   * majority that its own limit could not stop it. Null when it has no excuse.
    */
-  isExcused(server: ModelServer): boolean;
+  excuseOf(server: ModelServer): Excuse | null;
 }
 
 /**
@@ -89,15 +90,17 @@ export function createExcuses(site: Site): Excuses {
         } else unseen.set(server.n, unseen.get(server.n) === true || hasEnoughReplicas(site, server));
       }
     },
-    isExcused: (server) => {
-      if (keepers.isGuarded(server)) return false;
+    excuseOf: (server) => {
+      if (keepers.isGuarded(server)) return null;
       // The members do not care for a removed server. Its own monitor fences it, if that monitor runs.
-      if (newestTable(site)?.order.includes(server.id) === false) return true;
+      if (newestTable(site)?.order.includes(server.id) === false) return 'one-writer/host-removed';
       const unguardedSinceMs = guardedAtMs.get(server.n) ?? 0;
       const isCutInTime = (seenAtMs.get(server.n) ?? 0) <= unguardedSinceMs + leaseMsOf(site) + NOTICE_MS;
       const backMs = site.agenda.now - (returnedAtMs.get(server.n) ?? Number.NEGATIVE_INFINITY);
       const isJustBack = backMs < returnMs + uncorrectedMs(site, server);
-      return isCutInTime || isJustBack || unseen.get(server.n) === true;
+      if (isCutInTime) return 'one-writer/cut-off-without-keeper';
+      if (isJustBack) return 'one-writer/just-returned';
+      return unseen.get(server.n) === true ? 'one-writer/kept-its-replicas' : null;
     },
   };
 }

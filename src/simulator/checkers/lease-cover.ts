@@ -1,6 +1,7 @@
 import type { Effect, MonitorId, ServerId } from '../../../sentinel/index.js';
+import type { Excuse } from '../model/excuses.js';
 import type { Host } from '../model/host.js';
-import { worldTime } from '../model/host.js';
+import { isAwake, worldTime } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 import { electoratesOf, holdsForMajority, keeperOf, leaseMsOf } from '../model/voters.js';
@@ -55,14 +56,23 @@ export function watchLeases(site: Site): Observer {
     onMoment: () => {
       keepers.update();
       for (const server of site.servers.values()) {
-        if (!server.isWritable || !keepers.isGuarded(server)) continue;
-        if (site.agenda.now - (openedMs.get(server.id) ?? Number.NEGATIVE_INFINITY) < leaseMs + SURPRISE_MS) continue;
-        const keeper = keeperOf(site, server);
-        if (keeper === null || isUnaware(keeper)) continue;
-        checkCover(site, { keeper, atMs: site.agenda.now, bound, electorates, longest });
+        const keeper = server.isWritable ? keeperOf(site, server) : null;
+        if (keeper === null) continue;
+        const isJustOpened =
+          site.agenda.now - (openedMs.get(server.id) ?? Number.NEGATIVE_INFINITY) < leaseMs + SURPRISE_MS;
+        const excuse = excuseOf(keeper, keepers.isGuarded(server), isJustOpened);
+        checkCover(site, { keeper, atMs: site.agenda.now, bound, electorates, longest }, excuse);
       }
     },
   };
+}
+
+/** Why the server of this keeper may take writes without a lease; null when it may not. */
+function excuseOf(keeper: Host, isGuarded: boolean, isJustOpened: boolean): Excuse | null {
+  if (!isAwake(keeper)) return 'writes-under-lease/keeper-absent';
+  if (isUnaware(keeper)) return 'writes-under-lease/keeper-without-table';
+  if (!isGuarded) return 'writes-under-lease/keeper-just-started';
+  return isJustOpened ? 'writes-under-lease/opened-by-leader' : null;
 }
 
 /**
@@ -122,7 +132,11 @@ function noteElectorates(all: Map<MonitorId, Electorates>, { monitor }: Host, no
 }
 
 /** A voter that restarted is bound by its possible earlier promises. A voter that does not run cannot vote. */
-function checkCover(site: Site, { keeper, atMs, bound, electorates, longest }: Cover): void {
+function checkCover(
+  site: Site,
+  { keeper, atMs, bound, electorates, longest }: Cover,
+  excuse: Excuse | null = null,
+): void {
   const isHeld = (voter: MonitorId): boolean => {
     const host = site.hosts.get(voter);
     if (host === undefined || host.foreign !== null) return false;
@@ -138,6 +152,7 @@ function checkCover(site: Site, { keeper, atMs, bound, electorates, longest }: C
   if (known.now.some(isCovered) || known.before.some(isCovered)) return;
   // A keeper with a slow or full disk uses the latest table that it has heard of.
   if (electoratesOf(site, keeper.state?.record ?? keeper.disk).some(isCovered)) return;
+  if (excuse !== null) return site.excuse(excuse);
   const held = [...site.hosts.keys()].filter(isHeld);
   const text = `the server of ${keeper.monitor} takes writes at ${Math.round(atMs)} ms, and only ${held.length} of ${site.hosts.size} voters are bound to its keeper`;
   throw new Violation('writes-under-lease', text);

@@ -36,17 +36,19 @@ export function watchNeedless(site: Site): Observer {
     const patienceMs = site.configOf(host.monitor).downAfterMs + SETTLED_MS;
     // If a planned move can neither end nor be undone, it ends as a failover, perhaps under the next leader.
     if (before?.phase === 'handover' || table.phase === 'handover') movedMs.set(table.master, now);
-    if (now - (movedMs.get(table.master) ?? Number.NEGATIVE_INFINITY) < patienceMs) return;
+    const isAfterMove = now - (movedMs.get(table.master) ?? Number.NEGATIVE_INFINITY) < patienceMs;
     // A leader finishes the failover that an earlier one began: its new master may already have been promoted.
     if (table.phase !== 'promoting' || before?.phase === 'promoting' || plans.has(table.epoch)) return;
-    plans.add(table.epoch);
+    if (!isAfterMove) plans.add(table.epoch);
     const master = site.servers.get(table.master);
     if (master === undefined || !isWell(master) || isWanted(host)) return;
     const sinceMs = wellSinceMs.get(master.instance) ?? now;
     const lastedMs = now - sinceMs;
     // A master that cannot prove its data after a restart looks empty, until the monitors accept its data (ADR 0010).
     const doubtMs = hasProof(master) ? 0 : site.configOf(host.monitor).rebootAfterMs;
-    if (lastedMs < patienceMs + doubtMs) return;
+    if (lastedMs < patienceMs) return;
+    if (isAfterMove) return site.excuse('needless-failover/after-switchover');
+    if (lastedMs < patienceMs + doubtMs) return site.excuse('needless-failover/looks-empty');
     throw new Violation('needless-failover', `${host.monitor} replaces ${master.id}, well for ${lastedMs} ms`);
   };
   let nextMs = 0;

@@ -1,4 +1,5 @@
 import type { ServerId } from '../../../sentinel/index.js';
+import type { Excuse } from '../model/excuses.js';
 import { isAwake } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
@@ -29,15 +30,26 @@ export function watchWriters(site: Site): Observer {
         else if (open.delete(server.id)) openedBeside.delete(server.id);
         if (server.isWritable) writers += 1;
       }
-      if (writers > 1) judge(site, (server) => !openedBeside.has(server.id) && excuses.isExcused(server));
+      if (writers > 1) judge(site, (server) => (openedBeside.has(server.id) ? null : excuses.excuseOf(server)));
       else if (openedBeside.size > 0) openedBeside.clear();
     },
   };
 }
 
-function judge(site: Site, isExcused: (server: ModelServer) => boolean): void {
+/** Without leases nothing is promised about a second master. Its cases are only counted. */
+export function countWriters(site: Site): Observer {
+  return {
+    onWrite: (server) => {
+      for (const other of site.servers.values())
+        if (other !== server && other.isWritable) site.excuse('one-writer/leases-off');
+    },
+  };
+}
+
+function judge(site: Site, excuseOf: (server: ModelServer) => Excuse | null): void {
   const writers = [...site.servers.values()].filter((server) => server.isWritable);
-  const guilty = writers.filter((server) => !isExcused(server));
-  if (guilty.length < 2) return;
+  const excuses = writers.flatMap((server) => excuseOf(server) ?? []);
+  if (writers.length - excuses.length < 2)
+    return excuses.slice(0, writers.length - 1).forEach((excuse) => site.excuse(excuse));
   throw new Violation('one-writer', `${writers.map(({ id }) => id).join(' and ')} take writes at the same time`);
 }

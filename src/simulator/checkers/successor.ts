@@ -1,4 +1,5 @@
 import type { MonitorId, Position, ServerId, Table } from '../../../sentinel/index.js';
+import type { Excuse } from '../model/excuses.js';
 import { isAwake } from '../model/host.js';
 import type { Host } from '../model/host.js';
 import { common, lacking } from '../model/lineage.js';
@@ -34,10 +35,12 @@ export function watchSuccessors(site: Site): Observer {
     const own = { voter: host.monitor, floor: host.disk?.table?.master === table.master ? host.disk.floor : null };
     const heard = floors.get(`${table.epoch} ${host.monitor}`)?.floors ?? [];
     const ownFloor = isFloorOfEmptyMaster(site, host, { own: own.floor, heard }) ? null : own.floor;
-    const known = [{ ...own, floor: ownFloor }, ...heard]
-      .filter(({ voter }) => !isLoneWitness(site, voter, table.master))
-      .flatMap(({ floor }) => floor ?? [])
-      .filter((each) => isRelated(each, ownFloor));
+    const known = [own, ...heard].flatMap(({ voter, floor }): KnownFloor[] => {
+      if (floor === null) return [];
+      if (isLoneWitness(site, voter, table.master)) return [{ floor, excuse: 'floor/seen-only-by-keeper' }];
+      const isOther = voter === host.monitor ? ownFloor === null : !isRelated(floor, ownFloor);
+      return [{ floor, excuse: isOther ? 'floor/other-history' : null }];
+    });
     judge({ site, host, table, reign: reigns.get(table.master), floors: known, calmSinceMs: calm.sinceMs });
   });
   return {
@@ -108,12 +111,18 @@ interface Reign {
   readonly offset: number;
 }
 
+/** A floor that the leader knew, and why it may ignore that floor; null when it may not. */
+interface KnownFloor {
+  readonly floor: Position;
+  readonly excuse: Excuse | null;
+}
+
 interface Choice {
   readonly site: Site;
   readonly host: Host;
   readonly table: Table;
   readonly reign: Reign | undefined;
-  readonly floors: readonly Position[];
+  readonly floors: readonly KnownFloor[];
   readonly calmSinceMs: (monitor: MonitorId, server: ServerId) => number;
 }
 
@@ -121,10 +130,12 @@ function judge({ site, host, table, reign, floors, calmSinceMs }: Choice): void 
   const target = [...site.servers.values()].find(({ id }) => id === table.target);
   if (target === undefined || target.role === 'master') return;
   const allowed = site.configOf(host.monitor).maxLagBytes;
-  for (const floor of floors) {
+  for (const { floor, excuse } of floors) {
     const lost = lacking(target.lineage, target.position.offset, floor);
-    if (lost > allowed && isHeldSomewhere(site, floor, allowed))
+    if (lost <= allowed) continue;
+    if (excuse === null && isHeldSomewhere(site, floor, allowed))
       throw new Violation('floor', `${host.monitor} chose ${target.id}, which lacks ${lost} bytes of ${table.master}`);
+    site.excuse(excuse ?? 'floor/held-nowhere');
   }
   if (reign === undefined) return;
   const held = common(reign, { lineage: target.lineage, offset: target.position.offset });
@@ -132,14 +143,23 @@ function judge({ site, host, table, reign, floors, calmSinceMs }: Choice): void 
   const worth = site.configOf(host.monitor).lease === null && held > 0 ? target.position.offset : held;
   for (const other of site.servers.values()) {
     const isPossible = other !== target && belongs(table, other.id) && isEligible(other, table.master);
-    if (!isPossible || !site.network.reaches(host.n, other.n) || !isGuarded(site, host, other)) continue;
-    if (site.agenda.now - calmSinceMs(host.monitor, other.id) < CALM_MS) continue;
-    // If a master was restarted, its replicas cannot be compared with what was seen before.
-    if (!isWellKnown({ site, host, calmSinceMs }, other) || !isRelated(other.position, host.disk?.floor ?? null))
-      continue;
-    if (common(reign, { lineage: other.lineage, offset: other.position.offset }) <= worth) continue;
-    throw new Violation('best-successor', `${host.monitor} chose ${target.id}, and ${other.id} holds more`);
+    const reach = common(reign, { lineage: other.lineage, offset: other.position.offset });
+    if (!isPossible || !site.network.reaches(host.n, other.n) || reach <= held) continue;
+    const excuse = reach <= worth ? 'best-successor/second-master' : whyPassedOver({ site, host, calmSinceMs }, other);
+    if (excuse === null)
+      throw new Violation('best-successor', `${host.monitor} chose ${target.id}, and ${other.id} holds more`);
+    site.excuse(excuse);
   }
+}
+
+/** Why the leader may pass over a replica that has more writes than the chosen one; null when it may not. */
+function whyPassedOver(choice: Pick<Choice, 'site' | 'host' | 'calmSinceMs'>, other: ModelServer): Excuse | null {
+  const { site, host, calmSinceMs } = choice;
+  if (!isGuarded(site, host, other)) return 'best-successor/keeper-absent';
+  if (site.agenda.now - calmSinceMs(host.monitor, other.id) < CALM_MS || !isWellKnown(choice, other))
+    return 'best-successor/not-known-yet';
+  // If a master was restarted, its replicas cannot be compared with what was seen before.
+  return isRelated(other.position, host.disk?.floor ?? null) ? null : 'best-successor/other-history';
 }
 
 /** Whether the server is a member and stays one. Other servers are not chosen. */

@@ -1,6 +1,7 @@
 import type { CoreConfig, DurableRecord, Effect, Message, MonitorId, Rule, ServerId } from '../../../sentinel/index.js';
 import type { Agenda } from './agenda.js';
 import type { SeededRandom } from './seeded-random.js';
+import type { Excuse } from './excuses.js';
 import type { Host } from './host.js';
 import type { ModelServer } from './model-server.js';
 import type { ModelAction } from './perform.js';
@@ -28,6 +29,8 @@ export interface Site {
   configOf(self: MonitorId): CoreConfig;
   /** False when the monitor crashes before this effect. */
   survives(host: Host, effect: Effect): boolean;
+  /** A checker sees its rule broken at this moment, and accepts that. */
+  excuse(excuse: Excuse): void;
   /** Adds a line to the trace. The text is made only if the trace is read. */
   note(host: Host | null, text: () => string): void;
 }

@@ -3,6 +3,8 @@ import type { Change, CoreConfig, Effect, Epoch, Input, MonitorId, ServerId, Sta
 import { Agenda } from '../model/agenda.js';
 import { createSeededRandom } from '../model/seeded-random.js';
 import type { SeededRandom } from '../model/seeded-random.js';
+import { ExcuseBook } from '../model/excuses.js';
+import type { Excuse } from '../model/excuses.js';
 import { newHost } from '../model/host.js';
 import type { Clock, Host } from '../model/host.js';
 import { ModelServer } from '../model/model-server.js';
@@ -53,6 +55,7 @@ export class World implements Site {
   readonly sabotage: ReadonlySet<BreakableRule>;
   readonly answers = new Map<string, Answer>();
   readonly log: string[] = [];
+  readonly excused = new ExcuseBook();
   readonly observers: Observers;
   readonly processes: Processes;
   /** A line for every effect of every monitor; null when switched off. */
@@ -210,6 +213,10 @@ export class World implements Site {
     this.note(host, () => `dies before ${effect.kind === 'send' ? `send ${effect.message.kind}` : effect.kind}`);
     this.processes.kill(host);
     return false;
+  }
+
+  excuse(excuse: Excuse): void {
+    this.excused.note(excuse, this.now);
   }
 
   note(host: Host | null, text: () => string): void {

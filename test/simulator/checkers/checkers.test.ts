@@ -193,6 +193,7 @@ describe('the checkers of writers', () => {
     Object.assign(world.server(6), { role: 'master', isFenced: false });
     world.run(1);
     expect(world.server(5).isWritable && world.server(6).isWritable).to.equal(true);
+    expect(world.excused.counts).to.have.keys('one-writer/cut-off-without-keeper');
   });
 
   it('see a second one if the others knew of the dead keeper before its host was cut off', () => {

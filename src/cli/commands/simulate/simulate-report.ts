@@ -3,14 +3,16 @@ import type { SeedResult } from '../../../simulator/run-seed.js';
 import type { Totals } from '../../../simulator/simulate.js';
 import { renderTrace, shorten } from '../../../simulator/trace-text.js';
 
-/** The summary of a run, in one line. */
+/** The summary of a run, in one line. Below it is a line for each excuse that a checker has used. */
 export function renderTotals(totals: Totals): string {
   const { seeds, failovers, violations, acknowledged, lost, explained, recoveredMs, enduredMs } = totals;
   const { seedsPerSecond, failoversPerSecond } = ratesOf(totals);
-  return [
+  const excused = Object.entries(totals.excused);
+  const summary = [
     `${seeds} seeds`,
     `${failovers} failovers`,
     `${violations} violations`,
+    `${excused.reduce((sum, [, { cases }]) => sum + cases, 0)} cases excused`,
     `${acknowledged} writes acknowledged, ${lost} lost within the lag`,
     `recovered within ${Math.round(recoveredMs)} ms`,
     ...(enduredMs > 0 ? [`a master within ${Math.round(enduredMs)} ms while faults last`] : []),
@@ -18,6 +20,11 @@ export function renderTotals(totals: Totals): string {
     `${seedsPerSecond.toFixed(1)} seeds/s`,
     `${failoversPerSecond.toFixed(1)} failovers/s`,
   ].join('; ');
+  const lines = excused.map(
+    ([excuse, { cases, longestMs }]) =>
+      `  excused ${excuse}: ${cases}${longestMs > 0 ? `, for up to ${longestMs} ms` : ''}`,
+  );
+  return [summary, ...lines].join('\n');
 }
 
 /** Every seed that broke a rule, when there are several: only the first one is shown in detail. */

@@ -1,0 +1,71 @@
+/**
+ * The cases in which a checker sees its rule broken and accepts that, each named `rule/reason`.
+ * docs/reference/simulator.md explains them.
+ */
+export const EXCUSES = [
+  'one-writer/leases-off',
+  'one-writer/host-removed',
+  'one-writer/cut-off-without-keeper',
+  'one-writer/just-returned',
+  'one-writer/kept-its-replicas',
+  'writes-under-lease/keeper-absent',
+  'writes-under-lease/keeper-just-started',
+  'writes-under-lease/keeper-without-table',
+  'writes-under-lease/opened-by-leader',
+  'epochs/state-lost',
+  'votes/state-lost',
+  'floor/held-nowhere',
+  'floor/seen-only-by-keeper',
+  'floor/other-history',
+  'best-successor/keeper-absent',
+  'best-successor/not-known-yet',
+  'best-successor/other-history',
+  'best-successor/second-master',
+  'needless-failover/after-switchover',
+  'needless-failover/looks-empty',
+  'acknowledged-writes/came-back-empty',
+  'recovery/foreign-voter',
+  'recovery/longer-limit',
+] as const;
+
+export type Excuse = (typeof EXCUSES)[number];
+
+/** How often an excuse was used, and how long its longest case lasted, in virtual ms. */
+export interface ExcuseCount {
+  readonly cases: number;
+  readonly longestMs: number;
+}
+
+/** Only the excuses that were used. */
+export type Excused = Readonly<Partial<Record<Excuse, ExcuseCount>>>;
+
+/** An excuse that is used again within this time is still the same case, in virtual ms. */
+const SAME_CASE_MS = 300;
+
+/** Counts the excused cases of one world. */
+export class ExcuseBook {
+  readonly #counts = new Map<Excuse, { cases: number; longestMs: number; beganMs: number; lastMs: number }>();
+
+  note(excuse: Excuse, now: number): void {
+    const count = this.#counts.get(excuse) ?? { cases: 1, longestMs: 0, beganMs: now, lastMs: now };
+    this.#counts.set(excuse, count);
+    if (now - count.lastMs > SAME_CASE_MS) Object.assign(count, { cases: count.cases + 1, beganMs: now });
+    count.lastMs = now;
+    count.longestMs = Math.max(count.longestMs, Math.round(now - count.beganMs));
+  }
+
+  get counts(): Excused {
+    return Object.fromEntries(
+      [...this.#counts].map(([excuse, { cases, longestMs }]) => [excuse, { cases, longestMs }]),
+    );
+  }
+}
+
+/** The cases of both, in the order of `EXCUSES`. */
+export function addExcused(a: Excused, b: Excused): Excused {
+  const sums = EXCUSES.filter((excuse) => excuse in a || excuse in b).map((excuse) => {
+    const cases = (a[excuse]?.cases ?? 0) + (b[excuse]?.cases ?? 0);
+    return [excuse, { cases, longestMs: Math.max(a[excuse]?.longestMs ?? 0, b[excuse]?.longestMs ?? 0) }] as const;
+  });
+  return Object.fromEntries(sums);
+}
