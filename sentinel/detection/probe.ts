@@ -1,6 +1,7 @@
 import { withAncestors } from './ancestors.js';
 import { maybeAcceptLoss, maybeRaiseFloor } from './floor.js';
 import { hasLostData } from './lost-data.js';
+import { missingBytes } from './selection.js';
 import { judge, missingMs, onProbed, suspicionMs } from '../state/detector.js';
 import type { ServerHealth, Standpoint } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
@@ -159,8 +160,21 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
     const isAsInTable = (report.role === 'master') === (state.record.table?.master === health.server);
     announce(state, { kind: isAsInTable ? 'roleMatches' : 'roleDiffers', server: health.server, role: report.role });
   }
+  health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseFloor(state, health, { before, report });
   maybeAdopt(state, health, report);
+}
+
+/**
+ * Whether a replica has all that the master had one report ago, and nearly all that it had last. This is judged when the
+ * report comes: later the master has moved on, and the replica would seem to be behind.
+ */
+function isKeepingUp(state: State, report: ServerReport): boolean {
+  const master = state.record.table?.master;
+  if (master === undefined || report.position === null || !isLinkedTo(report, master)) return false;
+  const { earlierPosition, report: latest } = healthOf(state, master);
+  if (earlierPosition === null || missingBytes(report, earlierPosition) > 0) return false;
+  return missingBytes(report, latest?.position ?? null) <= state.config.maxLagBytes;
 }
 
 /** A master may be back from an old snapshot. The replicas are asked what they have, before they copy its data. */

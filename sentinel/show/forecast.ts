@@ -3,6 +3,7 @@ import type { Exclusion } from '../detection/selection.js';
 import { isMember, serversOf, votersOf } from '../members/members.js';
 import { hostOf } from '../model/ids.js';
 import type { ServerId } from '../model/ids.js';
+import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
 import { failoverBudget } from './failover-budget.js';
 import type { FailoverBudget } from './failover-budget.js';
@@ -31,7 +32,8 @@ export type ServerProspect = { readonly server: ServerId } & (
 );
 
 /** Looks ahead; changes nothing. */
-export function forecast(state: State): Forecast {
+export function forecast(observed: State): Forecast {
+  const state = atOneMoment(observed);
   const { table } = state.record;
   if (table === null || !isMember(state, state.config.self)) return { servers: [], hosts: [], budget: null };
   const { master } = table;
@@ -42,6 +44,20 @@ export function forecast(state: State): Forecast {
   const hosts = [...names].map((host) => ({ host, ...lossOf(state, master, host) }));
   const isReplaceable = hosts.some(({ kind }) => kind === 'masterReplaced');
   return { servers, hosts, budget: isReplaceable ? failoverBudget(state, master) : null };
+}
+
+/**
+ * The reports are of different ages, and each monitor has other ones. So a replica that keeps up is taken to be where the
+ * master is, as it would be if all were probed in the same moment.
+ */
+function atOneMoment(state: State): State {
+  const { table } = state.record;
+  const master = table?.phase === 'stable' ? state.serverHealth.get(table.master) : undefined;
+  const position = master?.evidence === null ? (master.report?.position ?? null) : null;
+  if (position === null) return state;
+  const levelled = (health: ServerHealth): ServerHealth =>
+    health.isKeepingUp && health.report !== null ? { ...health, report: { ...health.report, position } } : health;
+  return { ...state, serverHealth: new Map([...state.serverHealth].map(([id, health]) => [id, levelled(health)])) };
 }
 
 function prospectOf(state: State, server: ServerId, ranked: readonly ServerId[]): ServerProspect {

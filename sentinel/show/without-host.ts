@@ -1,7 +1,10 @@
-import { usableVoters, votersOf } from '../members/members.js';
+import { isReachable } from '../detection/successor.js';
+import { viewsOf } from '../detection/verdict.js';
+import { keeperOf, usableVoters, votersOf } from '../members/members.js';
 import { hostOf } from '../model/ids.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
+import { isDrained } from '../state/pause.js';
 import type { State } from '../state/state.js';
 
 /**
@@ -18,15 +21,31 @@ export function withoutHost(state: State, host: string): State | null {
     ...state,
     ...ability,
     config: { ...config, self },
+    isDrained: isDrained(state, self),
     // In drop-in mode the voters are those that were discovered, and `self`.
     record: { ...record, discovered: { ...record.discovered, monitors: votersOf(state) } },
     peers: new Map([...state.peers].filter(([monitor]) => monitor !== self && !isLost(monitor))),
     serverHealth: new Map(
-      [...state.serverHealth].map(([server, health]) => [server, isLost(server) ? silenced(health, now) : health]),
+      [...state.serverHealth].map(([server, health]) => [
+        server,
+        isLost(server) ? silenced(health, now) : handedOver(state, health, self),
+      ]),
     ),
     keepers: { table: null, discovered: null, byServer: new Map(), own: null },
     effects: [],
   };
+}
+
+/**
+ * What `viewer` knows of a server. It probes at other intervals than this monitor, so the age of an answer is judged
+ * here. And it may have found a fault that only its own host can see.
+ */
+function handedOver(state: State, health: ServerHealth, viewer: MonitorId): ServerHealth {
+  const view = viewsOf(state, health.server).find(({ monitor }) => monitor === viewer)?.view;
+  const kind =
+    keeperOf(state, health.server) === viewer && state.config.actsFrom === 'own-host' ? (view?.fault ?? null) : null;
+  const fault = kind === null ? health.fault : { kind, detail: view?.faultDetail ?? '' };
+  return { ...health, fault, answeredAtMs: isReachable(state, health.server) ? state.now : null };
 }
 
 function silenced(health: ServerHealth, now: number): ServerHealth {

@@ -1,7 +1,7 @@
 import type { CoreConfig, Moment } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
-import type { Fault, ProbeResult, ServerReport } from '../model/report.js';
+import type { Fault, Position, ProbeResult, ServerReport } from '../model/report.js';
 import { measured } from './recent.js';
 import type { Recent } from './recent.js';
 
@@ -10,6 +10,10 @@ export interface ServerHealth {
   readonly server: ServerId;
   /** The last report; kept when the server stops answering. */
   report: ServerReport | null;
+  /** Its position in the report before that one; null if unknown. */
+  earlierPosition: Position | null;
+  /** Whether it kept up with the writes of the master when it last reported. */
+  isKeepingUp: boolean;
   fault: { readonly kind: Fault; readonly detail: string } | null;
   /** When the last answer of any kind came; null if none ever did. */
   answeredAtMs: number | null;
@@ -56,6 +60,8 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
   return {
     server,
     report: null,
+    earlierPosition: null,
+    isKeepingUp: false,
     fault: null,
     answeredAtMs: null,
     isMadeReplica: false,
@@ -130,6 +136,7 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
   health.loadingSinceMs = result.kind === 'loading' ? (health.loadingSinceMs ?? now) : null;
   health.fault = result.kind === 'faulty' ? { kind: result.fault, detail: result.detail } : null;
   if (result.kind !== 'answered') return;
+  health.earlierPosition = health.report?.position ?? null;
   health.report = result;
   health.isMadeReplica = false;
   health.reportedAtMs = now;

@@ -23,6 +23,12 @@ const GROUPS: readonly (readonly [what: string, options: WorldOptions, trouble: 
   ['a group with a pause', {}, (world) => world.request(5, 'pause', { kind: 'pause', pause })],
 ];
 
+/** Groups whose master takes more than `maxLagBytes` between two reports, and who would take over. */
+const BUSY_GROUPS: readonly (readonly [what: string, trouble: (world: World) => void, successor: number])[] = [
+  ['that is healthy', () => undefined, 6],
+  ['with a drained host', (world) => world.feed(6, { kind: 'drained', isDrained: true }), 7],
+];
+
 describe('the forecast', () => {
   for (const [what, options, trouble] of GROUPS) {
     it(`comes true when a host is lost, for ${what}`, () => {
@@ -45,6 +51,20 @@ describe('the forecast', () => {
       { server: S(7), kind: 'excluded', unfit: 'link-down-too-long', downMs: 70_000, allowedMs: 10_000 },
     ]);
   });
+
+  for (const [what, trouble, successor] of BUSY_GROUPS) {
+    it(`is the same on every host at every moment, for a busy group ${what}`, () => {
+      const world = begin({ settings: { lease, minHealthyReplicas: null, downAfterMs: 5000 } }, trouble);
+      for (let ms = 0; ms < 9000; ms += 50) {
+        world.server(5).write(300);
+        world.run(50);
+        if (ms < 4000) continue;
+        const [first, ...others] = [5, 6, 7].map((n) => ({ ...forecast(world.state(n)), budget: null }));
+        expect(others).to.deep.equal([first, first]);
+        expect(first?.hosts[0]).to.include({ kind: 'masterReplaced', master: S(successor), stop: null });
+      }
+    });
+  }
 
   it('has nothing to say before the first table', () => {
     const lab = new Lab({ record: recordOf({ table: null }) });
