@@ -36,6 +36,7 @@ import type { GroupPicture } from './show/picture.js';
 import type { DurableRecord } from './model/record.js';
 import { maybeAdoptLostChange, maybeCatchUp, onTable, onWrite, onWritten } from './consensus/table-write.js';
 import { onHistoryGivenUp, onHistoryProgress, onHistoryResult } from './repair/keep-history.js';
+import { maybeSavePause } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
 import { announce } from './state/state.js';
 import type { State } from './state/state.js';
@@ -84,6 +85,7 @@ export function create(config: CoreConfig, start: Start): State {
     isToldOdown: false,
     toldOdownAtMs: 0,
     isDrained: false,
+    pauseBeganMs: start.now - (record.pausedMs ?? 0),
     lasting: { lookedAtMs: start.now, refusal: null, isPaused: false },
     nextHeartbeatAtMs: start.now,
     isHeartbeatDue: true,
@@ -150,6 +152,7 @@ function advance(state: State): void {
   const before = state.record;
   maybeRemember(state);
   maybeRetryPersist(state);
+  maybeSavePause(state);
   tendConnections(state);
   judgeAll(state);
   judgeMaster(state);

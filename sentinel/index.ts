@@ -51,7 +51,7 @@ export type { Change } from './model/request.js';
 export type { Rule } from './model/switchable-rules.js';
 export { leastReplicas, serversOf, votersOf } from './members/members.js';
 export { MOST_MEMBERS } from './model/table.js';
-export type { Pause, Phase, Table } from './model/table.js';
+export type { Pause, PauseNotice, Phase, Table } from './model/table.js';
 export { holdsLease, leaseEndMs } from './lease/lease.js';
 export { actionLimitMs } from './members/pace.js';
 export { endWrite, newPipeline, pushEffects } from './pipeline.js';

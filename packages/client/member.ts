@@ -34,7 +34,7 @@ export class Member {
   readonly #options: MemberOptions;
   readonly #connection: Connection;
   readonly #instance = randomUUID();
-  #term: { readonly token: number; readonly sinceUnixMs: number } | null = null;
+  #term: { readonly token: number; readonly sinceMs: number } | null = null;
   #untilMs = 0;
   #expiry: NodeJS.Timeout | undefined;
   #stopping: Promise<void> = Promise.resolve();
@@ -57,9 +57,9 @@ export class Member {
     return Math.max(0, this.#untilMs - nowMs());
   }
 
-  /** Since when it leads, as Unix time in ms; null if it does not. */
+  /** Since when it leads, as Unix time in ms by the present setting of the clock; null if it does not. */
   get sinceUnixMs(): number | null {
-    return this.token === null ? null : (this.#term?.sinceUnixMs ?? null);
+    return this.token === null || this.#term === null ? null : Math.round(Date.now() - nowMs() + this.#term.sinceMs);
   }
 
   /** Ends the work, and then lets another program lead at once. */
@@ -109,7 +109,7 @@ export class Member {
       // The loop gets an error of the callback, too.
       this.#expiry = setTimeout(() => void this.#stop().catch(() => undefined), this.leftMs);
       if (this.#term === null && this.leftMs > 0) {
-        this.#term = { token, sinceUnixMs: Date.now() };
+        this.#term = { token, sinceMs: nowMs() };
         this.#options.onLeader?.(token);
       }
     }

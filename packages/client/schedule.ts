@@ -8,6 +8,8 @@ export interface Schedule {
   readonly skewMs?: number;
   /** `slotUnixMs`: the time at which it was due. */
   readonly job: (slotUnixMs: number, token: number) => void;
+  /** The clock was set back to this slot. Slots that have been due before are not run again. */
+  readonly onClockSetBack?: (slotUnixMs: number) => void;
 }
 
 /** Node cannot wait for longer than 24 days, and the clock may be set meanwhile. */
@@ -20,19 +22,36 @@ const MOST_WAIT_MS = 60_000;
  */
 export function every(
   member: Pick<Member, 'token' | 'sinceUnixMs'>,
-  { periodMs, skewMs = 1000, job }: Schedule,
+  { periodMs, skewMs = 1000, job, onClockSetBack }: Schedule,
 ): () => void {
   const presentSlot = (): number => Date.now() - (Date.now() % periodMs);
   const waitMs = (): number => Math.min(MOST_WAIT_MS, periodMs - (Date.now() % periodMs));
   let last = presentSlot();
+  let past: readonly Span[] = [{ from: last, to: last }];
   const tick = (): void => {
     timer = setTimeout(tick, waitMs());
     const slot = presentSlot();
-    if (slot <= last) return;
+    if (slot < last) onClockSetBack?.(slot);
     last = slot;
+    if (past.some(({ from, to }) => from <= slot && slot <= to)) return;
+    past = withSlot(past, slot, periodMs);
     const { token, sinceUnixMs } = member;
     if (token !== null && sinceUnixMs !== null && slot > sinceUnixMs + skewMs) job(slot, token);
   };
   let timer = setTimeout(tick, waitMs());
   return () => clearTimeout(timer);
+}
+
+/** Slots that were due one after the other. A clock that jumps ahead begins a new span, and the gap can still be run. */
+interface Span {
+  readonly from: number;
+  readonly to: number;
+}
+
+const MOST_SPANS = 1000;
+
+function withSlot(past: readonly Span[], slot: number, periodMs: number): readonly Span[] {
+  const continued = past.find(({ to }) => to === slot - periodMs);
+  const others = past.filter((span) => span !== continued).slice(1 - MOST_SPANS);
+  return [...others, { from: continued?.from ?? slot, to: slot }];
 }

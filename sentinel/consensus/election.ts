@@ -12,6 +12,7 @@ import { onTable } from './table-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, save, send, sendAll } from '../state/state.js';
 import type { State } from '../state/state.js';
+import { pauseLeftMs } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 
 /**
@@ -33,7 +34,9 @@ export function campaign(state: State, intent: Intent): Campaigning {
 /** Asks the voters for their votes. May be repeated, because a message may have been lost. */
 export function askForVotes(state: State, leadership: Campaigning): Campaigning {
   const { epoch, intent } = leadership;
-  sendAll(state, { kind: 'voteRequest', epoch, purpose: purposeOf(state, intent), table: state.record.table });
+  const requested = intent.kind === 'request' ? { isRequested: true as const } : {};
+  const purpose = purposeOf(state, intent);
+  sendAll(state, { kind: 'voteRequest', epoch, purpose, ...requested, table: state.record.table });
   return { ...leadership, askedAtMs: state.now };
 }
 
@@ -146,13 +149,15 @@ function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusa
   return leaseForbids(state, from) ?? whyNotNow(state, request);
 }
 
-/** Refuses to replace a living master, and refuses a new change while this monitor works on another one. */
+/** Refuses to replace a living master, or any during a pause, and a new change while this monitor works on one. */
 function whyNotNow(state: State, request: VoteRequest): VoteRefusal | null {
   const { table } = state.record;
   if (table === null || table.phase !== 'stable') return null;
   if (request.purpose === 'failover') {
     const isFound = healthOf(state, table.master).isDown || !isRuleOn(state.config, 'finds-master-down');
-    return isFound ? null : { kind: 'masterUp', master: table.master };
+    if (!isFound) return { kind: 'masterUp', master: table.master };
+    const leftMs = request.isRequested === true ? 0 : pauseLeftMs(state);
+    return leftMs > 0 ? { kind: 'failoversPaused', leftMs } : null;
   }
   // A master that is only fenced is no reason to refuse: it gets its lease under a table of the latest epoch.
   if (state.isOdown && isOutOfUse(healthOf(state, table.master))) return { kind: 'masterDown', master: table.master };

@@ -8,6 +8,7 @@ import { checkMemory } from './memory.js';
 import { diskMs, echoesOf, lateMs, nextSeq, noteEcho, patienceMs } from '../members/pace.js';
 import { earlyMs } from '../detection/probe.js';
 import { isGivenUp, isUseless } from '../detection/reach.js';
+import { onPeerPaused, pausedMs } from '../state/pause.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, emit, send } from '../state/state.js';
 import type { Peer, State } from '../state/state.js';
@@ -56,6 +57,7 @@ function heartbeat(state: State): Heartbeat {
     obstacle: obstacleHere(state),
     muted: promiseLack(state),
     virtualAddressNotes: virtualAddressNotes(state),
+    ...(table === null || table.pause === null ? {} : { pausedMs: pausedMs(state) }),
     ...(state.isDrained ? { isDrained: true } : {}),
   };
 }
@@ -85,7 +87,10 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   }
   tellNewerTable(state, from, peer);
   const { table } = state.record;
-  if (compareTables(table, beat.version) === 0) onSameTable(state, from);
+  if (compareTables(table, beat.version) === 0) {
+    onSameTable(state, from);
+    onPeerPaused(state, beat.pausedMs ?? 0);
+  }
   if (table !== null && !isGivenUp(state, table.master)) onLeaseRequest(state, from, beat);
 }
 

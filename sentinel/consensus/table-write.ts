@@ -14,7 +14,7 @@ import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, save, send, sendAll } from '../state/state.js';
 import type { State } from '../state/state.js';
-import { currentPause } from '../state/pause.js';
+import { currentPause, noteNewPause } from '../state/pause.js';
 import { compareTables, isSameOrder, isSound } from '../model/table.js';
 import type { Membership, Pause, Phase, Table } from '../model/table.js';
 import { probeSoon, wantReports } from '../detection/probe.js';
@@ -171,6 +171,7 @@ function adopt(state: State, table: Table, from: MonitorId | null, extra: Partia
   // The table proves that a leader was elected in its epoch: this monitor has no vote left in that epoch or below.
   const isLater = table.epoch > state.record.promised;
   const { promised, votedFor } = isLater ? { promised: table.epoch, votedFor: null } : state.record;
+  noteNewPause(state, table);
   save(state, { table, floor, promised, votedFor, ...extra });
   state.isHeartbeatDue = true;
   // Only a new group waits for its first lease. A monitor that lost its disk has had that time since its start.

@@ -97,6 +97,8 @@ export interface Heartbeat {
   readonly muted: MuteCause | null;
   /** What is wrong with the virtual addresses on the sender's host. */
   readonly virtualAddressNotes: readonly VirtualAddressNote[];
+  /** How much of the pause in the sender's table is over, in ms; absent if that table has none. */
+  readonly pausedMs?: number | undefined;
   /** An operator is about to restart the sender's host. */
   readonly isDrained?: true | undefined;
 }
@@ -186,6 +188,8 @@ export interface VoteRequest {
   readonly epoch: Epoch;
   /** `failover` votes the master away; `change` keeps it, or hands its role over while it is healthy. */
   readonly purpose: 'failover' | 'change';
+  /** An operator has asked for it, so a pause does not forbid it. */
+  readonly isRequested?: true | undefined;
   /** The candidate's own copy: a voter that is behind learns from it. */
   readonly table: Table | null;
 }

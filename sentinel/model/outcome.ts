@@ -110,6 +110,8 @@ export type VoteRefusal =
   | { readonly kind: 'masterUnguarded'; readonly leftMs: number }
   /** The candidate wants a failover, and the voter does not find the master down. */
   | { readonly kind: 'masterUp'; readonly master: ServerId }
+  /** The candidate wants a failover that nobody asked for, and an operator has paused those. */
+  | { readonly kind: 'failoversPaused'; readonly leftMs: number }
   /** The candidate wants another change, and the master is down. */
   | { readonly kind: 'masterDown'; readonly master: ServerId }
   /** It works on a change itself. */

@@ -13,6 +13,8 @@ export interface DurableRecord {
   readonly floor: Position | null;
   /** The longest lease that this voter may have promised and that may still run, in ms; 0 when there was none. */
   readonly longestLeaseMs: number;
+  /** How much of the pause in the table is over at least, in ms. Absent: nothing. */
+  readonly pausedMs?: number | undefined;
   /** Drop-in mode only: the servers and monitors that were discovered. None is forgotten automatically. */
   readonly discovered: { readonly servers: readonly ServerId[]; readonly monitors: readonly MonitorId[] };
 }

@@ -36,11 +36,16 @@ export interface Table {
 
 /** For how long, and why, no monitor replaces the master by itself. */
 export interface Pause {
-  /** Unix time in ms. Then it ends by itself. */
+  /** How long it lasts, in ms. The monitors count this time on their monotonic clocks (`state/pause.ts`). */
+  readonly forMs: number;
+  /** When it should end: Unix time in ms, by the clock of the monitor that was asked. It decides nothing. */
   readonly untilUnixMs: number;
   /** In the words of the operator. */
   readonly reason: string;
 }
+
+/** A pause as people are told of it. */
+export type PauseNotice = Omit<Pause, 'forMs'>;
 
 /** Who belongs to a group: what an operator adds to and removes from. */
 export interface Membership {

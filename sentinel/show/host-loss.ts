@@ -6,8 +6,8 @@ import { hasQuorum, isPresent, keeperOf, leastReplicas, serversOf } from '../mem
 import { hostOf } from '../model/ids.js';
 import type { ServerId } from '../model/ids.js';
 import type { VoterCount } from '../model/quorum.js';
-import type { Pause } from '../model/table.js';
-import { currentPause } from '../state/pause.js';
+import type { PauseNotice } from '../model/table.js';
+import { pauseNotice } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { voterCounts } from './voter-count.js';
@@ -19,7 +19,7 @@ export type HostLoss =
   /** The master is lost, and nobody can take its place. */
   | { readonly kind: 'noSuccessor'; readonly replicas: readonly ExcludedReplica[] }
   /** The master is lost, and `successor` could take its place, but an operator has paused automatic failovers. */
-  | ({ readonly kind: 'paused'; readonly successor: ServerId } & Pause)
+  | ({ readonly kind: 'paused'; readonly successor: ServerId } & PauseNotice)
   /** `master`: it goes on without a quorum, because it has no lease; null when clients cannot write any more. */
   | { readonly kind: 'quorumLost'; readonly counts: readonly VoterCount[]; readonly master: ServerId | null };
 
@@ -37,7 +37,7 @@ export function lossOf(state: State, master: ServerId, host: string): HostLoss {
   if (!isMasterLost) return { kind: 'masterStays', master, stop: stopOf(after, master) };
   const [successor] = successors(after);
   if (successor === undefined) return { kind: 'noSuccessor', replicas: excludedReplicas(after, master) };
-  const pause = currentPause(after);
+  const pause = pauseNotice(after);
   if (pause !== null) return { kind: 'paused', successor, ...pause };
   return { kind: 'masterReplaced', master: successor, stop: stopOf(after, successor) };
 }

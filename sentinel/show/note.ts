@@ -4,7 +4,7 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
 import type { JudgedReplica, MuteCause } from '../model/outcome.js';
 import type { VoterCount } from '../model/quorum.js';
-import type { Pause } from '../model/table.js';
+import type { PauseNotice } from '../model/table.js';
 
 /** One thing that the operator should know, as data: `src/texts/notes.ts` writes the sentence. */
 export type Note =
@@ -14,7 +14,7 @@ export type Note =
   /** This monitor does not belong to the group yet. */
   | { readonly kind: 'notMember'; readonly group: string; readonly monitor: MonitorId }
   /** An operator has switched automatic failovers off. `isMasterDown`: nobody replaces it until the pause ends. */
-  | ({ readonly kind: 'paused'; readonly isMasterDown: boolean } & Pause)
+  | ({ readonly kind: 'paused'; readonly isMasterDown: boolean } & PauseNotice)
   | { readonly kind: 'votersChange'; readonly voters: readonly MonitorId[] }
   /** `firstStart`: what a first start needs besides a quorum; null where the group has a table, or needs no more. */
   | { readonly kind: 'noQuorum'; readonly counts: readonly VoterCount[]; readonly firstStart: FirstStart | null }

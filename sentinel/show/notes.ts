@@ -2,7 +2,7 @@ import { isImpossible } from '../consensus/epoch-check.js';
 import type { MonitorId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
 import { isLossUnconfirmed } from '../detection/confirmation.js';
-import { currentPause, failedServer, isDrained } from '../state/pause.js';
+import { failedServer, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop } from '../fencing/write-stop.js';
 import { mostLengthMs } from '../lease/lease-length.js';
 import { hasQuorum, isMember, liveVoters, mutedReason, ownRemoval, serversOf, votersOf } from '../members/members.js';
@@ -51,7 +51,7 @@ function memberNotes(state: State): readonly Note[] {
 }
 
 function pauseNotes(state: State): readonly Note[] {
-  const pause = currentPause(state);
+  const pause = pauseNotice(state);
   return pause === null ? [] : [{ kind: 'paused', ...pause, isMasterDown: state.isOdown }];
 }
 

@@ -114,9 +114,11 @@ function isHealthy(state: State, server: ServerId): boolean {
 }
 
 /** For a while after a change the replicas are still on their way to the new master. */
-function isTurning({ record: { table }, now, unixOffsetMs }: State, { follows, isSyncing }: View): boolean {
+function isTurning(state: State, { follows, isSyncing }: View): boolean {
+  const { table } = state.record;
   if (table === null || isSyncing) return false;
-  const isNew = now + unixOffsetMs - table.sinceUnixMs < TURNING_MS;
+  const changedAtMs = Math.max(state.reignSinceMs, state.tableSinceMs);
+  const isNew = changedAtMs > state.startedAtMs && state.now - changedAtMs < TURNING_MS;
   return isNew && (follows === table.master || !table.order.includes(follows ?? table.master));
 }
 

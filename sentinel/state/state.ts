@@ -67,6 +67,8 @@ export interface State {
   toldOdownAtMs: number;
   /** Whether an operator is about to restart this host. */
   isDrained: boolean;
+  /** When the pause in the table began at the latest. */
+  pauseBeganMs: number;
   readonly lasting: Lasting;
   nextHeartbeatAtMs: number;
   /** Something in the views changed: peers hear it at the end of this step. */

@@ -66,7 +66,7 @@ export function createGroupHandlers({ supervisor, nowMs, nowUnixMs }: GroupHandl
     pause: (request, response) => {
       const { group } = findGroup(supervisor, request);
       const { forMs, reason } = readPause(request.body);
-      return carryOut(group, { kind: 'pause', pause: { untilUnixMs: nowUnixMs() + forMs, reason } }, response);
+      return carryOut(group, { kind: 'pause', pause: { forMs, untilUnixMs: nowUnixMs() + forMs, reason } }, response);
     },
     resume: (request, response) => {
       const { group } = findGroup(supervisor, request);

@@ -158,6 +158,7 @@ export const MESSAGE_SHAPES: { readonly [K in Message['kind']]: z.ZodMiniType<Ex
     obstacle: z.nullable(text),
     muted: z.nullable(muteCause),
     virtualAddressNotes: list(addressNote),
+    pausedMs: z.optional(count),
     isDrained: z.optional(z.literal(true)),
   }),
   table: z.object({ kind: z.literal('table'), table }),
@@ -169,6 +170,7 @@ export const MESSAGE_SHAPES: { readonly [K in Message['kind']]: z.ZodMiniType<Ex
     kind: z.literal('voteRequest'),
     epoch,
     purpose: z.enum(['failover', 'change']),
+    isRequested: z.optional(z.literal(true)),
     table: z.nullable(table),
   }),
   vote: z.object({

@@ -25,7 +25,7 @@ import {
 export const writeRefusalShape: z.ZodMiniType<WriteRefusal> = z.enum(['cannot-save', 'memory-full', 'few-replicas']);
 
 /** For how long automatic failovers are off, on the wire. */
-export const pauseShape: z.ZodMiniType<Pause> = z.object({ untilUnixMs: timeMs, reason: text });
+export const pauseShape: z.ZodMiniType<Pause> = z.object({ forMs: count, untilUnixMs: timeMs, reason: text });
 
 const host = { monitor: z.nullable(monitor), server: z.nullable(server) };
 
@@ -90,6 +90,7 @@ export const voteRefusalShape: z.ZodMiniType<VoteRefusal> = z.discriminatedUnion
   z.object({ kind: z.literal('masterUnguarded'), leftMs: timeMs }),
   z.object({ kind: z.literal('masterUp'), master: server }),
   z.object({ kind: z.literal('masterDown'), master: server }),
+  z.object({ kind: z.literal('failoversPaused'), leftMs: timeMs }),
   z.object({ kind: z.literal('busy') }),
 ]);
 

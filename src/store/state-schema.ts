@@ -26,7 +26,7 @@ const former = z.array(z.strictObject({ monitor: z.nullable(MONITOR), server: z.
 
 const membership = z.strictObject({ order: z.array(SERVER), voters: z.array(MONITOR), former });
 
-const pause = z.strictObject({ untilUnixMs: TIME_MS, reason: TEXT });
+const pause = z.strictObject({ forMs: COUNT, untilUnixMs: TIME_MS, reason: TEXT });
 
 /** Versions before 5 had no pause. Version 1 had no changes of members: no former members, and no pending change. */
 const table = z.strictObject({
@@ -50,6 +50,7 @@ const record = z.strictObject({
   table: z.nullable(table),
   floor: z.nullable(position),
   longestLeaseMs: z._default(TIME_MS, 0),
+  pausedMs: z.optional(COUNT),
   leasedAmong: z.optional(z.array(MONITOR)),
   discovered: z.strictObject({ servers: z.array(SERVER), monitors: z.array(MONITOR) }),
 });

@@ -1,7 +1,7 @@
-import type { Pause } from '../../sentinel/index.js';
+import type { PauseNotice } from '../../sentinel/index.js';
 import { zonedTime } from '../values/times.js';
 
 /** What an operator has switched off, until when, and why; without a full stop. */
-export function pauseText({ untilUnixMs, reason }: Pause): string {
+export function pauseText({ untilUnixMs, reason }: PauseNotice): string {
   return `Automatic failovers are paused until ${zonedTime(untilUnixMs)}: ${reason}`;
 }

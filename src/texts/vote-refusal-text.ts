@@ -41,6 +41,8 @@ export function voteRefusalText(refusal: VoteRefusal): string {
       return `does not find ${refusal.master} down`;
     case 'masterDown':
       return `finds ${refusal.master} down`;
+    case 'failoversPaused':
+      return 'knows that automatic failovers are paused';
     case 'busy':
       return 'works on another change';
   }

@@ -33,7 +33,7 @@ const table = fc.record({
   master: server,
   target: orNull(server),
   ...members,
-  pause: orNull(fc.record({ untilUnixMs: timeMs, reason: text })),
+  pause: orNull(fc.record({ forMs: count, untilUnixMs: timeMs, reason: text })),
   next: orNull(fc.record(members)),
   sinceUnixMs: timeMs,
 });

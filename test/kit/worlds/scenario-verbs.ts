@@ -137,7 +137,7 @@ function ask(play: Play, n: number, list: string | null, acceptLossBytes = 0): v
 function pauseFailovers(play: Play, n: number, ms: number | null): void {
   const { world } = play;
   play.asked += 1;
-  const pause = ms === null ? null : { untilUnixMs: world.now + ms, reason: 'new disks' };
+  const pause = ms === null ? null : { forMs: ms, untilUnixMs: world.now + ms, reason: 'new disks' };
   world.request(n, `request ${play.asked} at ${n}`, { kind: 'pause', pause });
 }
 

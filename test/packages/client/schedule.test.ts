@@ -19,6 +19,24 @@ describe('a schedule', () => {
     expect(slotsOf({ token: 7, sinceUnixMs: 50_000 })).to.deep.equal([110_000, 120_000]);
   });
 
+  it('goes on after the clock was ahead for a moment, says so, and repeats no slot', () => {
+    mock.timers.reset();
+    mock.timers.enable({ apis: ['setTimeout'] });
+    let unixMs = 100_000;
+    const clock = mock.method(Date, 'now', () => unixMs);
+    const [slots, setBack]: [number[], number[]] = [[], []];
+    const job = (slot: number): void => void slots.push(slot / 1000);
+    const onClockSetBack = (slot: number): void => void setBack.push(slot / 1000);
+    const end = every({ token: 7, sinceUnixMs: 0 }, { periodMs: 1000, job, onClockSetBack });
+    for (const second of [101, 104, 102, 103, 104, 105]) {
+      unixMs = second * 1000;
+      mock.timers.tick(1000);
+    }
+    end();
+    clock.mock.restore();
+    expect({ slots, setBack }).to.deep.equal({ slots: [101, 104, 102, 103, 105], setBack: [102] });
+  });
+
   it('runs nothing on a standby', () => {
     expect(slotsOf({ token: null, sinceUnixMs: null })).to.deep.equal([]);
   });

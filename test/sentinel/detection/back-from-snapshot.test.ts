@@ -187,6 +187,6 @@ function holdBackCopy(replica: ModelServer): void {
 }
 
 function pauseFailovers(world: World): void {
-  world.request(5, 'pause', { kind: 'pause', pause: { untilUnixMs: Number.MAX_SAFE_INTEGER, reason: '' } });
+  world.request(5, 'pause', { kind: 'pause', pause: { forMs: 3_600_000, untilUnixMs: 3_600_000, reason: '' } });
   world.run(500);
 }

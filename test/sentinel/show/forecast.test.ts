@@ -8,7 +8,7 @@ import { Lab, S, at, recordOf, reportOf } from '../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1500, marginMs: 150, unguardedMs: 3000 };
 const unleased: WorldOptions = { settings: { lease: null, minHealthyReplicas: 0 } };
-const pause = { untilUnixMs: 60_000, reason: 'new disks' };
+const pause = { forMs: 60_000, untilUnixMs: 60_000, reason: 'new disks' };
 
 /** Groups, and what is wrong with them when the forecast is made. */
 const GROUPS: readonly (readonly [what: string, options: WorldOptions, trouble: (world: World) => void])[] = [

@@ -39,7 +39,7 @@ describe('events about what lasts', () => {
   });
 
   it('say that a pause has run out, but not that an operator has ended one', () => {
-    const pause = (forMs: number) => ({ untilUnixMs: world.now + forMs, reason: 'new disks' });
+    const pause = (forMs: number) => ({ forMs, untilUnixMs: world.now + forMs, reason: 'new disks' });
     world.request(5, 'long', { kind: 'pause', pause: pause(60_000) });
     world.run(1000);
     world.request(5, 'resume', { kind: 'pause', pause: null });

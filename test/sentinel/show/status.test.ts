@@ -24,7 +24,8 @@ function told(change: Partial<View>): Lab {
 const unanswered = (): Lab => new Lab().meet({ views: [] }, { views: [] });
 
 /** The last change was long ago. */
-const settled = (): Lab => Lab.well({ record: recordOf({ table: tableOf({ sinceUnixMs: -60_000 }) }) });
+/** The last change was long ago, although its leader's clock was an hour ahead. */
+const settled = (): Lab => Lab.well({ record: recordOf({ table: tableOf({ sinceUnixMs: 3_600_000 }) }) });
 
 /** The master wants two replicas, and one has lost its link. */
 function fewReplicas(): Lab {

@@ -76,7 +76,8 @@ export class Wrapper {
     const { manner, signal, health } = this.#options;
     signal.addEventListener('abort', () => this.#end(EXIT.ok, 'ending'));
     const job = (slotUnixMs: number, token: number): void => this.#runJob(slotUnixMs, token);
-    const endSchedule = manner.kind === 'every' ? every(this.#member, { ...manner, job }) : null;
+    const onClockSetBack = (): void => this.#options.say('the clock was set back: no run is repeated');
+    const endSchedule = manner.kind === 'every' ? every(this.#member, { ...manner, job, onClockSetBack }) : null;
     if (health !== undefined) void this.#watchHealth(health);
     try {
       await this.#member.ended;
