@@ -63,7 +63,7 @@ export { createWatch, stepWatch, watchDeadline } from './watching/watch.js';
 export { watchPicture } from './watching/watch-picture.js';
 export type { WatchEffect } from './watching/watch-state.js';
 export { previewOf } from './failover/preview.js';
-export type { Preview, PreviewedChange } from './failover/preview.js';
+export type { Fate, Loss, Preview, PreviewedChange } from './failover/preview.js';
 export { TRANSITIONS } from './failover/transitions.js';
 export type { Transition } from './failover/transitions.js';
 export { InvariantError } from './invariant.js';

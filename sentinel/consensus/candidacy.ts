@@ -23,6 +23,7 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import { announce } from '../state/state.js';
 import type { State } from '../state/state.js';
 import {
+  canServe,
   isReachable,
   isSeenPromoted,
   isSeenSince,
@@ -33,7 +34,7 @@ import {
   successors,
   isNearFloor,
 } from '../detection/successor.js';
-import { compareTables, isAtRest } from '../model/table.js';
+import { compareTables, forcedTarget, isAtRest } from '../model/table.js';
 import type { Table } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -194,6 +195,7 @@ function canHelp(state: State, cause: Cause): boolean {
   if (successors(state).some((server) => isAcceptable(state, server))) return true;
   if (cause === 'failover' || table === null) return false;
   if (table.target === null) return table.next !== null;
+  if (forcedTarget(table) !== null && canServe(state, table.target)) return true;
   const isPromoted = isSeenPromoted(state, table.target);
   return (
     isPromoted || presentMaster(state) !== null || (table.phase === 'handover' && isReachable(state, table.master))

@@ -31,6 +31,8 @@ export interface TableChange {
   readonly pause?: Pause | null | undefined;
   /** The planned next members; if left out, they stay as they are. */
   readonly next?: Membership | null;
+  /** If left out, it stays for as long as that server is the master. */
+  readonly forced?: ServerId | undefined;
 }
 
 /** The next version of the table, as the leader of `epoch` writes it. */
@@ -38,6 +40,8 @@ export function nextTable(state: State, epoch: Epoch, change: TableChange): Tabl
   const table = state.record.table;
   const order = change.members?.order ?? change.order ?? serversOf(state);
   const isSame = table !== null && table.master === change.master && isSameOrder(order, table.order);
+  const isSameReign = change.phase !== 'promoting' && change.master === table?.forced;
+  const forced = isSameReign ? change.master : change.forced;
   return {
     epoch,
     version: (table?.version ?? 0) + 1,
@@ -49,6 +53,7 @@ export function nextTable(state: State, epoch: Epoch, change: TableChange): Tabl
     former: change.members?.former ?? table?.former ?? [],
     pause: change.pause === undefined ? currentPause(state) : change.pause,
     next: change.next === undefined ? (table?.next ?? null) : change.next,
+    ...(forced === undefined ? {} : { forced }),
     sinceUnixMs: isSame ? table.sinceUnixMs : Math.round(state.now + state.unixOffsetMs),
   };
 }

@@ -65,7 +65,8 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
   if (candidate.server === rules.failed) return 'failed';
   if (report.priority === 0) return 'priority-0';
   if (report.isUnpromotable === true) return 'unpromotable';
-  if (hasNeverSynced(report, rules.floor)) return 'never-synced';
+  if (report.upstream?.isSyncing === true) return 'never-synced';
+  if (isUnproven(report, rules.floor)) return report.hasData === false ? 'never-synced' : 'unknown-age';
   if (missingBytes(report, rules.floor) > rules.maxLagBytes) return 'too-far-behind';
   if (linkDownMs(report) > rules.maxLinkDownMs) return 'link-down-too-long';
   return rules.isUnconfirmed === true ? 'unconfirmed' : null;
@@ -135,9 +136,8 @@ export function isRefusing({ report }: Pick<Candidate, 'report'>): boolean {
   return report !== null && report.refusal !== null && report.refusal !== 'few-replicas';
 }
 
-/** Whether the server has nothing of the floor's history, or reports that it never had a full copy. */
-function hasNeverSynced(report: ServerReport, floor: Position | null): boolean {
-  if (report.upstream !== null && report.upstream.isSyncing) return true;
+/** Whether nothing shows that the server has the master's data: it shares no history with the floor, or never had a link. */
+function isUnproven(report: ServerReport, floor: Position | null): boolean {
   if (floor !== null && report.position !== null) return lagBehind(floor, report.position) === null;
   return report.upstream !== null && report.upstream.downMs === null;
 }

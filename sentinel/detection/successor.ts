@@ -2,6 +2,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import type { JudgedReplica, Unfit } from '../model/outcome.js';
 import { furthest, sharedHistory } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
+import { forcedTarget } from '../model/table.js';
 import { canActOn, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
 import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
@@ -114,6 +115,7 @@ export function isSeenPromoted(state: State, server: ServerId): boolean {
 
 /** Whether the server has lost data since it was chosen, and another one still has them. */
 export function hasLostWrites(state: State, server: ServerId, position: Position | null): boolean {
+  if (forcedTarget(state.record.table) === server) return false;
   const { floor, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 });
   if (floor === null || position === null || position.offset >= floor.offset) return false;
   const isEmptied = sharedHistory(floor, position) === null;
@@ -162,7 +164,8 @@ export function isReachable(state: State, server: ServerId): boolean {
   return !healthOf(state, server).isDown && isAnswering(state, server);
 }
 
-function isAnswering(state: State, server: ServerId): boolean {
+/** Whether the server answers, even if it counts as down because of its role or its data. */
+export function isAnswering(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
   if (health.unansweredSinceMs !== null || health.fault !== null || health.loadingSinceMs !== null) return false;
   if (health.report === null || health.answeredAtMs === null) return false;

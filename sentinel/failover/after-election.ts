@@ -18,12 +18,13 @@ import {
   canServe,
   chooseSuccessor,
   isSeenPromoted,
-  judgedReplicas,
   presentMaster,
   relief,
   soleMaster,
   whyUnfit,
 } from '../detection/successor.js';
+import { noReplica } from '../detection/force.js';
+import { forcedTarget } from '../model/table.js';
 import type { Pause, Table } from '../model/table.js';
 import { emitPromote } from './underway.js';
 import { healthOf } from '../state/server-health.js';
@@ -38,7 +39,7 @@ export function takeOffice(state: State, leadership: Campaigning): Leadership {
   adoptFloors(state, leadership);
   const { table } = state.record;
   const trail = [{ phase: 'election', durationMs: state.now - leadership.sinceMs }];
-  const task = unfinishedTask(state, table) ?? intendedTask(state, leadership);
+  const task = forcedTask(state, leadership) ?? unfinishedTask(state, table) ?? intendedTask(state, leadership);
   return task === null ? becomeLeader(state, leadership.epoch) : begin(state, leadership.epoch, { task, trail });
 }
 
@@ -72,7 +73,8 @@ function planOf(state: State, task: Exclude<Task, { kind: 'return' }>): TableCha
   }
   const master = state.record.table?.master ?? task.target;
   if (task.kind === 'handover') return { phase: 'handover', master, target: task.target };
-  return { phase: 'promoting', master, target: task.target, pause: task.pause };
+  const forced = task.isForced === true ? task.target : undefined;
+  return { phase: 'promoting', master, target: task.target, pause: task.pause, forced };
 }
 
 /**
@@ -104,6 +106,12 @@ function adoptFloors(state: State, leadership: Campaigning): void {
   state.votedFloor = { floor };
 }
 
+/** A forced promotion comes before an unfinished one, which may never succeed. */
+function forcedTask(state: State, { intent }: Campaigning): Task | null {
+  const change = intent.kind === 'request' ? state.requests.get(intent.id)?.change : undefined;
+  return intent.kind === 'request' && change?.kind === 'force' ? taskFor(state, change, intent.id) : null;
+}
+
 /** The task that a dead leader left unfinished; null when there is none. */
 function unfinishedTask(state: State, table: Table | null): Task | null {
   if (table === null) return null;
@@ -117,6 +125,10 @@ function unfinishedTask(state: State, table: Table | null): Task | null {
   const canFinish = !isUndone && (isPromoted || whyUnfit(state, table.target) === null);
   const target = canFinish ? table.target : chooseSuccessor(state, []);
   const former = target === null ? presentMaster(state) : null;
+  const forced = forcedTarget(table);
+  if (former === null && forced !== null && (target ?? forced) === forced && canServe(state, forced)) {
+    return { ...lostMasterTask(forced), cause: 'resumed', isForced: true };
+  }
   if (former === null) return failoverTo(state, target, 'resumed');
   return { kind: 'return', master: former, setback: { kind: 'notPromoted', server: table.target }, request: null };
 }
@@ -206,9 +218,8 @@ function lostMasterTask(target: ServerId): Extract<Task, { kind: 'failover' }> {
 function requestedTask(state: State, id: string): Task | null {
   const change = state.requests.get(id)?.change;
   const task = change === undefined ? null : taskFor(state, change, id);
-  if (task === null && change?.kind === 'failover') {
-    endRequests(state, { kind: 'noReplica', replicas: judgedReplicas(state) });
-  }
+  if (task === null && change?.kind === 'failover') endRequests(state, noReplica(state));
+  if (task === null && change?.kind === 'force') endRequests(state, { kind: 'changeEnding' });
   return task;
 }
 
@@ -221,6 +232,11 @@ export function taskFor(state: State, change: Change, request: string): Task | n
       return pauseTask(state, change.pause, request);
     case 'failover':
       return moveTask(state, change.acceptLossBytes, request);
+    case 'force': {
+      // No lease is promised under a table in the phase `promoting`.
+      const isFree = canReplace(state) || state.record.table?.phase === 'promoting';
+      return isFree ? { ...lostMasterTask(change.server), isForced: true, request } : null;
+    }
     default:
       return membersTask(state, change, request);
   }

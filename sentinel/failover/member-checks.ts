@@ -6,6 +6,7 @@ import type { MemberChange } from '../members/membership.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import type { State } from '../state/state.js';
+import { masterDown } from '../detection/force.js';
 import { isReachable } from '../detection/successor.js';
 import { MOST_MEMBERS, compareTables } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
@@ -45,10 +46,10 @@ export function impossibleMembers(state: State, change: MemberChange): Outcome |
   const { table } = state.record;
   if (table === null) return { kind: 'noMaster' };
   const { master } = table;
+  if (state.isOdown || healthOf(state, master).isDown) return masterDown(state, master);
   if (change.kind === 'remove' && change.server === master) {
     return { kind: 'memberIsMaster', master, others: serversOf(state).filter((server) => server !== master) };
   }
-  if (state.isOdown || healthOf(state, master).isDown) return { kind: 'masterDown', master };
   const unready = change.kind === 'add' ? whyNotReady(state, change) : null;
   return (
     unready ??

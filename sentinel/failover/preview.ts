@@ -1,5 +1,9 @@
 import { taskFor } from './after-election.js';
 import { missingBytes } from '../detection/selection.js';
+import { knownLack } from '../detection/force.js';
+import { isAnswering } from '../detection/successor.js';
+import { isHistoryKept } from '../repair/keep-history.js';
+import { serversOf } from '../members/members.js';
 import { catchUpMs } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
@@ -24,16 +28,35 @@ export type Preview =
       readonly master: ServerId;
       readonly missingBytes: number;
     }
+  | ({ readonly kind: 'forcedPromotion'; readonly former: ServerId | null } & Loss)
   /** Only the order would change. */
   | { readonly kind: 'newOrder'; readonly master: ServerId; readonly order: readonly ServerId[] };
 
+/** What may be lost if `master` is promoted by force. */
+export interface Loss {
+  readonly master: ServerId;
+  /** `none`: it is empty. `unknown`: its data cannot be compared with the last known position of the old master. */
+  readonly data: 'none' | 'unknown' | 'comparable' | 'stateless';
+  /** How many bytes of the known writes it lacks; null unless `data` is `comparable`. */
+  readonly missingBytes: number | null;
+  /** The other servers, and what becomes of the data that only they have. */
+  readonly others: readonly { readonly server: ServerId; readonly fate: Fate }[];
+}
+
+/** `overwritten`: it replicates from the new master already, or nothing is saved on its host. */
+export type Fate = 'saved' | 'savedOnReturn' | 'overwritten';
+
 /** The changes that can be previewed. */
-export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failover' }>;
+export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failover' | 'force' }>;
 
 /** What the request would do, by the rules for a real one; changes nothing. */
 export function previewOf(state: State, change: PreviewedChange): Preview {
   const outcome = earlyAnswer(state, change);
   if (outcome !== null) return { kind: 'answered', outcome };
+  if (change.kind === 'force') {
+    const former = state.record.table?.master ?? null;
+    return { kind: 'forcedPromotion', former, ...lossBy(state, change.server, serversOf(state)) };
+  }
   const task = taskFor(state, change, '');
   switch (task?.kind) {
     case 'handover': {
@@ -50,4 +73,21 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
     default:
       return { kind: 'answered', outcome: { kind: 'noMaster' } };
   }
+}
+
+function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): Loss {
+  const { hasData = null, position = null } = healthOf(state, master).report ?? {};
+  if (hasData === null && position === null) return { master, data: 'stateless', missingBytes: null, others: [] };
+  const missing = hasData === false ? null : knownLack(state, master);
+  const data = hasData === false ? 'none' : missing === null ? 'unknown' : 'comparable';
+  const others = servers.flatMap((server) =>
+    server === master ? [] : { server, fate: fateOf(state, server, master) },
+  );
+  return { master, data, missingBytes: missing, others };
+}
+
+function fateOf(state: State, server: ServerId, master: ServerId): Fate {
+  if (!isHistoryKept(state, server) || healthOf(state, server).report?.upstream?.master === master)
+    return 'overwritten';
+  return isAnswering(state, server) ? 'saved' : 'savedOnReturn';
 }

@@ -103,7 +103,7 @@ export function finish(state: State, leadership: Underway): Leading {
 }
 
 function promoteNext(state: State, leadership: Underway, task: Extract<Task, { kind: 'failover' }>): Underway | Idle {
-  const target = chooseSuccessor(state, task.tried);
+  const target = task.isForced === true ? null : chooseSuccessor(state, task.tried);
   const { epoch, trail } = leadership;
   if (target !== null) return begin(state, epoch, { task: { ...task, target }, trail });
   const former = presentMaster(state);

@@ -3,7 +3,7 @@ import { impossibleMembers, isNewcomerAwaited, mistakenMembers, settledMembers }
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { leaseForbids } from '../lease/lease.js';
+import { isOutOfUse, leaseForbids } from '../lease/lease.js';
 import {
   canLead,
   hasQuorum,
@@ -24,7 +24,8 @@ import { answer, isUnderway, requestLimitMs } from './request-answers.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll } from '../state/state.js';
 import type { PendingRequest, State } from '../state/state.js';
-import { isReachable, isSeenSince, judgedReplicas, successors, whyUnfit } from '../detection/successor.js';
+import { isReachable, isSeenSince, successors, whyUnfit } from '../detection/successor.js';
+import { masterDown, noReplica, whyNotForcible } from '../detection/force.js';
 import { isAtRest, isSameOrder } from '../model/table.js';
 import type { Pause } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
@@ -163,8 +164,11 @@ function absence(state: State): Outcome | null {
 /** What is wrong with the request itself. */
 function mistake(state: State, change: Change): Outcome | null {
   if (change.kind === 'add' || change.kind === 'remove') return mistakenMembers(state, change);
-  if (change.kind !== 'order') return null;
   const known = serversOf(state);
+  if (change.kind === 'force' && !known.includes(change.server)) {
+    return { kind: 'serverUnknown', server: change.server, servers: known };
+  }
+  if (change.kind !== 'order') return null;
   const doubled = change.order.find((server, place) => change.order.indexOf(server) !== place);
   if (doubled !== undefined) return { kind: 'serverDoubled', server: doubled };
   const unknown = change.order.find((server) => !known.includes(server));
@@ -191,7 +195,10 @@ function settled(state: State, change: Change): Outcome | null {
   if (change.kind === 'pause' && change.pause === null && currentPause(state) === null) {
     return { kind: 'pauseSet', pause: null };
   }
-  if (change.kind !== 'order' || table?.phase !== 'stable') return null;
+  // A master that is down keeps its place in the table, but the request is not fulfilled.
+  if (table?.phase !== 'stable' || healthOf(state, table.master).isDown) return null;
+  if (change.kind === 'force' && change.server === table.master) return { kind: 'masterSettled', master: table.master };
+  if (change.kind !== 'order') return null;
   if (!isSameOrder(change.order, table.order) || table.master !== change.order[0]) return null;
   return { kind: 'orderSet', order: table.order, master: table.master, isNew: false };
 }
@@ -202,7 +209,7 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
   if (leadership.state === 'looking' && leadership.hasDespaired) return null;
   if (leadership.state === 'idle' || leadership.state === 'leading') {
     const { table } = state.record;
-    return table === null || isAtRest(table) ? null : { kind: 'changeEnding' };
+    return table === null || isAtRest(table) || change.kind === 'force' ? null : { kind: 'changeEnding' };
   }
   const running = [...state.requests].find(([id, request]) => id !== asId && isUnderway(request))?.[1];
   if (running === undefined) return { kind: 'failoverUnderway' };
@@ -214,6 +221,7 @@ function impossible(state: State, change: Change): Outcome | null {
   const { table } = state.record;
   if (change.kind === 'order') return impossibleOrder(state, change.order);
   if (change.kind === 'pause') return impossiblePause(state, change.pause);
+  if (change.kind === 'force') return impossibleForce(state, change.server);
   if (change.kind !== 'failover') return impossibleMembers(state, change);
   if (table === null) return { kind: 'noMaster' };
   const { master } = table;
@@ -221,7 +229,20 @@ function impossible(state: State, change: Change): Outcome | null {
   const fit = successors(state, { ...change, takesFailed: true });
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
   if (table.order.length === 1) return { kind: 'onlyServer', server: master };
-  return { kind: 'noReplica', replicas: judgedReplicas(state) };
+  return noReplica(state);
+}
+
+/** Force lifts the rules for the choice of a successor, and none of those that keep the old master from taking writes. */
+function impossibleForce(state: State, server: ServerId): Outcome | null {
+  const { table } = state.record;
+  if (table === null) return { kind: 'noMaster' };
+  const { master } = table;
+  if (!state.isOdown && table.phase !== 'promoting') {
+    if (table.phase === 'handover') return { kind: 'changeEnding' };
+    return healthOf(state, master).isDown ? { kind: 'masterDoubtful', master } : { kind: 'masterUp', master, server };
+  }
+  const unfit = whyNotForcible(state, server);
+  return unfit === null ? null : { kind: 'serverUnfit', server, unfit };
 }
 
 /** A pause is written under the present master, so a lost one must be replaced first. The end of a pause does that. */
@@ -230,17 +251,15 @@ function impossiblePause(state: State, pause: Pause | null): Outcome | null {
   if (table === null) return { kind: 'noMaster' };
   if (!state.isOdown) return null;
   if (pause !== null) return masterDown(state, table.master);
-  return successors(state).length > 0 ? null : { kind: 'noReplica', replicas: judgedReplicas(state) };
-}
-
-function masterDown(state: State, master: ServerId): Outcome {
-  return { kind: currentPause(state) === null ? 'masterDown' : 'masterDownInPause', master };
+  return successors(state).length > 0 ? null : noReplica(state);
 }
 
 function impossibleOrder(state: State, order: readonly ServerId[]): Outcome | null {
   const { table } = state.record;
   const [first] = order;
   if (first === undefined) return { kind: 'serversMissing', servers: [] };
+  if (table !== null && state.isOdown && isOutOfUse(healthOf(state, table.master)))
+    return masterDown(state, table.master);
   if (table === null || table.master === first) {
     return isReachable(state, first) ? null : { kind: 'serverSilent', server: first };
   }
@@ -264,7 +283,8 @@ function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Ou
 
 function isSameChange(a: Change, b: Change): boolean {
   if (a.kind === 'order') return b.kind === 'order' && isSameOrder(a.order, b.order);
-  if (a.kind === 'pause' || b.kind === 'pause') return false;
+  if (a.kind === 'force') return b.kind === 'force' && a.server === b.server;
+  if (a.kind === 'pause' || b.kind === 'pause' || b.kind === 'force') return false;
   if (a.kind === 'failover' || b.kind === 'order' || b.kind === 'failover') return a.kind === b.kind;
   return a.kind === b.kind && a.monitor === b.monitor && a.server === b.server;
 }

@@ -32,7 +32,7 @@ export function proceedWriting(
 /** Goes on to a state that waits until `server` says that it is a master. */
 export function proceedPromoting(state: State, leadership: Underway, server: ServerId): Underway {
   announce(state, { kind: 'promotionStarted', server });
-  const isLost = leadership.task.kind === 'failover' && !isLossAccepted(state);
+  const isLost = leadership.task.kind === 'failover' && leadership.task.isForced !== true && !isLossAccepted(state);
   emitPromote(state, server, isLost ? neededWitnesses(state) : 0);
   announce(state, { kind: 'promotionAwaited', server });
   return proceed(state, leadership, 'promoting');

@@ -23,6 +23,8 @@ export type Done =
       readonly master: ServerId;
       readonly isNew: boolean;
     }
+  /** The server that is to be promoted is the master already. */
+  | { readonly kind: 'masterSettled'; readonly master: ServerId }
   /** Null: automatic failovers are on. */
   | { readonly kind: 'pauseSet'; readonly pause: Pause | null }
   | { readonly kind: 'membersSet'; readonly servers: readonly ServerId[]; readonly voters: readonly MonitorId[] }
@@ -121,7 +123,14 @@ export type VoteRefusal =
 export type NoMove =
   | { readonly kind: 'noMaster' }
   | { readonly kind: 'onlyServer'; readonly server: ServerId }
-  | { readonly kind: 'noReplica'; readonly replicas: readonly JudgedReplica[] }
+  /** `forcible`: the best server for a forced promotion; absent while the master is up, or if no server answers. */
+  | {
+      readonly kind: 'noReplica';
+      readonly replicas: readonly JudgedReplica[];
+      readonly forcible?: ServerId | undefined;
+    }
+  /** A master that is up is not replaced by force. */
+  | { readonly kind: 'masterUp'; readonly master: ServerId; readonly server: ServerId }
   /** The master was lost during a planned move, and nobody can take its place. */
   | { readonly kind: 'noReplicaLeft' }
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
@@ -150,6 +159,8 @@ export type Unfit =
   /** Its engine has found that a promotion would fail. */
   | 'unpromotable'
   | 'never-synced'
+  /** It has data, but nothing shows how they relate to those of the master. */
+  | 'unknown-age'
   | 'link-down-too-long'
   | 'too-far-behind'
   /** Replication is synchronous, and an acknowledged write may be only on servers that do not answer. */

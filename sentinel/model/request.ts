@@ -7,6 +7,8 @@ export type Change =
   | { readonly kind: 'order'; readonly order: readonly ServerId[] }
   /** Move the master to the best replica: a handover when it is healthy, a promotion when it is lost. */
   | { readonly kind: 'failover'; readonly acceptLossBytes: number }
+  /** Promote this server in the place of a lost master, whatever data it has. */
+  | { readonly kind: 'force'; readonly server: ServerId }
   /** Switch automatic failovers off for a time, or on again (null). */
   | { readonly kind: 'pause'; readonly pause: Pause | null }
   /**

@@ -30,6 +30,11 @@ export interface Table {
   readonly next: Membership | null;
   /** An operator has switched automatic failovers off for a time; null if not. */
   readonly pause: Pause | null;
+  /**
+   * The target or master that an operator has promoted by force; absent once another server has the role. The other
+   * servers may have data that it lacks, in histories that cannot be compared with its own.
+   */
+  readonly forced?: ServerId | undefined;
   /** When the master or the order last changed: Unix time in ms, by the clock of the leader that wrote it. */
   readonly sinceUnixMs: number;
 }
@@ -85,6 +90,11 @@ export interface Version {
 /** Whether no change is under way, neither of the master nor of the members. */
 export function isAtRest({ phase, next }: Table): boolean {
   return phase === 'stable' && next === null;
+}
+
+/** The server whose forced promotion is under way; null when there is none. */
+export function forcedTarget(table: Table | null): ServerId | null {
+  return table?.phase === 'promoting' && table.forced === table.target ? table.target : null;
 }
 
 /** Whether a leader can have written this table. A table from outside is checked, not trusted. */

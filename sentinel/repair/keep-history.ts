@@ -16,12 +16,12 @@ const KEEPER_WAIT_MS = 3000;
 
 /**
  * Whether the server may hold writes that the master lacks. A server that is a master may, until the opposite is
- * proven. A replica has only copied from a master, so it counts only if it is known to be ahead.
+ * proven. A replica has only copied from a master, so it counts only if `hasOwnWrites`.
  */
 export function mayHoldMore(state: State, server: ServerId, master: ServerId): boolean {
   if (!isHistoryKept(state, server)) return false;
   const { report } = healthOf(state, server);
-  return report !== null && (report.role === 'master' || bytesBeyond(state, report, master) > 0);
+  return report !== null && (report.role === 'master' || hasOwnWrites(state, report, master));
 }
 
 /** Whether the server can follow without loss: extra writes are absent, kept or given up. Else begins to keep them. */
@@ -93,7 +93,7 @@ export function forgetHistory(state: State, server: ServerId): void {
 }
 
 /** Whether extra writes are kept at all. Without a keeper or without leases an old master follows at once. */
-function isHistoryKept(state: State, server: ServerId): boolean {
+export function isHistoryKept(state: State, server: ServerId): boolean {
   return state.config.lease !== null && keeperOf(state, server) !== null;
 }
 
@@ -112,16 +112,18 @@ function isComparable(state: State, server: ServerId, master: ServerId): boolean
 
 /** Whether the server surely has no extra writes. An open master elsewhere may have taken one since its last report. */
 function isProvenPrefix(state: State, server: ServerId, report: ServerReport, master: ServerId): boolean {
-  if (report.role === 'replica') return bytesBeyond(state, report, master) === 0;
+  if (report.role === 'replica') return !hasOwnWrites(state, report, master);
   const reference = healthOf(state, master).report?.position ?? null;
   if (report.position === null || reference === null) return false;
   if (!isKeptHere(state, server) && report.isFenced !== true) return false;
   return forkOf(reference, report.position)?.bytes === 0;
 }
 
-function bytesBeyond(state: State, { position }: ServerReport, master: ServerId): number {
+/** Whether a replica is known to be ahead. After a forced promotion, data that cannot be compared count as well. */
+function hasOwnWrites(state: State, { position, hasData }: ServerReport, master: ServerId): boolean {
   const reference = healthOf(state, master).report?.position ?? null;
-  return position === null || reference === null ? 0 : (forkOf(reference, position)?.bytes ?? 0);
+  const fork = position === null || reference === null ? null : forkOf(reference, position);
+  return fork === null ? hasData === true && state.record.table?.forced === master : fork.bytes > 0;
 }
 
 function begin(state: State, server: ServerId, { instance }: ServerReport, master: ServerId): void {

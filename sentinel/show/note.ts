@@ -64,6 +64,10 @@ export type Note =
       readonly master: ServerId;
       readonly replicas: readonly JudgedReplica[];
       readonly isLossEnough: boolean;
+      /** The master answers, but as a replica or without its data. */
+      readonly isMasterRunning: boolean;
+      /** The best server for a forced promotion; null if no server answers. */
+      readonly forcible: ServerId | null;
     }
   /** The server cannot be supervised. */
   | { readonly kind: 'serverFaulty'; readonly server: ServerId; readonly detail: string; readonly seenBy: MonitorId }

@@ -12,7 +12,8 @@ import { viewsOf } from '../detection/verdict.js';
 import { witnessesNeeded } from '../model/quorum.js';
 import { MOST_MEMBERS } from '../model/table.js';
 import type { State } from '../state/state.js';
-import { betterOff, isReachable, soleMaster, successors, whyUnfit } from '../detection/successor.js';
+import { bestForcible } from '../detection/force.js';
+import { betterOff, isAnswering, isReachable, soleMaster, successors, whyUnfit } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 import type { FirstStart, Note } from './note.js';
 import { voterCounts } from './voter-count.js';
@@ -163,7 +164,8 @@ function failoverNotes(state: State): readonly Note[] {
   const judged = order.map((server) => ({ server, unfit: whyUnfit(state, server) }));
   const replicas = judged.filter(({ server }) => server !== master);
   const isLossEnough = judged.some(({ unfit }) => unfit === 'too-far-behind' || unfit === 'unconfirmed');
-  return [{ kind: 'noSuccessor', master, replicas, isLossEnough }];
+  const isMasterRunning = isAnswering(state, master);
+  return [{ kind: 'noSuccessor', master, replicas, isLossEnough, isMasterRunning, forcible: bestForcible(state) }];
 }
 
 function faultNotes(state: State): readonly Note[] {

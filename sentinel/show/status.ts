@@ -2,6 +2,7 @@ import { hasQuorum, isPresent, keeperOf, needed, serversOf, usableVoters, voters
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { CopyProgress, Fault } from '../model/report.js';
+import { knownLack } from '../detection/force.js';
 import { isDoubtful, isLost, viewsOf } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
 import { lostSync, writeStop } from '../fencing/write-stop.js';
@@ -48,6 +49,8 @@ export type PlainStatus =
   | 'takeover'
   | 'followsAnother'
   | 'syncing'
+  /** It has data, but has had no link since its start, and the master is down. */
+  | 'unknownAge'
   | 'linkDown'
   | 'historyNotKept';
 
@@ -82,8 +85,16 @@ function statusInTable(state: State, server: ServerId, view: View): PlainStatus 
   if (server === table.master) return view.role === 'master' ? masterStatus(state, server) : 'notMaster';
   if (view.role === 'master') return 'claimsMaster';
   if (view.follows !== table.master) return 'followsAnother';
-  if (view.isSyncing) return 'syncing';
+  if (view.isSyncing) return unlinkedStatus(state, server);
   return view.isLinked ? 'ok' : 'linkDown';
+}
+
+/** A replica that has had no link yet is about to copy the data, unless the master is down. */
+function unlinkedStatus(state: State, server: ServerId): PlainStatus {
+  const { report } = healthOf(state, server);
+  if (!state.isOdown || report?.upstream?.isSyncing !== false) return 'syncing';
+  if (report.hasData === false || knownLack(state, server) !== null) return 'linkDown';
+  return 'unknownAge';
 }
 
 /** The status of a master that serves: whether it can survive one more failure. */

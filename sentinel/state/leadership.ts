@@ -93,6 +93,8 @@ export type Task =
       readonly order: readonly ServerId[] | null;
       /** Null: the pause of automatic failovers ends with it. Undefined: it stays as it is. */
       readonly pause?: null;
+      /** An operator has chosen the target, whatever data it has. */
+      readonly isForced?: true;
       readonly request: string | null;
     }
   /** Give the role of a healthy master to `target`, and make `order` the order. */

@@ -14,6 +14,7 @@ export const OPTIONS = {
   csv: { flags: '--csv <table>', summary: 'print the lost rows of this table as CSV' },
   'dry-run': { flags: '--dry-run', summary: 'only say what would be done' },
   at: { flags: '--at <time>', summary: 'wait until then, such as 03:00' },
+  force: { flags: '--force', summary: 'override the refusal' },
   yes: { flags: '--yes', summary: 'confirm the change' },
   offline: { flags: '--offline', summary: 'check only the file, not this host' },
   host: { flags: '--host <address>', summary: 'the file of this host' },

@@ -11,7 +11,7 @@ import { groupSummary } from '../api/documents/group-summary.js';
 import type { GroupsDocument } from '../api/documents/group-summary.js';
 import type { DoneDocument } from '../api/documents/done.js';
 import { readAdd, readRemove } from './requests/member-request.js';
-import { readAcceptLossBytes, readNothing, readOrder, readPause } from './requests/request-body.js';
+import { readFailover, readNothing, readOrder, readPause } from './requests/request-body.js';
 import { resolveServer } from './requests/resolve-server.js';
 
 /** One handler for each route below `/api/v1/groups`. */
@@ -60,8 +60,8 @@ export function createGroupHandlers({ supervisor, nowMs, nowUnixMs }: GroupHandl
       return carryOut(group, { kind: 'order', order: servers }, response);
     },
     failOver: (request, response) => {
-      const { group } = findGroup(supervisor, request);
-      return carryOut(group, { kind: 'failover', acceptLossBytes: readAcceptLossBytes(request.body) }, response);
+      const { group, order } = findGroup(supervisor, request);
+      return carryOut(group, readFailover(request.body, order), response);
     },
     pause: (request, response) => {
       const { group } = findGroup(supervisor, request);

@@ -14,7 +14,7 @@ import { previewText } from '../texts/preview-text.js';
 import { answerOf } from '../texts/refusals.js';
 import { doneText, findGroup } from './group-handlers.js';
 import { queryOf } from './requests/query.js';
-import { readAcceptLossBytes, readOrder } from './requests/request-body.js';
+import { readFailover, readOrder } from './requests/request-body.js';
 import { resolveServer } from './requests/resolve-server.js';
 
 /** One handler for each route about what has happened, and what would happen. */
@@ -85,13 +85,13 @@ function previewDocument(supervisor: Supervisor, group: string, change: Previewe
   return factDocument(preview.outcome, doneText(answerOf(preview.outcome, supervisor.forecast(group)?.servers)));
 }
 
-/** Reads `?order=10.0.0.6,10.0.0.5` or `?accept_loss_bytes=0`; without both it is a failover that loses nothing. */
+/** Reads `?order=10.0.0.6,10.0.0.5`, `?force=10.0.0.6` or `?accept_loss_bytes=0`; without any it is a failover that loses nothing. */
 function changeIn(query: URLSearchParams, servers: readonly ServerId[]): PreviewedChange {
   const order = query.get('order')?.split(',');
   if (order !== undefined) {
     return { kind: 'order', order: readOrder({ order }).map((text) => resolveServer(text, servers)) };
   }
+  if (query.has('force')) return readFailover({ force: query.get('force') }, servers);
   const bytes = query.get('accept_loss_bytes') ?? '0';
-  const acceptLossBytes = readAcceptLossBytes({ accept_loss_bytes: /^\d+$/.test(bytes) ? Number(bytes) : bytes });
-  return { kind: 'failover', acceptLossBytes };
+  return readFailover({ accept_loss_bytes: /^\d+$/.test(bytes) ? Number(bytes) : bytes }, servers);
 }

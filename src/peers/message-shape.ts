@@ -54,6 +54,7 @@ const table: z.ZodMiniType<Table> = z.object({
   former,
   pause: z.nullable(pause),
   next: z.nullable(z.object({ order: list(server), voters: list(monitor), former })),
+  forced: z.optional(server),
   sinceUnixMs: timeMs,
 });
 

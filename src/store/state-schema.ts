@@ -40,6 +40,7 @@ const table = z.strictObject({
   former: z._default(former, []),
   pause: z._default(z.nullable(pause), null),
   next: z._default(z.nullable(membership), null),
+  forced: z.optional(SERVER),
   sinceUnixMs: TIME_MS,
 });
 

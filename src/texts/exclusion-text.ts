@@ -1,4 +1,4 @@
-import type { Exclusion, JudgedReplica, ServerProspect } from '../../sentinel/index.js';
+import type { Exclusion, JudgedReplica, ServerId, ServerProspect } from '../../sentinel/index.js';
 import { durationText, sizeText } from '../values/measure-text.js';
 
 /** Why a server cannot be promoted; "it" is the server. */
@@ -25,6 +25,7 @@ const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
   'priority-0': 'its priority is 0',
   unpromotable: 'its promotion would fail; ts show server says why',
   'never-synced': "it has no copy of the master's data",
+  'unknown-age': 'it has data of unknown age',
   'link-down-too-long': 'it lost the master too long ago',
   'too-far-behind': 'it lacks more of the writes than max_lag allows',
   unconfirmed: 'an acknowledged write may be only on servers that do not answer',
@@ -51,6 +52,11 @@ export function acceptLossText(prospects: readonly ServerProspect[]): string | n
   if (losses.length === 0) return null;
   const least = Math.min(...losses);
   return `accept the loss of ${sizeText(least)} with: ts failover --accept-loss ${least}`;
+}
+
+/** How to promote a server that the rules exclude. */
+export function forceText(server: ServerId): string {
+  return `see what a forced promotion may lose with: ts failover ${server} --force`;
 }
 
 function isExcluded(prospect: ServerProspect): prospect is Extract<ServerProspect, { readonly kind: 'excluded' }> {

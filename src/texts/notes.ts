@@ -3,7 +3,7 @@ import { splitAddress } from '../endpoint/host-port.js';
 import { removalText } from './announcement-text.js';
 import { pauseText } from './pause-text.js';
 import { orderCommand } from './order-command.js';
-import { acceptLossText, replicasText } from './exclusion-text.js';
+import { acceptLossText, forceText, replicasText } from './exclusion-text.js';
 import { muteText } from './vote-refusal-text.js';
 import { voterCountText } from './voter-count-text.js';
 import { writeStopText } from './write-stop-text.js';
@@ -172,8 +172,12 @@ function electedText(masters: readonly ServerId[]): string {
 }
 
 function successorText(note: NoteOf<'noSuccessor'>, prospects: readonly ServerProspect[]): string {
-  const { master, replicas, isLossEnough } = note;
+  const { master, replicas, isLossEnough, isMasterRunning, forcible } = note;
   const accept = acceptLossText(prospects) ?? 'accept a loss with: ts failover --accept-loss BYTES';
-  const advice = isLossEnough ? `Start the master again, or ${accept}.` : 'Start the master again.';
-  return `The master ${master} is down and no replica can be promoted: ${replicasText(replicas, prospects)}. ${advice}`;
+  const way = isLossEnough ? accept : forcible && forceText(forcible);
+  const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
+  if (isMasterRunning) {
+    return `The master ${master} is running but cannot serve, and ${reasons}.${way === null ? '' : ` To continue, ${way}.`}`;
+  }
+  return `The master ${master} is down and ${reasons}. Start the master again${way === null ? '' : `, or ${way}`}.`;
 }

@@ -1,4 +1,4 @@
-import type { Preview } from '../../sentinel/index.js';
+import type { Fate, Loss, Preview } from '../../sentinel/index.js';
 import { durationText, sizeText } from '../values/measure-text.js';
 
 /** What a request would do, and what it would cost. */
@@ -11,6 +11,10 @@ export function previewText(preview: Exclude<Preview, { readonly kind: 'answered
       );
     case 'promotion':
       return `${preview.master} would be promoted${formerText(preview)}. ${lossText(preview)}`;
+    case 'forcedPromotion': {
+      const former = preview.former === preview.master ? '' : formerText(preview);
+      return `${preview.master} would be promoted by force${former}. ${forcedLossText(preview)}`;
+    }
     case 'newOrder':
       return `The order would be ${preview.order.join(', ')}; ${preview.master} would stay the master.`;
   }
@@ -18,12 +22,29 @@ export function previewText(preview: Exclude<Preview, { readonly kind: 'answered
 
 type Promotion = Extract<Preview, { readonly kind: 'promotion' }>;
 
-function formerText({ former }: Promotion): string {
+function formerText({ former }: Pick<Promotion, 'former'>): string {
   return former === null ? '' : ` in the place of ${former}, which is down`;
 }
 
-function lossText({ missingBytes }: Promotion): string {
+function lossText({ missingBytes }: Pick<Promotion, 'missingBytes'>): string {
   return missingBytes === 0
     ? 'It has all writes that the monitors know of.'
     : `It lacks ${sizeText(missingBytes)} of the writes: they would be lost.`;
 }
+
+function forcedLossText({ data, missingBytes, others }: Loss): string {
+  const own = data === 'comparable' ? lossText({ missingBytes: missingBytes ?? 0 }) : DATA[data];
+  return [own, ...others.map(({ server, fate }) => `${server} ${FATES[fate]}.`)].join(' ');
+}
+
+const DATA = {
+  none: 'It has no data: the group would continue empty.',
+  unknown: 'It has data of unknown age: any number of acknowledged writes may be lost.',
+  stateless: 'Quorate knows of no data in this group.',
+};
+
+const FATES: Readonly<Record<Fate, string>> = {
+  saved: 'would become its replica, after data that differ are saved (ts lost list)',
+  savedOnReturn: 'does not answer; if it returns, data that differ are saved first',
+  overwritten: 'would copy its data, and nothing would be saved: back it up first if you need what it has',
+};

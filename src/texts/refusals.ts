@@ -1,7 +1,7 @@
 import type { ActRefusal, Change, Outcome, ServerProspect, Setback } from '../../sentinel/index.js';
 import { splitAddress } from '../endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
-import { acceptLossText, replicasText, unfitText } from './exclusion-text.js';
+import { acceptLossText, forceText, replicasText, unfitText } from './exclusion-text.js';
 import { pauseText } from './pause-text.js';
 import { orderCommand } from './order-command.js';
 import { muteText, refusedVotesText } from './vote-refusal-text.js';
@@ -50,6 +50,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     ({ order, master, isNew }) =>
       `The order is ${order.join(', ')}${isNew ? '' : ' already'}; ${master} is the master.`,
   ],
+  masterSettled: ['done', ({ master }) => `${master} is the master already.`],
   pauseSet: ['done', ({ pause }) => (pause === null ? 'Automatic failovers are on.' : `${pauseText(pause)}.`)],
   membersSet: ['done', membersText],
   memberSettled: [
@@ -123,10 +124,17 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   noMaster: ['E_NO_MASTER', () => 'the group has no master yet; name one with `ts add server`'],
   onlyServer: ['E_NO_REPLICA', ({ server }) => `${server} is the only server of the group`],
   noReplica: ['E_NO_REPLICA', lackText],
+  masterUp: [
+    'E_NOT_ELIGIBLE',
+    ({ master, server }) =>
+      `the master ${master} is up, and --force replaces only a lost master. To switch over without loss: ts failover ${server}. ` +
+      `To give up the writes of ${master}, stop it first. Nothing was changed`,
+  ],
   noReplicaLeft: ['E_NO_REPLICA', () => 'the master was lost in the middle and no replica can be promoted'],
   promotionFailed: [
     'E_NO_REPLICA',
-    ({ server }) => `${server} could not be promoted, and there is no other replica that can be`,
+    ({ server }) =>
+      `${server} could not be promoted, and no other replica qualifies; to name one: ts failover ADDRESS --force`,
   ],
   serverSilent: ['E_NOT_ELIGIBLE', ({ server }) => `${server} does not answer; nothing was changed`],
   serverUnfit: [
@@ -229,6 +237,7 @@ const FILES = 'Write the same into quorate.yaml on every host; `ts check config`
 function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;
   if (change.kind === 'failover') return 'a failover';
+  if (change.kind === 'force') return `the forced promotion of ${change.server}`;
   if (change.kind === 'pause') return change.pause === null ? 'to end the pause' : 'a pause';
   return `to ${change.kind} ${splitAddress(change.server ?? change.monitor ?? '').host}`;
 }
@@ -248,8 +257,8 @@ function masterText({ master, others }: OutcomeOf<'memberIsMaster'>): string {
   return `${splitAddress(master).host} is the master; ${advice}. Nothing was changed`;
 }
 
-function lackText({ replicas }: OutcomeOf<'noReplica'>, prospects: readonly ServerProspect[]): string {
-  const advice = acceptLossText(prospects);
+function lackText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects: readonly ServerProspect[]): string {
+  const advice = acceptLossText(prospects) ?? (forcible === undefined ? null : forceText(forcible));
   const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
   return advice === null ? reasons : `${reasons}; to promote one all the same, ${advice}`;
 }

@@ -14,6 +14,7 @@ export function requestText(request: string, given: string): string {
 const bodyShape = z.object({
   order: z.optional(z.array(z.string())),
   accept_loss_bytes: z.optional(z.number()),
+  force: z.optional(z.string()),
   for: z.optional(z.string()),
   reason: z.optional(z.string()),
   host: z.optional(z.string()),
@@ -25,7 +26,7 @@ type Body = z.output<typeof bodyShape>;
 
 const WORDS: readonly (readonly [path: RegExp, write: (body: Body, request: string) => string | undefined])[] = [
   [/\/order$/, ({ order }) => (order === undefined ? 'another order' : `the order ${order.join(', ')}`)],
-  [/\/failover$|^SENTINEL FAILOVER$/, ({ accept_loss_bytes: bytes = 0 }) => `a failover${lossText(bytes)}`],
+  [/\/failover$|^SENTINEL FAILOVER$/, failoverText],
   [/\/pause$/, (body) => `a pause of automatic failovers for ${body.for ?? '?'} (${body.reason ?? '?'})`],
   [/\/resume$/, () => 'the end of the pause'],
   [
@@ -37,6 +38,10 @@ const WORDS: readonly (readonly [path: RegExp, write: (body: Body, request: stri
   [/\/give-up$/, ({ server }) => server && `the loss of the writes that only ${server} has`],
   [/\/notifications\/test$/, () => 'a test of the notifications'],
 ];
+
+function failoverText({ accept_loss_bytes: bytes = 0, force }: Body): string {
+  return force === undefined ? `a failover${lossText(bytes)}` : `the forced promotion of ${force}`;
+}
 
 function lossText(bytes: number): string {
   return bytes === 0 ? '' : ` that may lose ${sizeText(bytes)} of the writes`;

@@ -42,6 +42,7 @@ const TEXTS: Readonly<Record<PlainStatus, string>> = {
   takeover: 'takeover',
   followsAnother: 'follows another',
   syncing: 'syncing',
+  unknownAge: 'data of unknown age',
   linkDown: 'link down',
   historyNotKept: 'history not kept',
 };

@@ -48,6 +48,21 @@ describe('ts failover', () => {
     });
   }
 
+  it('--force shows what may be lost, and promotes only with --yes', async () => {
+    const loss = { master: S(6), data: 'unknown', missingBytes: null, others: [] } as const;
+    bed.supervisor.preview = () => ({ kind: 'forcedPromotion', former: S(5), ...loss });
+    const force = (...more: string[]) => ts(['failover', '10.0.0.6', '--force', ...more, ...asked]);
+    const unconfirmed = await force();
+    expect(unconfirmed.exitCode).to.equal(64);
+    expect(unconfirmed.stderr).to.match(/data of unknown age[^]*--yes/);
+    const dryRun: unknown = JSON.parse((await force('--dry-run', '--yes', '--json')).stdout);
+    expect(dryRun).to.nested.include({ done: false, 'preview.data': 'unknown' });
+    expect((await ts(['failover', '--force', '--yes', ...asked])).exitCode).to.equal(64);
+    expect(bed.supervisor.requests).to.deep.equal([]);
+    expect((await force('--yes')).exitCode).to.equal(0);
+    expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'force', server: S(6) } }]);
+  });
+
   it('exits with --dry-run as the real command would', async () => {
     bed.supervisor.preview = () => ({ kind: 'answered', outcome: { kind: 'onlyServer', server: S(5) } });
     const { exitCode, stderr } = await ts(['failover', '--dry-run', ...asked]);

@@ -29,6 +29,7 @@ const FORECASTS: Readonly<Record<Kind, 1>> = {
   quorumLost: 1,
   move: 1,
   promotion: 1,
+  forcedPromotion: 1,
   newOrder: 1,
 };
 

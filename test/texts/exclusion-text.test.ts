@@ -13,7 +13,14 @@ const prospects: readonly ServerProspect[] = [
   { server: S(6), kind: 'excluded', unfit: 'too-far-behind', missingBytes: 6_100_000, allowedBytes: 0 },
   { server: S(7), kind: 'excluded', unfit: 'priority-0' },
 ];
-const note: Note = { kind: 'noSuccessor', master: S(5), replicas, isLossEnough: true };
+const note: Note = {
+  kind: 'noSuccessor',
+  master: S(5),
+  replicas,
+  isLossEnough: true,
+  isMasterRunning: false,
+  forcible: S(6),
+};
 
 describe('why no replica can be promoted', () => {
   it('is told with the sizes, and with the command that accepts the loss', () => {

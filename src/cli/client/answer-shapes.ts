@@ -32,7 +32,7 @@ const link = nullable(oneOf(['up', 'down']));
 const state: Read<GroupState> = oneOf(['ok', 'degraded', 'no-writes', 'no-quorum', 'no-master']);
 
 /** Its other fields depend on its kind. */
-const fact: Read<FactDocument> = openFields({ kind: text, text });
+export const fact: Read<FactDocument> = openFields({ kind: text, text });
 
 const evidence = fields<EvidenceDocument>({
   monitor: text,

@@ -74,7 +74,12 @@ export interface DryRunOptions extends GroupOptions {
   readonly dryRun?: boolean;
 }
 
-export interface FailoverOptions extends DryRunOptions {
+export interface ConfirmedOptions extends DryRunOptions, ShowOptions {
+  readonly yes?: boolean;
+}
+
+export interface FailoverOptions extends ConfirmedOptions {
+  readonly force?: boolean;
   readonly acceptLoss?: string;
   readonly at?: string;
 }

@@ -1,6 +1,9 @@
 /** The result of a change: its text, or the same as JSON. */
-export function renderDone(text: string, { json }: { readonly json?: boolean }): string {
-  return json === true ? renderJson({ done: true, text }) : `${text}\n`;
+export function renderDone(
+  text: string,
+  { json, dryRun }: { readonly json?: boolean; readonly dryRun?: boolean },
+): string {
+  return json === true ? renderJson({ done: dryRun !== true, text }) : `${text}\n`;
 }
 
 /** Every `--json` output: indented, ended by a newline. */

@@ -1,9 +1,11 @@
 import { isUtf8 } from 'node:buffer';
 import type { NextFunction, Request, Response } from 'express';
 import { MOST_MEMBERS } from '../../../sentinel/index.js';
+import type { PreviewedChange, ServerId } from '../../../sentinel/index.js';
 import { AppError } from '../../platform/errors.js';
 import { duration } from '../../values/quantity.js';
 import { printable } from '../../values/printable.js';
+import { resolveServer } from './resolve-server.js';
 
 /** Reads `{"order": ["10.0.0.5", ...]}`. Throws AppError E_USAGE. */
 export function readOrder(body: unknown): readonly string[] {
@@ -24,8 +26,15 @@ export function readServer(body: unknown): string {
   throw new AppError('E_USAGE', '"server" must be an address', { hint: 'Send {"server": "10.0.0.5"}.' });
 }
 
-/** Reads `{"accept_loss_bytes": 0}`; the field may be left out. Throws AppError E_USAGE. */
-export function readAcceptLossBytes(body: unknown): number {
+/** Reads `{"force": "10.0.0.6"}` or `{"accept_loss_bytes": 0}`. Throws AppError E_USAGE or E_UNKNOWN_SERVER. */
+export function readFailover(body: unknown, servers: readonly ServerId[]): PreviewedChange {
+  if (!readFields(body, null, '{}').has('force'))
+    return { kind: 'failover', acceptLossBytes: readAcceptLossBytes(body) };
+  const address = readText(body, ['force'], '{"force": "10.0.0.6"}').get('force') ?? '';
+  return { kind: 'force', server: resolveServer(address, servers) };
+}
+
+function readAcceptLossBytes(body: unknown): number {
   const bytes = readField(body, 'accept_loss_bytes', '{"accept_loss_bytes": 0}');
   if (bytes === undefined) return 0;
   if (typeof bytes === 'number' && Number.isSafeInteger(bytes) && bytes >= 0) return bytes;

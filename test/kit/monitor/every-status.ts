@@ -16,6 +16,7 @@ const PLAIN = namesOf<PlainStatus>({
   takeover: 1,
   followsAnother: 1,
   syncing: 1,
+  unknownAge: 1,
   linkDown: 1,
   historyNotKept: 1,
 });

@@ -19,6 +19,8 @@ export interface Play {
   doom: Doom | null;
   /** How many requests were made. */
   asked: number;
+  /** The servers whose data were sent to lost and found. */
+  readonly kept: string[];
   /** Where in the log this block begins. */
   readonly logStart: number;
   readonly beganAtMs: number;
@@ -89,12 +91,13 @@ function open(setup: Setup, say: Play['say'], play: { current: Play | null }): P
     prepare: (early) => setup.prepare.forEach((each) => each(early)),
     onEffect: (_monitor, effect) => {
       const { current } = play;
+      if (effect.kind === 'keepHistory') current?.kept.push(effect.server);
       if (current === null || current.doom?.(effect) !== true) return true;
       current.doom = null;
       return false;
     },
   });
-  return { world, say, doom: null, asked: 0, ...beginning(world) };
+  return { world, say, doom: null, asked: 0, kept: [], ...beginning(world) };
 }
 
 function beginning(world: World): Pick<Play, 'logStart' | 'beganAtMs'> {

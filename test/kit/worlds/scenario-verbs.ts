@@ -1,3 +1,5 @@
+import { previewOf } from '../../../sentinel/index.js';
+import type { Change, PreviewedChange } from '../../../sentinel/index.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import {
   agreedMaster,
@@ -8,6 +10,9 @@ import {
   writableServers,
 } from '../../../src/simulator/model/group-health.js';
 import { happen } from '../../../src/simulator/scenario/faults.js';
+import type { ModelServer } from '../../../src/simulator/model/model-server.js';
+import { previewText } from '../../../src/texts/preview-text.js';
+import { answerOf } from '../../../src/texts/refusals.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 import type { Doom, Play } from './scenario-stage.js';
 
@@ -77,6 +82,15 @@ export const VERBS: readonly Verb[] = [
   [/^order (\d+): ([\d ]+)$/, (play, [n, list = '']) => ask(play, Number(n), list)],
   [/^failover (\d+)$/, (play, [n]) => ask(play, Number(n), null)],
   [/^failover (\d+) accepting (\d+)$/, (play, [n, bytes]) => ask(play, Number(n), null, Number(bytes))],
+  [/^force (\d+) at (\d+)$/, (play, [m, n]) => request(play, Number(n), force(play, Number(m)))],
+  [/^preview force (\d+) at (\d+)$/, (play, [m, n]) => preview(play, Number(n), force(play, Number(m)))],
+  [/^server (\d+) restarts from its log$/, ({ world }, [n]) => restartFromLog(world.server(Number(n)))],
+  [
+    /^server (\d+) follows (\d+)$/,
+    ({ world }, [n, m]) => void world.server(Number(n)).follow(world.server(Number(m)).id),
+  ],
+  [/^kept$/, ({ kept, say }) => say(`kept: ${kept.join(', ') || 'none'}`)],
+  [/^last answer$/, ({ world, say }) => answersOf(new Map([...world.answers].slice(-1)), say)],
   [/^no failovers for (\d+)s: (\d+)$/, (play, [s, n]) => pauseFailovers(play, Number(n), Number(s) * 1000)],
   [/^failovers again: (\d+)$/, (play, [n]) => pauseFailovers(play, Number(n), null)],
   [/^add host (\d+) at (\d+)$/, (play, [m, n]) => enrol(play, 'add', { m: Number(m), n: Number(n) })],
@@ -132,6 +146,28 @@ function ask(play: Play, n: number, list: string | null, acceptLossBytes = 0): v
   const id = `request ${play.asked} at ${n}`;
   const order = (list ?? '').split(' ').map((each) => world.server(Number(each || 5)).id);
   world.request(n, id, list === null ? { kind: 'failover', acceptLossBytes } : { kind: 'order', order });
+}
+
+function force({ world }: Play, m: number): PreviewedChange {
+  return { kind: 'force', server: world.server(m).id };
+}
+
+function request(play: Play, n: number, change: Change): void {
+  play.asked += 1;
+  play.world.request(n, `request ${play.asked} at ${n}`, change);
+}
+
+function preview({ world, say }: Play, n: number, change: PreviewedChange): void {
+  const { state } = world.host(n);
+  if (state === null) throw new Error(`monitor ${n} does not run`);
+  const found = previewOf(state, change);
+  say(found.kind === 'answered' ? answerOf(found.outcome).text : previewText(found));
+}
+
+/** As Redis with an append-only file: it has data, in a history that no other server knows. */
+function restartFromLog(server: ModelServer): void {
+  server.restart('empty');
+  server.write(1);
 }
 
 function pauseFailovers(play: Play, n: number, ms: number | null): void {

@@ -11,6 +11,9 @@ import { Lab, M, S, recordOf, reportOf, tableOf, viewOf } from '../../kit/worlds
 const REFUSED: ProbeResult = { kind: 'refused' };
 const elsewhere = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
 const linkDown = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyncing: false } };
+const restarted = { position: null, upstream: { master: S(5), isLinked: false, downMs: null, isSyncing: false } };
+const gone = { views: [viewOf(S(5), { evidence: 'refused', isDown: true })] };
+const withoutMaster = () => Lab.well().pass(10).see(5, { kind: 'refused' }).meet(gone, gone);
 const syncing = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyncing: true } };
 const noTable = recordOf({ table: null, votedFor: null });
 const promoting = recordOf({ table: tableOf({ phase: 'promoting', target: S(6) }) });
@@ -101,6 +104,7 @@ describe('the status of a server', () => {
     ['not master', 5, () => told({ role: 'replica' })],
     ['follows another', 6, () => Lab.well().see(6, reportOf('replica', elsewhere))],
     ['link down', 6, () => Lab.well().see(6, reportOf('replica', linkDown))],
+    ['data of unknown age', 6, () => withoutMaster().see(6, reportOf('replica', restarted))],
     ['syncing', 6, () => Lab.well().see(6, reportOf('replica', syncing))],
   ];
   for (const [word, n, build] of rows) {

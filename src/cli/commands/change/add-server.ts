@@ -2,20 +2,25 @@ import { AppError, EXIT } from '../../../platform/errors.js';
 import { parseAddress } from '../../../endpoint/typed-address.js';
 import type { GroupDocument } from '../../../api/documents/group.js';
 import type { Io } from '../../terminal/io.js';
-import type { DryRunOptions, GroupOptions } from '../../client/options.js';
+import { renderDone } from '../../terminal/json-output.js';
+import type { DryRunOptions, GroupOptions, ShowOptions } from '../../client/options.js';
 import { orderAdvice } from './order-advice.js';
 import { askGroups, askOnlyGroup, askOrder, askOrderPreview } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 
 /** `ts add server A B C`: sets the order; its first server becomes master. */
-export async function addServer(io: Io, addresses: readonly string[], options: DryRunOptions): Promise<number> {
+export async function addServer(
+  io: Io,
+  addresses: readonly string[],
+  options: DryRunOptions & ShowOptions,
+): Promise<number> {
   for (const address of addresses) parseAddress(address);
   const ask = options.dryRun === true ? askOrderPreview : askOrder;
   try {
     const done = await askMonitors(io, options, async (client) =>
       ask(client, await askOnlyGroup(client, options.group), addresses),
     );
-    io.stdout.write(`${done}\n`);
+    io.stdout.write(renderDone(done, options));
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof AppError) || !EXPLAINED.has(error.code)) throw error;

@@ -3,14 +3,17 @@ import { askDiagnosis } from '../../client/diagnosis-questions.js';
 import { findServer } from '../../client/find-server.js';
 import { CHANGE_GOES_ON } from '../../terminal/io.js';
 import type { Io } from '../../terminal/io.js';
+import { renderDone } from '../../terminal/json-output.js';
 import type { FailoverOptions } from '../../client/options.js';
 import { askFailover, askFailoverPreview, askGroups, askOnlyGroup } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 import { addServer } from './add-server.js';
+import { forcePromotion } from './force-promotion.js';
 import { readTime, waitUntil } from './wait-until.js';
 
 /** `ts failover [ADDRESS]`: moves the master to this server, or to the best replica; now, or at a time. */
 export async function failover(io: Io, address: string | undefined, options: FailoverOptions): Promise<number> {
+  if (options.force === true) return forcePromotion(io, address, options);
   const { at, ...now } = options;
   const move = (how: FailoverOptions): Promise<number> =>
     address === undefined ? moveToBest(io, how) : moveTo(io, address, how);
@@ -32,7 +35,7 @@ async function moveToBest(io: Io, options: FailoverOptions): Promise<number> {
   const done = await askMonitors(io, options, async (client) =>
     ask(client, await askOnlyGroup(client, options.group), acceptLossBytes),
   );
-  io.stdout.write(`${done}\n`);
+  io.stdout.write(renderDone(done, options));
   return EXIT.ok;
 }
 
@@ -40,7 +43,7 @@ async function moveToBest(io: Io, options: FailoverOptions): Promise<number> {
 async function moveTo(io: Io, address: string, options: FailoverOptions): Promise<number> {
   if (options.acceptLoss !== undefined) {
     throw new AppError('E_USAGE', '--accept-loss cannot be used with an address', {
-      hint: 'A move to a chosen server loses nothing. Leave the address out to replace a lost master.',
+      hint: `A switchover loses nothing. To replace a lost master with this server: ts failover ${address} --force`,
     });
   }
   const order = await askMonitors(io, options, async (client) => {

@@ -1,0 +1,29 @@
+import { AppError } from '../../platform/errors.js';
+import type { ErrorCode } from '../../platform/errors.js';
+import { pause, systemTimers } from '../../platform/timers.js';
+import { printable } from '../../values/printable.js';
+import type { Io } from '../terminal/io.js';
+
+/** Which refusals are tried again, and for how long. */
+export interface Patience {
+  /** The refusals that may pass. */
+  readonly codes: readonly ErrorCode[];
+  readonly limitMs: number;
+}
+
+const RETRY_MS = 500;
+
+/** Repeats a request that is safe to repeat, and prints each new reason. After the limit it throws the last refusal. */
+export async function retry<T>(io: Io, { codes, limitMs }: Patience, ask: () => Promise<T>): Promise<T> {
+  const timers = io.timers ?? systemTimers;
+  const untilMs = timers.nowMs() + limitMs;
+  for (let told = ''; ; await pause(timers, RETRY_MS)) {
+    try {
+      return await ask();
+    } catch (error) {
+      if (!(error instanceof AppError) || !codes.includes(error.code) || timers.nowMs() >= untilMs) throw error;
+      if (error.message !== told) io.stderr.write(`retrying: ${printable(error.message.replace(/\s+/g, ' '))}\n`);
+      told = error.message;
+    }
+  }
+}
