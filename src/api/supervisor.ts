@@ -75,12 +75,19 @@ export interface HostControl {
   /** What a restart would do to each group now. */
   check(): HostDocument;
   /** Tells all groups that this host is drained, or is not any more. Resolves when that is on disk. */
-  mark(isDrained: boolean): Promise<void>;
+  mark(isDrained: boolean, claim: DrainClaim): Promise<void>;
   /** Moves what this host leads in the group to other hosts. */
-  drain(group: string): Promise<Answer>;
-  undrain(group: string): Promise<Answer>;
+  drain(group: string, claim: DrainClaim): Promise<Answer>;
+  undrain(group: string, claim: DrainClaim): Promise<Answer>;
   /** Lets a cluster spread its leaders over its nodes. */
   rebalance(group: string): Promise<Answer>;
+}
+
+/** Who asks. While another owner has drained the host, a request without force rejects with AppError E_NOT_OWNER. */
+export interface DrainClaim {
+  readonly owner: string;
+  readonly reason: string;
+  readonly isForced: boolean;
 }
 
 export type CrashPoint = 'crash-after-election' | 'crash-after-promotion';

@@ -87,7 +87,7 @@ export const CHANGE_COMMANDS = [
     argument: '<host>',
     summary: 'move all that a host leads, before its restart',
     example: 'ts drain 10.0.0.5',
-    options: ['check', 'json'],
+    options: ['check', 'owner', 'reason', 'json'],
     isChange: true,
   },
   {
@@ -95,7 +95,7 @@ export const CHANGE_COMMANDS = [
     argument: '<host>',
     summary: 'let a drained host lead again',
     example: 'ts undrain 10.0.0.5',
-    options: [],
+    options: ['owner', 'force'],
     isChange: true,
   },
   {
@@ -103,7 +103,7 @@ export const CHANGE_COMMANDS = [
     argument: '<command...>',
     summary: 'host by host: drain, run a command, undrain',
     example: 'ts rolling -- ssh {host} apt-get -y upgrade',
-    options: ['wait', 'dry-run'],
+    options: ['wait', 'resume', 'dry-run'],
     isChange: true,
   },
   {

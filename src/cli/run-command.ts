@@ -6,6 +6,7 @@ import type { Io } from './terminal/io.js';
 import type {
   CheckOptions,
   DrainOptions,
+  RollingOptions,
   RunOptions,
   FailoverOptions,
   PauseOptions,
@@ -34,6 +35,7 @@ export interface Invocation {
     PrintOptions &
     CheckOptions &
     DrainOptions &
+    RollingOptions &
     RunOptions &
     ShowServerOptions &
     WatchOptions &

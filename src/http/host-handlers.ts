@@ -3,7 +3,7 @@ import type { DoneDocument } from '../api/documents/done.js';
 import type { Supervisor } from '../api/supervisor.js';
 import { createSharedAnswers } from '../clients/shared-answers.js';
 import { doneText, findGroup } from './group-handlers.js';
-import { readNothing } from './requests/request-body.js';
+import { readDrainClaim, readNothing } from './requests/request-body.js';
 
 /** The handlers with which a host is drained. */
 export interface HostHandlers {
@@ -23,15 +23,15 @@ export function createHostHandlers({ supervisor, nowMs }: HostHandlersOptions): 
   return {
     show: async (_request, response) => void response.json(await checks.get('')),
     mark: (isDrained) => async (request, response) => {
-      readNothing(request.body);
-      await supervisor.host.mark(isDrained);
+      await supervisor.host.mark(isDrained, readDrainClaim(request.body));
       const text = isDrained ? 'This host is marked as drained.' : 'This host is not drained any more.';
       response.json({ done: true, text } satisfies DoneDocument);
     },
     inGroup: (verb) => async (request, response) => {
       const { group } = findGroup(supervisor, request);
-      readNothing(request.body);
-      response.json({ done: true, text: doneText(await supervisor.host[verb](group)) } satisfies DoneDocument);
+      if (verb === 'rebalance') readNothing(request.body);
+      const answer = await supervisor.host[verb](group, readDrainClaim(request.body));
+      response.json({ done: true, text: doneText(answer) } satisfies DoneDocument);
     },
   };
 }

@@ -28,6 +28,7 @@ export const ERROR_CODES = [
   'E_NOT_MEMBER',
   'E_ONLY_WATCHED',
   'E_NOT_STEERED',
+  'E_NOT_OWNER',
   'E_UNSAFE',
   'E_WENT_BACK',
   'E_TIMEOUT',

@@ -49,6 +49,7 @@ const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_NOT_MEMBER: 421,
   E_NOT_STEERED: 409,
   E_UNSAFE: 409,
+  E_NOT_OWNER: 409,
   E_WENT_BACK: 409,
   E_NO_QUORUM: 503,
   E_NO_MASTER: 503,

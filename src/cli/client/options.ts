@@ -86,6 +86,13 @@ export interface FailoverOptions extends ConfirmedOptions {
 
 export interface DrainOptions extends ShowOptions {
   readonly check?: boolean;
+  readonly owner?: string;
+  readonly reason?: string;
+  readonly force?: boolean;
+}
+
+export interface RollingOptions extends ReplaceOptions, DryRunOptions {
+  readonly resume?: string;
 }
 
 export interface RunOptions extends GroupOptions {

@@ -10,7 +10,7 @@ export interface Io {
   /** Where this host's configuration is looked for; default /etc/quorate/quorate.yaml. */
   readonly configFile?: string;
   readonly timers?: Timers;
-  /** Sets the text to print if the user interrupts the program from now on; called once at most. */
+  /** Sets the text to print if a signal ends the program from now on. */
   readonly setLastWords?: (text: string) => void;
   /** Calls back on SIGTERM, SIGINT and SIGHUP, which do not end the program any more then. */
   readonly onStop?: (stop: () => void) => void;

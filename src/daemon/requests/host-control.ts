@@ -1,19 +1,15 @@
-import { existsSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Change, GroupPicture, Input, Preview, PreviewedChange } from '../../../sentinel/index.js';
+import type { Change, GroupPicture, Input, Preview, PreviewedChange, ServerId } from '../../../sentinel/index.js';
 import { ledObstacle, ownServers, serversObstacle } from '../../api/documents/forecast/host.js';
 import type { HostDocument, HostGroupDocument } from '../../api/documents/forecast/host.js';
-import type { HostControl } from '../../api/supervisor.js';
+import type { DrainClaim, HostControl } from '../../api/supervisor.js';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import type { Steering } from '../../engines/contract/engine.js';
 import { engineOf } from '../../engines/registry.js';
-import { createDurableFile } from '../../platform/files/durable-file.js';
-import { nodeFileSystem } from '../../platform/files/file-system.js';
-import { oneByOne } from '../../platform/one-by-one.js';
 import { answerOf } from '../../texts/refusals.js';
 import type { Answer } from '../../texts/refusals.js';
 import { isServing } from '../../api/documents/group-state.js';
+import { DrainRecord } from './drain-record.js';
 
 /** What is needed of a group that runs. */
 export interface ControlledGroup {
@@ -36,20 +32,18 @@ const MOVE = { kind: 'failover', acceptLossBytes: 0 } as const;
 /** Carries out what operators ask for: by the core where the monitors lead, and by the cluster's own means elsewhere. */
 export class HostSteering implements HostControl {
   readonly #options: HostSteeringOptions;
-  readonly #file: string;
-  readonly #inOrder = oneByOne();
+  readonly #record: DrainRecord;
   readonly #busy = new Set<string>();
-  #isDrained: boolean;
 
   constructor(options: HostSteeringOptions) {
     this.#options = options;
-    this.#file = join(dirname(options.config.stateFile), 'drained');
-    this.#isDrained = existsSync(this.#file);
+    this.#record = new DrainRecord(join(dirname(options.config.stateFile), 'drained'));
   }
 
   /** For groups that have just been started. */
   tellGroups(): void {
-    for (const group of this.#options.groups.values()) group.feed({ kind: 'drained', isDrained: this.#isDrained });
+    const isDrained = this.#record.drain !== null;
+    for (const group of this.#options.groups.values()) group.feed({ kind: 'drained', isDrained });
   }
 
   request(name: string, change: Change): Promise<Answer> {
@@ -63,31 +57,41 @@ export class HostSteering implements HostControl {
     const { config } = this.#options;
     const groups = config.groups.map((group) => this.#judge(group));
     const is_safe = groups.every(({ leads, obstacle }) => !leads && obstacle === null);
-    return { monitor: config.monitor, is_drained: this.#isDrained, is_safe, groups };
+    const { drain } = this.#record;
+    return { monitor: config.monitor, is_drained: drain !== null, drain, is_safe, groups };
   }
 
-  mark(isDrained: boolean): Promise<void> {
-    return this.#inOrder(async () => {
-      const file = createDurableFile({ fs: nodeFileSystem, file: this.#file });
-      await (isDrained ? file.prepare().then(() => file.replace('')) : rm(this.#file, { force: true }));
-      this.#isDrained = isDrained;
-      this.tellGroups();
-    });
+  async mark(isDrained: boolean, claim: DrainClaim): Promise<void> {
+    await (isDrained ? this.#record.begin(claim) : this.#record.end(claim));
+    this.tellGroups();
   }
 
-  drain(name: string): Promise<Answer> {
+  async drain(name: string, claim: DrainClaim): Promise<Answer> {
+    this.#record.requireOwner(claim);
     const { leads = false, obstacle = null } = this.check().groups.find(({ group }) => group === name) ?? {};
-    if (obstacle !== null) return Promise.resolve({ isDone: false, code: 'E_UNSAFE', text: obstacle });
+    if (obstacle !== null) return { isDone: false, code: 'E_UNSAFE', text: obstacle };
     const group = this.#options.groups.get(name);
     // A member that leads nothing now could be elected at any moment.
     if (group?.steering !== undefined) return this.#steerOwn(name, 'drain');
     const isManual = this.#options.config.groups.some((each) => each.name === name && each.rejoin === 'manual');
-    const change = (isManual && group !== undefined ? ownLast(group.picture()) : null) ?? (leads ? MOVE : null);
-    return change === null ? Promise.resolve({ isDone: true, text: NOTHING }) : this.#options.askCore(name, change);
+    const picture = isManual ? group?.picture() : undefined;
+    const order = picture === undefined ? null : ownLast(picture);
+    if (picture === undefined || order === null) {
+      return leads ? this.#options.askCore(name, MOVE) : { isDone: true, text: NOTHING };
+    }
+    await this.#record.noteReorder({ group: name, before: [...picture.order], during: order });
+    return this.#options.askCore(name, { kind: 'order', order });
   }
 
-  undrain(name: string): Promise<Answer> {
-    return this.#steerOwn(name, 'undrain');
+  async undrain(name: string, claim: DrainClaim): Promise<Answer> {
+    this.#record.requireOwner(claim);
+    const reorder = this.#record.reorderOf(name);
+    if (reorder === null) return this.#steerOwn(name, 'undrain');
+    const order = this.#options.groups.get(name)?.picture().order;
+    if (order === undefined) return { isDone: false, code: 'E_BUSY', text: STARTING };
+    // An order that an operator has set since then stays.
+    if (order.join() !== reorder.during.join()) return { isDone: true, text: NOTHING };
+    return this.#options.askCore(name, { kind: 'order', order: reorder.before });
   }
 
   rebalance(name: string): Promise<Answer> {
@@ -103,7 +107,7 @@ export class HostSteering implements HostControl {
   #judge(config: GroupConfig): HostGroupDocument {
     const named = { group: config.name, engine: config.engine };
     const group = this.#options.groups.get(config.name);
-    if (group === undefined) return { ...named, leads: false, obstacle: 'the monitor is still starting' };
+    if (group === undefined) return { ...named, leads: false, obstacle: STARTING };
     const picture = group.picture();
     const own = ownServers(picture).map(({ server }) => server);
     const isMaster = own.some((server) => server === picture.master);
@@ -148,6 +152,7 @@ export class HostSteering implements HostControl {
 }
 
 const NOTHING = 'Nothing to do.';
+const STARTING = 'the monitor is still starting';
 
 /** The master, and the replicas without which it refuses writes. */
 function leastServers(
@@ -162,12 +167,12 @@ function leastServers(
 }
 
 /** As the first of the order it would count as failed after its restart. */
-function ownLast(picture: GroupPicture): Change | null {
+function ownLast(picture: GroupPicture): ServerId[] | null {
   const { order, master, servers } = picture;
   const own = ownServers(picture).find(({ server }) => server === order[0])?.server;
   const isWell = (server: string): boolean => servers.some((each) => each.server === server && isServing(each));
   const rank = (server: string): number => (server === own ? 3 : server === master ? 0 : isWell(server) ? 1 : 2);
-  return own === undefined ? null : { kind: 'order', order: order.toSorted((a, b) => rank(a) - rank(b)) };
+  return own === undefined ? null : order.toSorted((a, b) => rank(a) - rank(b));
 }
 
 function whyNoMove(group: ControlledGroup): string | null {

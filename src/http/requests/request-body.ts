@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import type { NextFunction, Request, Response } from 'express';
 import { MOST_MEMBERS } from '../../../sentinel/index.js';
 import type { PreviewedChange, ServerId } from '../../../sentinel/index.js';
+import type { DrainClaim } from '../../api/supervisor.js';
 import { AppError } from '../../platform/errors.js';
 import { duration } from '../../values/quantity.js';
 import { printable } from '../../values/printable.js';
@@ -61,6 +62,21 @@ const PAUSE_SAMPLE = '{"for": "30m", "reason": "new disks"}';
 const pauseLength = duration('1m', '7d');
 /** In characters. */
 const LONGEST_REASON = 256;
+
+/** Reads `{"owner": "alice", "reason": "new kernel", "force": true}`; each may be left out. Throws AppError E_USAGE. */
+export function readDrainClaim(body: unknown): DrainClaim {
+  const sample = '{"owner": "alice", "reason": "new kernel"}';
+  const given = Object.fromEntries(readFields(body, ['owner', 'reason', 'force'], sample));
+  const { owner = 'api', reason = '', force = false } = given;
+  const isLine = (text: unknown, longest: number): text is string =>
+    typeof text === 'string' && text === printable(text) && text.length <= longest;
+  if (isLine(owner, 128) && owner !== '' && isLine(reason, 4096) && typeof force === 'boolean') {
+    return { owner, reason, isForced: force };
+  }
+  throw new AppError('E_USAGE', '"owner" and "reason" must be one line each, and "force" true or false', {
+    hint: `Send ${sample}.`,
+  });
+}
 
 /** Reads texts by these names; each may be left out. Throws AppError E_USAGE. */
 export function readText(body: unknown, names: readonly string[], sample: string): ReadonlyMap<string, string> {

@@ -71,6 +71,9 @@ describe('web servers that all work, beside an application group,', () => {
     expect(refused.code).to.equal(1);
     await fleet.order(other, 'failover', '--group', 'jobs');
     expect(await fleet.masterOf('jobs', other)).to.not.equal(host);
+    for (const verb of ['drain', 'undrain']) {
+      expect((await fleet.ts(other, verb, address, '--owner', 'bob')).said).to.match(/drained by .*E_NOT_OWNER/);
+    }
     await fleet.order(other, 'undrain', address);
   });
 
@@ -88,5 +91,9 @@ describe('web servers that all work, beside an application group,', () => {
     expect(failed.said)
       .to.match(/has failed: it has ended with 1[^]*is still drained/)
       .and.not.include('Host 2');
+    const [, left = '', stuck = ''] = /--resume (([\d.]+)[\d.,]*\d)/.exec(failed.said) ?? [];
+    expect((await fleet.ts(1, 'undrain', stuck)).said).to.include('E_NOT_OWNER');
+    expect((await fleet.ts(1, 'rolling', '--', 'true')).said).to.include(`--resume ${left}`);
+    expect(await fleet.order(1, 'rolling', '--resume', stuck, '--', 'true')).to.include(`${stuck} is back in service`);
   });
 });

@@ -71,14 +71,17 @@ describe('the profile of a master, a slave and an arbitrator', () => {
     expect((await work.after(token)).host).to.equal(fleet.address(1));
   });
 
-  it('does not take the restart of a drained host for a failure', async () => {
+  it('does not take the restart of a drained host for a failure, and gives it its role back', async () => {
     const { master } = await start([1, 2, 3]);
     await fleet.order(3, 'failover');
     await fleet.order(3, 'drain', fleet.address(1));
+    await fleet.monitors.get(1)?.stop(3000);
+    await fleet.monitors.get(1)?.restart();
     await master.stop(3000);
     await master.restart();
+    await fleet.shows(1, GROUP, /\.5 slave \.6 - ACTIVE/);
     await fleet.order(3, 'undrain', fleet.address(1));
-    expect(await fleet.settle(GROUP)).to.equal(2);
+    expect(await fleet.settle(GROUP)).to.equal(1);
   });
 
   it('lets the slave of two hosts without an arbitrator stay INACTIVE', async () => {

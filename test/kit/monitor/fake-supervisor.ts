@@ -53,7 +53,7 @@ export function createFakeSupervisor(
       return fake.answer;
     },
     host: {
-      check: () => ({ monitor: fake.monitor, is_drained: false, is_safe: true, groups: [] }),
+      check: () => ({ monitor: fake.monitor, is_drained: false, drain: null, is_safe: true, groups: [] }),
       mark: async () => undefined,
       drain: async () => fake.answer,
       undrain: async () => fake.answer,

@@ -6,9 +6,21 @@ import { isDrained, isServing } from '../group-state.js';
 export interface HostDocument {
   readonly monitor: string;
   readonly is_drained: boolean;
+  readonly drain: DrainDocument | null;
   /** The host leads nothing, and every group can do without it. */
   readonly is_safe: boolean;
   readonly groups: readonly HostGroupDocument[];
+}
+
+/** Who has drained a host. */
+export interface DrainDocument {
+  /** Tells this drain from earlier and later ones of the same owner. */
+  readonly id: string;
+  readonly owner: string;
+  /** In the words of the owner; may be empty. */
+  readonly reason: string;
+  /** ISO 8601. */
+  readonly since: string;
 }
 
 /** What a restart would do to one group. */

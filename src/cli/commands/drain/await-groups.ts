@@ -1,4 +1,6 @@
+import type { FactDocument } from '../../../api/documents/fact.js';
 import type { GroupDocument } from '../../../api/documents/group.js';
+import { splitAddress } from '../../../endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../values/printable.js';
@@ -15,9 +17,17 @@ export function readWaitMs({ wait = '600' }: ReplaceOptions): number {
   });
 }
 
-/** What is not well in the group, in few words; null if all is. */
-export function troubleOf({ group, state, servers, notes }: GroupDocument): string | null {
-  if (state === 'ok') return null;
+/** What is not well in the group, in few words; null if all is. `drained`: a host whose drain does not count. */
+export function troubleOf(document: GroupDocument, drained: string | null): string | null {
+  const { group, state, phase, servers } = document;
+  // A receiver of notifications that is down endangers no service.
+  const isHarmless = ({ kind, monitor }: FactDocument): boolean =>
+    kind === 'channel-failing' || (kind === 'host-drained' && splitAddress(String(monitor)).host === drained);
+  const notes = document.notes.filter((note) => !isHarmless(note));
+  const isOnlyNoted = state === 'degraded' && phase === 'stable' && notes.length === 0;
+  const isWhole =
+    servers.every(({ status }) => status.kind === 'ok') && document.monitors.every((each) => each.is_live);
+  if (state === 'ok' || (isOnlyNoted && isWhole)) return null;
   const ill = servers.filter(({ is_ok }) => !is_ok).map(({ server, status }) => `${server} ${status.text}`);
   return `${group}: ${ill.length > 0 ? ill.join(', ') : (notes[0]?.text ?? state)}`;
 }

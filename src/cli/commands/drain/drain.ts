@@ -1,14 +1,17 @@
-import type { HostDocument, HostGroupDocument } from '../../../api/documents/forecast/host.js';
+import type { DrainDocument, HostDocument, HostGroupDocument } from '../../../api/documents/forecast/host.js';
 import { joinAddress } from '../../../endpoint/host-port.js';
 import { parseAddress } from '../../../endpoint/typed-address.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
+import { drainText } from '../../../texts/drain-text.js';
 import { printable } from '../../../values/printable.js';
 import { changeAnswer } from '../../client/answer-shapes.js';
 import { parseMonitorAddress } from '../../client/monitor-address.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import type { DrainOptions } from '../../client/options.js';
+import { operatorName } from '../../client/operator.js';
 import { groupPath } from '../../client/questions.js';
+import { retry } from '../../client/retry.js';
 import { askMonitors, listMonitors } from '../../client/session.js';
 import type { CommonOptions } from '../../client/session.js';
 import { fields, flag, list, nullable, text } from '../../client/shape.js';
@@ -18,47 +21,101 @@ import { renderJson } from '../../terminal/json-output.js';
 const hostAnswer = fields<HostDocument>({
   monitor: text,
   is_drained: flag,
+  drain: nullable(fields<DrainDocument>({ id: text, owner: text, reason: text, since: text })),
   is_safe: flag,
   groups: list(fields<HostGroupDocument>({ group: text, engine: text, leads: flag, obstacle: nullable(text) })),
 });
 
-/** A group may need a moment to get over a late answer, or over a move, in ms. */
-const PATIENCE_MS = { before: 2000, after: 30_000 };
+/** The refusals that a late answer or a change in progress can cause. */
+export const PASSING = [
+  'E_BUSY',
+  'E_TIMEOUT',
+  'E_WENT_BACK',
+  'E_UNSAFE',
+  'E_NOT_ELIGIBLE',
+  'E_NO_REPLICA',
+  'E_NO_QUORUM',
+] as const;
+
+/** How long a group gets to recover from a late answer before the drain, and from a step of it, in ms. */
+const PATIENCE_MS = { before: 2000, step: 10_000, after: 30_000 };
+
+/** A host that is drained or undrained, and by whom. */
+export interface Draining {
+  readonly host: string;
+  readonly claim: { readonly owner: string; readonly reason: string; readonly force: boolean };
+  readonly say: (line: string) => void;
+}
 
 /** `ts drain HOST`: moves everything that the host leads, if every group can do without it. */
 export async function drain(io: Io, host: string, options: DrainOptions): Promise<number> {
-  const say = (line: string): void =>
-    void (options.json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
-  const found = await askHost(io, host, options, async (client) => {
-    if (options.check === true) return checkHost(client);
-    const before = await awaitHost(io, client, PATIENCE_MS.before, hasNoObstacle);
-    if (!hasNoObstacle(before)) return before;
-    await moveAll(io, client, { host, groups: before.groups, say });
-    return awaitHost(io, client, PATIENCE_MS.after, ({ is_safe }) => is_safe);
-  });
+  const draining = drainingOf(io, host, options);
+  const found = await askHost(io, host, options, (client) =>
+    options.check === true ? checkHost(client) : drainHost(io, client, draining),
+  );
   if (options.json === true) io.stdout.write(renderJson(found));
-  else for (const line of verdictOf(host, found)) say(line);
+  else for (const line of verdictOf(host, found)) draining.say(line);
   return found.is_safe ? EXIT.ok : EXIT.failed;
 }
 
-/** `ts undrain HOST`: lets the host take part as before. No master moves back. */
-export async function undrain(io: Io, host: string, options: CommonOptions): Promise<number> {
-  await askHost(io, host, options, async (client) => {
-    await post(client, '/api/v1/host/undrain');
-    const failures: string[] = [];
-    for (const { group } of (await checkHost(client)).groups) {
-      const done = await post(client, `${groupPath(group)}/undrain`).catch((error: unknown) => {
-        if (!(error instanceof AppError)) throw error;
-        failures.push(error.message);
-        return null;
-      });
-      if (done?.startsWith('Nothing') === false) io.stdout.write(`${printable(`${group}: ${done}`)}\n`);
-    }
-    const hint = `${host} is not marked as drained any more. Repair that, and run ts undrain ${host} again.`;
-    if (failures.length > 0) throw new AppError('E_NOT_STEERED', failures.join('; '), { hint });
-  });
-  io.stdout.write(`${host} is back in service.\n`);
+/** `ts undrain HOST`: lets the host take part as before. The host stays drained if a group cannot take it back. */
+export async function undrain(io: Io, host: string, options: DrainOptions): Promise<number> {
+  const draining = drainingOf(io, host, options);
+  await askHost(io, host, options, (client) => undrainHost(io, client, draining));
+  draining.say(`${host} is back in service.`);
   return EXIT.ok;
+}
+
+function drainingOf(io: Io, host: string, { owner, reason = '', force = false, json }: DrainOptions): Draining {
+  const say = (line: string): void => void (json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
+  return { host, claim: { owner: owner ?? operatorName(io.env), reason, force }, say };
+}
+
+/** If the host does not become safe to restart, a drain that began here is undone. */
+export async function drainHost(io: Io, client: MonitorClient, draining: Draining): Promise<HostDocument> {
+  const before = await awaitHost(io, client, PATIENCE_MS.before, hasNoObstacle);
+  if (!hasNoObstacle(before)) return before;
+  const { host, claim, say } = draining;
+  await post(client, '/api/v1/host/drain', claim);
+  const owned = { ...draining, claim: { ...claim, force: false } };
+  const undo = async (): Promise<boolean> => {
+    if (before.is_drained) return false;
+    say(`Undoing the drain of ${host}.`);
+    await undrainHost(io, client, owned);
+    return true;
+  };
+  const found = await moveAll(io, client, owned, before.groups).catch(async (error: unknown) => {
+    await undo();
+    throw error;
+  });
+  if (found.is_safe || !(await undo())) return found;
+  return { ...found, is_drained: false, drain: null };
+}
+
+async function undrainHost(io: Io, client: MonitorClient, draining: Draining): Promise<void> {
+  const { host, claim, say } = draining;
+  await undrainGroups(io, client, draining).catch((cause: unknown) => {
+    if (!(cause instanceof AppError) || cause.code !== 'E_NOT_STEERED') throw cause;
+    if (claim.force) return say(`warning: ${cause.message}`);
+    const hint = `${host} is still drained. Fix that and run ts undrain ${host} again, or skip these steps with --force.`;
+    throw new AppError(cause.code, cause.message, { hint, cause });
+  });
+  await post(client, '/api/v1/host/undrain', claim);
+}
+
+/** Undoes what the drain did in each group, and leaves the mark. Rejects with AppError E_NOT_STEERED if a group refuses. */
+export async function undrainGroups(io: Io, client: MonitorClient, { claim, say }: Draining): Promise<void> {
+  const failures: string[] = [];
+  for (const { group } of (await checkHost(client)).groups) {
+    const done = await postInGroup(io, client, `${groupPath(group)}/undrain`, claim).catch((error: unknown) => {
+      if (!(error instanceof AppError) || ['E_NOT_OWNER', 'E_UNAUTHORIZED', 'E_USAGE'].includes(error.code))
+        throw error;
+      failures.push(error.message);
+      return null;
+    });
+    if (done?.startsWith('Nothing') === false) say(`${group}: ${done}`);
+  }
+  if (failures.length > 0) throw new AppError('E_NOT_STEERED', failures.join('; '));
 }
 
 /** Asks the monitor of that host, at the HTTP port of the monitors that `ts` knows. */
@@ -82,31 +139,33 @@ export function checkHost(client: MonitorClient): Promise<HostDocument> {
   return client.get('/api/v1/host', hostAnswer);
 }
 
-/** Asks for a change that has no fields. @returns what was done, in words */
-export async function post(client: MonitorClient, path: string): Promise<string> {
-  return (await client.change('POST', path, { body: {}, read: changeAnswer })).text;
+/** Asks for a change. @returns what was done, in words */
+export async function post(client: MonitorClient, path: string, body: object = {}): Promise<string> {
+  return (await client.change('POST', path, { body, read: changeAnswer })).text;
 }
 
-interface Moving {
-  readonly host: string;
-  readonly groups: readonly HostGroupDocument[];
-  readonly say: (line: string) => void;
+function postInGroup(io: Io, client: MonitorClient, path: string, claim: Draining['claim']): Promise<string> {
+  return retry(io, { codes: PASSING, limitMs: PATIENCE_MS.step }, () => post(client, path, claim));
 }
 
-async function moveAll(io: Io, client: MonitorClient, { host, groups, say }: Moving): Promise<void> {
+async function moveAll(
+  io: Io,
+  client: MonitorClient,
+  { host, claim, say }: Draining,
+  groups: readonly HostGroupDocument[],
+): Promise<HostDocument> {
   const timers = io.timers ?? systemTimers;
-  await post(client, '/api/v1/host/drain');
   for (const [place, { group, engine, leads }] of groups.entries()) {
     const [step, beganAtMs] = [`[${place + 1}/${groups.length}] ${group} (${engine})`, timers.nowMs()];
     if (leads) say(`${step}: moving ...`);
-    await awaitHost(io, client, PATIENCE_MS.before, (found) => found.groups[place]?.obstacle === null);
-    const done = await post(client, `${groupPath(group)}/drain`).catch((cause: unknown) => {
+    const done = await postInGroup(io, client, `${groupPath(group)}/drain`, claim).catch((cause: unknown) => {
       if (!(cause instanceof AppError)) throw cause;
-      const hint = `${host} is NOT safe to restart. Run ts drain ${host} again, or give up: ts undrain ${host}.`;
+      const hint = `${host} is NOT safe to restart. Fix that, and run ts drain ${host} again.`;
       throw new AppError(cause.code, `${group} is not drained: ${cause.message}`, { hint, cause });
     });
     say(`${step}: ${done}${leads ? ` (${Math.round(timers.nowMs() - beganAtMs)} ms)` : ''}`);
   }
+  return awaitHost(io, client, PATIENCE_MS.after, ({ is_safe }) => is_safe);
 }
 
 /** @returns the last answer, also if it is not as wanted */
@@ -128,12 +187,15 @@ function hasNoObstacle({ groups }: HostDocument): boolean {
   return groups.every(({ obstacle }) => obstacle === null);
 }
 
-function verdictOf(host: string, found: HostDocument): readonly string[] {
-  if (found.is_safe) return [`${host} is safe to restart.${found.is_drained ? ` After that: ts undrain ${host}` : ''}`];
+/** Whether the host is safe to restart, and why not. */
+export function verdictOf(host: string, found: HostDocument): readonly string[] {
+  const owner = found.drain === null ? [] : [`${host} is ${drainText(found.drain)}.`];
+  if (found.is_safe)
+    return [...owner, `${host} is safe to restart.${found.is_drained ? ` After that: ts undrain ${host}` : ''}`];
   const lines = found.groups.flatMap(({ group, leads, obstacle }) => {
     if (obstacle !== null) return `${group} cannot do without it: ${obstacle}.`;
     return leads ? `${group} is led or served from there.` : [];
   });
   const advice = hasNoObstacle(found) ? `Run ts drain ${host} first.` : 'ts show server says what to repair first.';
-  return [...lines, `${host} is NOT safe to restart. ${advice}`];
+  return [...owner, ...lines, `${host} is NOT safe to restart. ${advice}`];
 }

@@ -1,0 +1,103 @@
+import { randomBytes } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import * as z from 'zod/mini';
+import type { DrainDocument } from '../../api/documents/forecast/host.js';
+import type { DrainClaim } from '../../api/supervisor.js';
+import { AppError } from '../../platform/errors.js';
+import { createDurableFile } from '../../platform/files/durable-file.js';
+import { nodeFileSystem } from '../../platform/files/file-system.js';
+import { oneByOne } from '../../platform/one-by-one.js';
+import { listShape, serverShape } from '../../store/core-values.js';
+import { drainText } from '../../texts/drain-text.js';
+
+const reorderShape = z.object({ group: z.string(), before: listShape(serverShape), during: listShape(serverShape) });
+
+const recordShape = z.object({
+  drain: z.object({ id: z.string(), owner: z.string(), reason: z.string(), since: z.string() }),
+  reorders: z.array(reorderShape),
+});
+
+/** The operator's order of a group, and the one that takes its place for the time of the drain. */
+export type Reorder = z.output<typeof reorderShape>;
+
+type Stored = z.output<typeof recordShape>;
+
+/** Who has drained this host, and what must be undone afterwards. It is on disk before it counts. */
+export class DrainRecord {
+  readonly #file: string;
+  readonly #inOrder = oneByOne();
+  #stored: Stored | null;
+
+  constructor(file: string) {
+    this.#file = file;
+    this.#stored = existsSync(file) ? read(file) : null;
+  }
+
+  /** Null while the host is in service. */
+  get drain(): DrainDocument | null {
+    return this.#stored?.drain ?? null;
+  }
+
+  /** Throws AppError E_NOT_OWNER. */
+  requireOwner({ owner, isForced }: DrainClaim): void {
+    const { drain } = this;
+    if (drain === null || drain.owner === owner || isForced) return;
+    throw new AppError('E_NOT_OWNER', `the host is ${drainText(drain)}`, {
+      hint: 'Only its owner ends a drain. If the work there has ended, run ts undrain with --force.',
+    });
+  }
+
+  /** Changes nothing if this owner has drained the host already. A new owner inherits what must be undone. */
+  begin(claim: DrainClaim): Promise<void> {
+    return this.#inOrder(async () => {
+      this.requireOwner(claim);
+      const { owner, reason } = claim;
+      if (this.drain?.owner === owner) return;
+      const drain = { id: randomBytes(4).toString('hex'), owner, reason, since: new Date().toISOString() };
+      await this.#store({ drain, reorders: this.#stored?.reorders ?? [] });
+    });
+  }
+
+  end(claim: DrainClaim): Promise<void> {
+    return this.#inOrder(async () => {
+      this.requireOwner(claim);
+      await rm(this.#file, { force: true });
+      if (this.#stored !== null) await nodeFileSystem.syncDirectory(dirname(this.#file));
+      this.#stored = null;
+    });
+  }
+
+  reorderOf(group: string): Reorder | null {
+    return this.#stored?.reorders.find((each) => each.group === group) ?? null;
+  }
+
+  /** Rejects with AppError E_UNSAFE without a drain: nobody would undo the change. */
+  noteReorder(reorder: Reorder): Promise<void> {
+    return this.#inOrder(async () => {
+      if (this.#stored === null) throw new AppError('E_UNSAFE', 'mark the host as drained first');
+      const others = this.#stored.reorders.filter(({ group }) => group !== reorder.group);
+      await this.#store({ ...this.#stored, reorders: [...others, reorder] });
+    });
+  }
+
+  async #store(stored: Stored): Promise<void> {
+    const file = createDurableFile({ fs: nodeFileSystem, file: this.#file });
+    await file.prepare();
+    await file.replace(JSON.stringify(stored));
+    this.#stored = stored;
+  }
+}
+
+/** A damaged file still means that the host is drained. */
+function read(file: string): Stored {
+  try {
+    return recordShape.parse(JSON.parse(readFileSync(file, 'utf8')));
+  } catch {
+    return {
+      drain: { id: '?', owner: 'an unknown owner', reason: `${file} cannot be read`, since: '?' },
+      reorders: [],
+    };
+  }
+}
