@@ -98,6 +98,7 @@ export function create(config: CoreConfig, start: Start): State {
     waitingCandidates: new Map(),
     connections: { table: null, isStale: true, wanted: new Map() },
     requests: new Map(),
+    reset: null,
     corrections: new Map(),
     asked: newAskedActions(),
     lostHistories: new Map(),

@@ -66,6 +66,12 @@ export function startWrite(state: State, table: Table): Write {
   return write;
 }
 
+/** Stores a table that no majority has agreed to, and tells it to the peers. Only a reset does that. */
+export function impose(state: State, table: Table): void {
+  adopt(state, table, null, { promised: table.epoch, votedFor: state.config.self });
+  sendAll(state, { kind: 'table', table });
+}
+
 /** Sends the write again to every peer that has not confirmed it. */
 export function resendWrite(state: State, write: Write): void {
   write.sentAtMs = state.now;

@@ -232,6 +232,8 @@ export function taskFor(state: State, change: Change, request: string): Task | n
       return pauseTask(state, change.pause, request);
     case 'failover':
       return moveTask(state, change.acceptLossBytes, request);
+    case 'reset':
+      return null;
     case 'force': {
       // No lease is promised under a table in the phase `promoting`.
       const isFree = canReplace(state) || state.record.table?.phase === 'promoting';

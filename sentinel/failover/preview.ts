@@ -5,10 +5,11 @@ import { isAnswering } from '../detection/successor.js';
 import { isHistoryKept } from '../repair/keep-history.js';
 import { serversOf } from '../members/members.js';
 import { catchUpMs } from '../members/pace.js';
-import type { ServerId } from '../model/ids.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
-import { earlyAnswer } from './request-checks.js';
+import { planReset } from './reset.js';
+import { absence, earlyAnswer } from './request-checks.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -29,6 +30,15 @@ export type Preview =
       readonly missingBytes: number;
     }
   | ({ readonly kind: 'forcedPromotion'; readonly former: ServerId | null } & Loss)
+  /** The group would go on without the `lost` voters. `promotion` is null if the master stays. */
+  | {
+      readonly kind: 'reset';
+      readonly lost: readonly MonitorId[];
+      readonly voters: readonly MonitorId[];
+      readonly master: ServerId;
+      readonly promotion: Loss | null;
+      readonly waitMs: number;
+    }
   /** Only the order would change. */
   | { readonly kind: 'newOrder'; readonly master: ServerId; readonly order: readonly ServerId[] };
 
@@ -47,10 +57,11 @@ export interface Loss {
 export type Fate = 'saved' | 'savedOnReturn' | 'overwritten';
 
 /** The changes that can be previewed. */
-export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failover' | 'force' }>;
+export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failover' | 'force' | 'reset' }>;
 
 /** What the request would do, by the rules for a real one; changes nothing. */
 export function previewOf(state: State, change: PreviewedChange): Preview {
+  if (change.kind === 'reset') return resetPreview(state);
   const outcome = earlyAnswer(state, change);
   if (outcome !== null) return { kind: 'answered', outcome };
   if (change.kind === 'force') {
@@ -73,6 +84,14 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
     default:
       return { kind: 'answered', outcome: { kind: 'noMaster' } };
   }
+}
+
+function resetPreview(state: State): Preview {
+  const plan = absence(state) ?? planReset(state);
+  if (plan.kind !== 'plan') return { kind: 'answered', outcome: plan };
+  const { lost, members, master, waitMs } = plan;
+  const promotion = plan.isPromotion ? lossBy(state, master, members.order) : null;
+  return { kind: 'reset', lost, voters: members.voters, master, promotion, waitMs };
 }
 
 function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): Loss {

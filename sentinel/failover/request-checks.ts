@@ -1,5 +1,6 @@
 import { welcome } from '../members/connections.js';
 import { impossibleMembers, isNewcomerAwaited, mistakenMembers, settledMembers } from './member-checks.js';
+import { askReset, resetAnswer } from './reset.js';
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
@@ -34,6 +35,7 @@ import { probeNow } from '../detection/probe.js';
 
 /** An operator's request, from here or handed over by a peer: answered at once, handed on, or carried out. */
 export function onRequest(state: State, id: string, change: Change, from: MonitorId | null): void {
+  if (change.kind === 'reset') return onResetRequest(state, id, from);
   const early = absence(state) ?? mistake(state, change) ?? quorumLack(state, from);
   if (early !== null) return answer(state, id, from, early);
   const coordinator = from === null ? coordinatorOf(state) : state.config.self;
@@ -49,10 +51,23 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
   probeNow(state);
 }
 
+/** A reset needs no leader, and is never handed on. */
+function onResetRequest(state: State, id: string, from: MonitorId | null): void {
+  const outcome = absence(state) ?? askReset(state);
+  if (outcome !== null) return answer(state, id, from, outcome);
+  const times = { sinceMs: state.now, deadlineMs: state.now + requestLimitMs(state), weighedSinceMs: state.now };
+  state.requests.set(id, { change: { kind: 'reset' }, from, to: null, ...times });
+}
+
 /** Judges the requests for which new probes have been answered, and begins those that are possible. */
 export function weighRequests(state: State): void {
   for (const [id, request] of state.requests) {
     if (request.weighedSinceMs === null || state.now < request.weighedSinceMs) continue;
+    if (request.change.kind === 'reset') {
+      const outcome = resetAnswer(state);
+      if (outcome !== null) answer(state, id, request.from, outcome);
+      continue;
+    }
     if (hasNewCoordinator(state, request)) {
       answer(state, id, request.from, settled(state, request.change) ?? { kind: 'otherLeader' });
       continue;
@@ -155,7 +170,7 @@ function invite(state: State, monitor: MonitorId | null): void {
 }
 
 /** The refusal on a monitor that is not a member: the members ignore its messages. */
-function absence(state: State): Outcome | null {
+export function absence(state: State): Outcome | null {
   const { self, group } = state.config;
   if (isMember(state, self)) return null;
   return { kind: 'notMember', monitor: self, group, voters: votersOf(state) };
@@ -221,6 +236,7 @@ function impossible(state: State, change: Change): Outcome | null {
   const { table } = state.record;
   if (change.kind === 'order') return impossibleOrder(state, change.order);
   if (change.kind === 'pause') return impossiblePause(state, change.pause);
+  if (change.kind === 'reset') return null;
   if (change.kind === 'force') return impossibleForce(state, change.server);
   if (change.kind !== 'failover') return impossibleMembers(state, change);
   if (table === null) return { kind: 'noMaster' };
@@ -283,6 +299,7 @@ function writeLoss(state: State, master: ServerId, fit: readonly ServerId[]): Ou
 
 function isSameChange(a: Change, b: Change): boolean {
   if (a.kind === 'order') return b.kind === 'order' && isSameOrder(a.order, b.order);
+  if (a.kind === 'reset' || b.kind === 'reset') return false;
   if (a.kind === 'force') return b.kind === 'force' && a.server === b.server;
   if (a.kind === 'pause' || b.kind === 'pause' || b.kind === 'force') return false;
   if (a.kind === 'failover' || b.kind === 'order' || b.kind === 'failover') return a.kind === b.kind;

@@ -5,7 +5,7 @@ import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import { newGuard } from '../state/guard-state.js';
 import type { Guard, Obstacle } from '../state/guard-state.js';
-import { leastReplicas, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
+import { isAwaitingVoters, leastReplicas, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
 import { mostLateMs } from '../members/pace.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -124,6 +124,7 @@ function maybeOpen(state: State, server: ServerId): void {
   if (state.guard.state === 'open') return maybeAdjust(state, server);
   if (state.guard.state === 'opening' || state.guard.state === 'fencing') return;
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
+  if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
   become(state, 'opening');
   state.guard = { ...state.guard, leastReplicas: leastReplicas(state) };
   emit(state, { kind: 'unfence', server });

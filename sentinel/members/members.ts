@@ -4,6 +4,7 @@ import type { MuteCause } from '../model/outcome.js';
 import { majorityOf, votesNeeded } from '../model/quorum.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { KeeperBook, Peer, State } from '../state/state.js';
+import { compareTables } from '../model/table.js';
 import type { Former } from '../model/table.js';
 
 /** Every server of the group, in the order of the table. In drop-in mode: those that this monitor found itself. */
@@ -170,6 +171,22 @@ export function promiseLack({ muted, isBlank, pace, now }: State): MuteCause | n
 
 /** A write to disk that takes as long as this counts as stuck, in ms. */
 const STUCK_MS = 10_000;
+
+/**
+ * Whether this monitor has just started, and a voter has not spoken yet or has a later table. That voter may have reset
+ * the cluster without this host, and gets a moment to say so. A fenced master counts as down only after twice `downAfterMs`.
+ */
+export function isAwaitingVoters(state: State): boolean {
+  const { config, now, startedAtMs, peers } = state;
+  if (config.lease === null || now - startedAtMs >= Math.min(AWAIT_VOTERS_MS, 1.5 * config.downAfterMs)) return false;
+  return votersOf(state).some((voter) => {
+    const beat = peers.get(voter)?.heartbeat ?? null;
+    return voter !== config.self && (beat === null || compareTables(beat.version, state.record.table) > 0);
+  });
+}
+
+/** Twice the time between two attempts to link with a monitor, in ms. */
+const AWAIT_VOTERS_MS = 2000;
 
 /** Whether enough voters are present to decide anything. */
 export function hasQuorum(state: State): boolean {

@@ -62,6 +62,11 @@ export function removalOf({ config }: State, { monitor, server, atUnixMs }: Form
   return { group: config.group, monitor, server, atUnixMs };
 }
 
+/** The members without these hosts, all at once. */
+export function afterLoss(state: State, hosts: readonly Pick<Former, 'monitor' | 'server'>[]): Membership {
+  return hosts.reduce((now, gone) => removed(now, gone, state.now + state.unixOffsetMs), membershipOf(state));
+}
+
 function added(now: Membership, { monitor, server, before }: Extract<Change, { kind: 'add' }>): Membership {
   const isNewVoter = monitor !== null && !now.voters.includes(monitor);
   return {
@@ -71,7 +76,7 @@ function added(now: Membership, { monitor, server, before }: Extract<Change, { k
   };
 }
 
-function removed(now: Membership, gone: Extract<Change, { kind: 'remove' }>, atMs: number): Membership {
+function removed(now: Membership, gone: Pick<Former, 'monitor' | 'server'>, atMs: number): Membership {
   const entry = { monitor: gone.monitor, server: gone.server, atUnixMs: Math.round(atMs) };
   return {
     voters: now.voters.filter((voter) => voter !== gone.monitor),

@@ -61,6 +61,8 @@ export type Busy =
   /** A change that was found unfinished was carried out in place of the request. */
   | { readonly kind: 'otherChangeFinished' }
   | { readonly kind: 'otherLeader' }
+  /** A reset is carried out when it is repeated `waitMs` after it was first asked for. */
+  | { readonly kind: 'resetWaits'; readonly waitMs: number }
   /** The master does not answer, and the quorum has not agreed on that. */
   | { readonly kind: 'masterDoubtful'; readonly master: ServerId }
   | { readonly kind: 'masterDown'; readonly master: ServerId }
@@ -170,6 +172,10 @@ export type Unfit =
 export type NoChange =
   /** The host that is to be removed has the master. `others`: the servers that could take its place. */
   | { readonly kind: 'memberIsMaster'; readonly master: ServerId; readonly others: readonly ServerId[] }
+  /** A host that a reset would give up is not lost: its server answers, or another monitor hears it. */
+  | { readonly kind: 'hostAlive'; readonly member: Member }
+  /** No server would be left that can be the master. */
+  | { readonly kind: 'noServerLeft' }
   | { readonly kind: 'groupTooLarge'; readonly most: number }
   /** The server would have no monitor on its host, and no other monitor can act on it. */
   | { readonly kind: 'serverUnkept'; readonly server: ServerId }

@@ -9,6 +9,8 @@ export type Change =
   | { readonly kind: 'failover'; readonly acceptLossBytes: number }
   /** Promote this server in the place of a lost master, whatever data it has. */
   | { readonly kind: 'force'; readonly server: ServerId }
+  /** Go on without the absent voters, although they are the majority. The operator says that they are lost for good. */
+  | { readonly kind: 'reset' }
   /** Switch automatic failovers off for a time, or on again (null). */
   | { readonly kind: 'pause'; readonly pause: Pause | null }
   /**

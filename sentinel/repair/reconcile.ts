@@ -2,6 +2,7 @@ import type { LeadershipState } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import {
   canActOn,
+  isAwaitingVoters,
   isPresent,
   keeperOf,
   liveVoters,
@@ -30,6 +31,7 @@ const ORDER_MS = 5000;
 export function correctServers(state: State): void {
   const { table } = state.record;
   if (table?.phase !== 'stable' || !isAtRest(state) || !isAnythingOdd(state, table)) return;
+  if (isAwaitingVoters(state)) return;
   // A server that follows a master without the data would delete its own.
   if (hasLostData(state, healthOf(state, table.master)) || !isConfirmed(state, table)) return;
   for (const server of serversOf(state)) {

@@ -91,6 +91,8 @@ export interface State {
   readonly waitingCandidates: Map<MonitorId, VoteRequest>;
   readonly connections: Connections;
   readonly requests: Map<string, PendingRequest>;
+  /** The reset that an operator has confirmed here, and that waits for the end of all leases; null when there is none. */
+  reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null;
   readonly corrections: Map<ServerId, Correction>;
   /** What the keepers of other servers were asked to do. */
   readonly asked: AskedActions;

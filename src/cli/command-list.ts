@@ -154,9 +154,9 @@ export const COMMANDS = [
   {
     name: 'reset-cluster',
     argument: null,
-    summary: 'remove the hosts that do not answer',
+    summary: 'remove lost hosts, even if they are the majority',
     example: 'ts reset-cluster --dry-run',
-    options: ['group', 'dry-run', 'yes'],
+    options: ['group', 'dry-run', 'yes', 'json'],
     isChange: true,
   },
   {

@@ -1,5 +1,4 @@
 import { EXIT } from '../platform/errors.js';
-import type { ResetOptions } from './commands/cluster/reset-cluster.js';
 import type { GiveUpOptions } from './commands/lost/lost-give-up.js';
 import type { CommandName } from './command-list.js';
 import type { Io } from './terminal/io.js';
@@ -30,7 +29,6 @@ export interface Invocation {
     PauseOptions &
     GiveUpOptions &
     LostRowsOptions &
-    ResetOptions &
     LogOptions &
     PrintOptions &
     CheckOptions &

@@ -144,6 +144,7 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
     '/api/v1/groups/:name/give-up': [...change, lost.giveUp],
     '/api/v1/groups/:name/members/add': [...change, groups.addMember],
     '/api/v1/groups/:name/members/remove': [...change, groups.removeMember],
+    '/api/v1/groups/:name/members/reset': [...change, groups.resetMembers],
     '/api/v1/groups/:name/notifications': [diagnosis.notifications],
     '/api/v1/groups/:name/notifications/test': [...change, diagnosis.testNotifications],
     '/api/v1/groups/:name/drain': [...change, host.inGroup('drain')],

@@ -24,6 +24,7 @@ export interface GroupHandlers {
   readonly pause: (request: Request, response: Response) => Promise<void>;
   readonly resume: (request: Request, response: Response) => Promise<void>;
   readonly addMember: (request: Request, response: Response) => Promise<void>;
+  readonly resetMembers: (request: Request, response: Response) => Promise<void>;
   readonly removeMember: (request: Request, response: Response) => Promise<void>;
 }
 
@@ -76,6 +77,11 @@ export function createGroupHandlers({ supervisor, nowMs, nowUnixMs }: GroupHandl
     addMember: (request, response) => {
       const picture = findGroup(supervisor, request);
       return carryOut(picture.group, readAdd(request.body, picture), response);
+    },
+    resetMembers: (request, response) => {
+      const { group } = findGroup(supervisor, request);
+      readNothing(request.body);
+      return carryOut(group, { kind: 'reset' }, response);
     },
     removeMember: (request, response) => {
       const picture = findGroup(supervisor, request);

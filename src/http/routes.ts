@@ -21,6 +21,7 @@ export const ROUTES = [
   { method: 'POST', path: '/api/v1/groups/:name/give-up' },
   { method: 'POST', path: '/api/v1/groups/:name/members/add' },
   { method: 'POST', path: '/api/v1/groups/:name/members/remove' },
+  { method: 'POST', path: '/api/v1/groups/:name/members/reset' },
   { method: 'GET', path: '/api/v1/groups/:name/notifications' },
   { method: 'POST', path: '/api/v1/groups/:name/notifications/test' },
   { method: 'POST', path: '/api/v1/groups/:name/drain' },
@@ -41,5 +42,5 @@ export type RoutePath = (typeof ROUTES)[number]['path'];
 export const ROUTE_KEYS: Readonly<Partial<Record<RoutePath, readonly string[]>>> = {
   '/api/v1/groups/:name/history': ['limit'],
   '/api/v1/groups/:name/events': ['limit'],
-  '/api/v1/groups/:name/preview': ['order', 'accept_loss_bytes', 'force'],
+  '/api/v1/groups/:name/preview': ['order', 'accept_loss_bytes', 'force', 'reset'],
 };

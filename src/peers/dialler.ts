@@ -5,8 +5,6 @@ import type { Cancel, Timers } from '../platform/timers.js';
 export interface Dialler {
   /** The last connection has ended, or must be replaced: connects again after a delay. */
   again(): void;
-  /** Sets the longest time between two attempts. If it is shorter than before, the next attempt is made at once. */
-  setPace(longestDelayMs: number): void;
   close(): void;
 }
 
@@ -16,8 +14,6 @@ export interface DiallerOptions {
   readonly timers: Timers;
   /** A number of [0, 1): keeps several monitors from dialling at the same time. */
   readonly random: () => number;
-  /** A second by default. */
-  readonly longestDelayMs?: number;
   /** `tookMs`: a measure of the network delay. */
   readonly onConnected: (socket: Socket, tookMs: number) => void;
   readonly onUnreachable: (reason: string) => void;
@@ -43,12 +39,10 @@ class PatientDialler implements Dialler {
   #delayMs = FIRST_DELAY_MS;
   #connectedAtMs = 0;
   #cancelTimer: Cancel;
-  #longestDelayMs: number;
   #state: 'dialling' | 'waiting' | 'connected' | 'closed' = 'waiting';
 
   constructor(options: DiallerOptions) {
     this.#options = options;
-    this.#longestDelayMs = options.longestDelayMs ?? LAST_DELAY_MS;
     this.#cancelTimer = options.timers.after(0, () => this.#dial());
   }
 
@@ -56,15 +50,6 @@ class PatientDialler implements Dialler {
     if (this.#state !== 'connected') return;
     if (this.#options.timers.nowMs() - this.#connectedAtMs > LAST_DELAY_MS) this.#delayMs = FIRST_DELAY_MS;
     this.#retry();
-  }
-
-  setPace(longestDelayMs: number): void {
-    const isHurried = longestDelayMs < this.#longestDelayMs;
-    this.#longestDelayMs = longestDelayMs;
-    if (!isHurried || this.#state !== 'waiting') return;
-    this.#delayMs = FIRST_DELAY_MS;
-    this.#cancelTimer();
-    this.#dial();
   }
 
   close(): void {
@@ -109,7 +94,7 @@ class PatientDialler implements Dialler {
     const [oldest] = this.#attempts;
     if (oldest !== undefined && this.#attempts.size >= MOST_ATTEMPTS) this.#giveUp(oldest);
     const waitMs = this.#delayMs * (1 + JITTER * (this.#options.random() - 0.5));
-    this.#delayMs = Math.min(this.#delayMs * 2, this.#longestDelayMs);
+    this.#delayMs = Math.min(this.#delayMs * 2, LAST_DELAY_MS);
     this.#state = 'waiting';
     this.#cancelTimer = this.#options.timers.after(waitMs, () => this.#dial());
   }

@@ -57,8 +57,8 @@ export interface PeerLinksOptions extends CallerOptions {
 /** The connections of this monitor to all others, one per pair: the monitor with the smaller id dials. */
 export interface PeerLinks {
   /**
-   * Dials or accepts the peer from now on. `isFormer`: the peer was removed and only has to be told so; it is dialled
-   * rarely and never logged. A repeated call, or one with this monitor's own id, changes nothing.
+   * Dials or accepts the peer from now on. `isFormer`: the peer was removed and only has to be told so, and is
+   * never logged. It is dialled as often as a member: it must hear of a reset before it opens its server. A repeated call, or one with this monitor's own id, changes nothing.
    */
   add(peer: MonitorId, how?: { readonly isFormer: boolean }): void;
   /** Ends the link, and neither calls nor accepts the peer any more. */
@@ -83,9 +83,6 @@ export interface PeerLinks {
 }
 
 const DEFAULT_IDLE_LIMIT_MS = 3000;
-/** Time between two attempts to reach a peer that was removed. */
-const FORMER_DELAY_MS = 10_000;
-const MEMBER_DELAY_MS = 1000;
 const MAX_PEERS = 256;
 /** Time limit of a handshake; each timeout doubles it for the next one. */
 const PATIENCE_MS = { least: 2000, most: 60_000 };
@@ -138,9 +135,7 @@ class LinkSet implements PeerLinks {
   add(id: MonitorId, { isFormer } = { isFormer: false }): void {
     if (id === this.#options.self.monitor || this.#isClosed) return;
     const peer = this.#peers.get(id) ?? this.#enter(id, isFormer);
-    if (peer.isFormer === isFormer) return;
     peer.isFormer = isFormer;
-    peer.dialler?.setPace(paceOf(isFormer));
   }
 
   remove(id: MonitorId): void {
@@ -204,7 +199,6 @@ class LinkSet implements PeerLinks {
       createDialler({
         ...this.#options,
         open: () => this.#caller.open(address),
-        longestDelayMs: paceOf(isFormer),
         onConnected: (socket, tookMs) => {
           const limitMs = Math.max(peer.patienceMs, tookMs * TRIPS);
           this.#connections.greet(id, this.#caller.secure(socket, peer.isPlain), limitMs);
@@ -289,8 +283,4 @@ class LinkSet implements PeerLinks {
     if (reason === 'timeout') peer.patienceMs = Math.min(PATIENCE_MS.most, peer.patienceMs * 2);
     peer.dialler?.again();
   }
-}
-
-function paceOf(isFormer: boolean): number {
-  return isFormer ? FORMER_DELAY_MS : MEMBER_DELAY_MS;
 }

@@ -29,7 +29,7 @@ export const pauseShape: z.ZodMiniType<Pause> = z.object({ forMs: count, untilUn
 
 const host = { monitor: z.nullable(monitor), server: z.nullable(server) };
 
-/** What an operator asks for, on the wire. */
+/** What an operator asks for, on the wire. A reset is never handed to another monitor. */
 export const changeShape: z.ZodMiniType<Change> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('order'), order: list(server) }),
   z.object({ kind: z.literal('failover'), acceptLossBytes: count }),
@@ -120,6 +120,9 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   failoverUnderway: of('failoverUnderway', {}),
   otherRequest: of('otherRequest', { change: changeShape }),
   otherChangeFinished: of('otherChangeFinished', {}),
+  resetWaits: of('resetWaits', { waitMs: timeMs }),
+  hostAlive: of('hostAlive', { member: server }),
+  noServerLeft: of('noServerLeft', {}),
   otherLeader: of('otherLeader', {}),
   masterDoubtful: of('masterDoubtful', { master: server }),
   masterDown: of('masterDown', { master: server }),

@@ -26,7 +26,7 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
     case 'votersChange':
       return `The voters are being changed to ${note.voters.join(', ')}.`;
     case 'noQuorum':
-      return `No quorum: ${voterCountText(note.counts)}. ${quorumAdvice(note.firstStart)}`;
+      return `No quorum: ${voterCountText(note.counts)}. ${quorumAdvice(note.firstStart)}${resetAdvice(note)}`;
     case 'writesRefused':
       return `The master ${note.master} refuses writes: ${writeStopText(note)}`;
     case 'tablesDiffer':
@@ -79,6 +79,11 @@ function quorumAdvice(start: FirstStart | null): string {
   return isAlone
     ? `${text} If they run as a group already, this monitor is not a member yet. ${addText(monitor)}`
     : text;
+}
+
+function resetAdvice({ counts, firstStart }: NoteOf<'noQuorum'>): string {
+  const isMajorityAbsent = counts.some(({ voters, needed, missing }) => voters - missing.length < needed);
+  return isMajorityAbsent && firstStart === null ? ' If they are lost for good: ts reset-cluster.' : '';
 }
 
 type MonitorNote = NoteOf<

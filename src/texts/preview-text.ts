@@ -15,6 +15,8 @@ export function previewText(preview: Exclude<Preview, { readonly kind: 'answered
       const former = preview.former === preview.master ? '' : formerText(preview);
       return `${preview.master} would be promoted by force${former}. ${forcedLossText(preview)}`;
     }
+    case 'reset':
+      return resetText(preview);
     case 'newOrder':
       return `The order would be ${preview.order.join(', ')}; ${preview.master} would stay the master.`;
   }
@@ -30,6 +32,18 @@ function lossText({ missingBytes }: Pick<Promotion, 'missingBytes'>): string {
   return missingBytes === 0
     ? 'It has all writes that the monitors know of.'
     : `It lacks ${sizeText(missingBytes)} of the writes: they would be lost.`;
+}
+
+function resetText({ lost, voters, master, promotion, waitMs }: Extract<Preview, { readonly kind: 'reset' }>): string {
+  const role =
+    promotion === null
+      ? `${master} would stay the master.`
+      : `${master} would be promoted. ${forcedLossText(promotion)}`;
+  return (
+    `The hosts of ${lost.join(', ')} would be removed, after ${durationText(waitMs)} of silence. Only ${voters.join(', ')} would vote. ${role} ` +
+    'Writes that the lost hosts took after the last contact would be lost. ' +
+    'Make sure that they are off, and stay off: if they are only cut off from here, there will be two masters.'
+  );
 }
 
 function forcedLossText({ data, missingBytes, others }: Loss): string {

@@ -1,6 +1,7 @@
 import type { ActRefusal, Change, Outcome, ServerProspect, Setback } from '../../sentinel/index.js';
 import { splitAddress } from '../endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
+import { durationText } from '../values/measure-text.js';
 import { acceptLossText, forceText, replicasText, unfitText } from './exclusion-text.js';
 import { pauseText } from './pause-text.js';
 import { orderCommand } from './order-command.js';
@@ -95,6 +96,10 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   otherRequest: ['E_BUSY', ({ change }) => `another request is being carried out: ${changeText(change)}`],
   otherChangeFinished: ['E_BUSY', () => 'a change that was begun earlier was finished first; repeat the command'],
   otherLeader: ['E_BUSY', () => 'another monitor leads the group now; look at the table and repeat the command'],
+  resetWaits: [
+    'E_BUSY',
+    ({ waitMs }) => `the lost hosts must stay silent for ${durationText(waitMs)}, until every lease has ended`,
+  ],
   masterDoubtful: [
     'E_BUSY',
     ({ master }) => `${master} does not answer, but the quorum has not agreed yet; repeat the command`,
@@ -144,6 +149,15 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   writesWouldEnd: ['E_NOT_ELIGIBLE', writesText],
 
   memberIsMaster: ['E_IS_MASTER', masterText],
+  hostAlive: [
+    'E_NOT_ELIGIBLE',
+    ({ member }) =>
+      `${member} still answers, so its host is not lost: start quorated there and repair the network, or shut that host down. Nothing was changed`,
+  ],
+  noServerLeft: [
+    'E_NO_REPLICA',
+    () => 'no server answers on the hosts that are left: start one, and repeat the command. Nothing was changed',
+  ],
   groupTooLarge: ['E_NOT_ELIGIBLE', ({ most }) => `a group has at most ${most} servers and voters`],
   serverUnkept: [
     'E_NOT_ELIGIBLE',
@@ -237,6 +251,7 @@ const FILES = 'Write the same into quorate.yaml on every host; `ts check config`
 function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;
   if (change.kind === 'failover') return 'a failover';
+  if (change.kind === 'reset') return 'a reset of the cluster';
   if (change.kind === 'force') return `the forced promotion of ${change.server}`;
   if (change.kind === 'pause') return change.pause === null ? 'to end the pause' : 'a pause';
   return `to ${change.kind} ${splitAddress(change.server ?? change.monitor ?? '').host}`;

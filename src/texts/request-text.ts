@@ -28,6 +28,7 @@ const WORDS: readonly (readonly [path: RegExp, write: (body: Body, request: stri
   [/\/order$/, ({ order }) => (order === undefined ? 'another order' : `the order ${order.join(', ')}`)],
   [/\/failover$|^SENTINEL FAILOVER$/, failoverText],
   [/\/pause$/, (body) => `a pause of automatic failovers for ${body.for ?? '?'} (${body.reason ?? '?'})`],
+  [/\/members\/reset$/, () => 'a reset of the cluster, without the lost hosts'],
   [/\/resume$/, () => 'the end of the pause'],
   [
     /\/members\/add$/,

@@ -30,6 +30,7 @@ const FORECASTS: Readonly<Record<Kind, 1>> = {
   move: 1,
   promotion: 1,
   forcedPromotion: 1,
+  reset: 1,
   newOrder: 1,
 };
 

@@ -9,20 +9,20 @@ export interface Patience {
   /** The refusals that may pass. */
   readonly codes: readonly ErrorCode[];
   readonly limitMs: number;
+  /** Between two attempts, in ms. */
+  readonly everyMs?: number;
 }
 
-const RETRY_MS = 500;
-
 /** Repeats a request that is safe to repeat, and prints each new reason. After the limit it throws the last refusal. */
-export async function retry<T>(io: Io, { codes, limitMs }: Patience, ask: () => Promise<T>): Promise<T> {
+export async function retry<T>(io: Io, { codes, limitMs, everyMs = 500 }: Patience, ask: () => Promise<T>): Promise<T> {
   const timers = io.timers ?? systemTimers;
   const untilMs = timers.nowMs() + limitMs;
-  for (let told = ''; ; await pause(timers, RETRY_MS)) {
+  for (let told = ''; ; await pause(timers, everyMs)) {
     try {
       return await ask();
     } catch (error) {
       if (!(error instanceof AppError) || !codes.includes(error.code) || timers.nowMs() >= untilMs) throw error;
-      if (error.message !== told) io.stderr.write(`retrying: ${printable(error.message.replace(/\s+/g, ' '))}\n`);
+      if (error.message !== told) io.stderr.write(`waiting: ${printable(error.message.replace(/\s+/g, ' '))}\n`);
       told = error.message;
     }
   }

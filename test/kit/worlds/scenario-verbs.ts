@@ -89,6 +89,13 @@ export const VERBS: readonly Verb[] = [
     /^server (\d+) follows (\d+)$/,
     ({ world }, [n, m]) => void world.server(Number(n)).follow(world.server(Number(m)).id),
   ],
+  [/^reset at (\d+)$/, (play, [n]) => request(play, Number(n), { kind: 'reset' })],
+  [/^preview reset at (\d+)$/, (play, [n]) => preview(play, Number(n), { kind: 'reset' })],
+  [
+    /^power (off|on) ([\d ]+)$/,
+    (play, [how, list = '']) => list.split(' ').forEach((n) => power(play, Number(n), how === 'on')),
+  ],
+  [/^writers during (\d+)ms$/, (play, [ms]) => watchWriters(play, Number(ms))],
   [/^kept$/, ({ kept, say }) => say(`kept: ${kept.join(', ') || 'none'}`)],
   [/^last answer$/, ({ world, say }) => answersOf(new Map([...world.answers].slice(-1)), say)],
   [/^no failovers for (\d+)s: (\d+)$/, (play, [s, n]) => pauseFailovers(play, Number(n), Number(s) * 1000)],
@@ -162,6 +169,27 @@ function preview({ world, say }: Play, n: number, change: PreviewedChange): void
   if (state === null) throw new Error(`monitor ${n} does not run`);
   const found = previewOf(state, change);
   say(found.kind === 'answered' ? answerOf(found.outcome).text : previewText(found));
+}
+
+function power({ world }: Play, n: number, isOn: boolean): void {
+  world.server(n).startsFenced = true;
+  if (isOn) {
+    world.server(n).restart();
+    world.start(n);
+  } else {
+    world.kill(n);
+    world.killServer(n);
+  }
+}
+
+/** Every server that takes writes at some moment of that time. */
+function watchWriters({ world, say }: Play, ms: number): void {
+  const writers = new Set<string>();
+  for (let left = ms; left > 0; left--) {
+    world.run(1);
+    for (const server of writableServers(world)) writers.add(server);
+  }
+  say(`writers: ${[...writers].join(', ') || 'none'}`);
 }
 
 /** As Redis with an append-only file: it has data, in a history that no other server knows. */

@@ -4,6 +4,7 @@ import type { GroupPicture } from '../../../../sentinel/index.js';
 import { startHttpBed } from '../../../http/http-bed.js';
 import type { HttpBed } from '../../../http/http-bed.js';
 import { sampleMonitor, samplePicture, sampleView } from '../../../kit/monitor/sample-picture.js';
+import { M, S } from '../../../kit/worlds/lab.js';
 import { ts } from '../../ts-bed.js';
 
 /** The group while these monitors and these servers do not answer. */
@@ -54,15 +55,23 @@ To confirm, repeat the command with --yes.
   });
 
   it('says with --dry-run which removals would be refused', async () => {
-    bed.supervisor.pictures = [
-      { ...pictureWithout(['10.0.0.5', '10.0.0.7'], ['10.0.0.5', '10.0.0.7']), hasQuorum: false },
-    ];
+    bed.supervisor.pictures = [pictureWithout(['10.0.0.5'], ['10.0.0.5'])];
     expect(
       (await reset('--dry-run')).stdout,
-    ).to.equal(`Hosts that do not answer, and would be removed one by one: 10.0.0.5, 10.0.0.7
-Now each removal would be refused: too few monitors are present.
+    ).to.equal(`Hosts that do not answer, and would be removed one by one: 10.0.0.5
 The removal of 10.0.0.5 would be refused: it is the master.
 `);
+  });
+
+  it('resets nothing without --yes when the majority is lost', async () => {
+    const [lost, voters] = [[M(6), M(7)], [M(5)]];
+    bed.supervisor.pictures = [{ ...samplePicture(), hasQuorum: false }];
+    bed.supervisor.preview = () => ({ kind: 'reset', lost, voters, master: S(5), promotion: null, waitMs: 12_000 });
+    const { exitCode, stderr } = await reset();
+    expect([exitCode, stderr.includes('there will be two masters')]).to.deep.equal([64, true]);
+    const dryRun: unknown = JSON.parse((await reset('--dry-run', '--yes', '--json')).stdout);
+    expect(dryRun).to.deep.nested.include({ done: false, 'previews[0].lost': lost });
+    expect(bed.supervisor.requests).to.deep.equal([]);
   });
 
   it('removes an arbiter that does not answer', async () => {

@@ -1,0 +1,152 @@
+/**
+ * The way out when a majority of the voters is lost for good: the monitors that are left write a table without them. No
+ * majority agrees to it, so it rests on the operator's word. README.md says what that leaves of the promises.
+ */
+import { highestKnown } from '../consensus/epoch-check.js';
+import { impose, nextTable } from '../consensus/table-write.js';
+import { bestForcible } from '../detection/force.js';
+import { isAnswering } from '../detection/successor.js';
+import { viewsOf } from '../detection/verdict.js';
+import {
+  hasQuorum,
+  isPresent,
+  livenessMs,
+  liveVoters,
+  promiseLack,
+  serversOf,
+  settledVoters,
+} from '../members/members.js';
+import { afterLoss, isSameElectorate, membershipOf } from '../members/membership.js';
+import { hostOf } from '../model/ids.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { Outcome } from '../model/outcome.js';
+import { compareTables } from '../model/table.js';
+import type { Membership } from '../model/table.js';
+import { healthOf } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+import { voterCounts } from '../show/voter-count.js';
+
+/** What a reset would do now. */
+export interface ResetPlan {
+  readonly kind: 'plan';
+  readonly lost: readonly MonitorId[];
+  readonly members: Membership;
+  readonly master: ServerId;
+  /** Whether `master` must be promoted: the present one is lost, or a change of the master was under way. */
+  readonly isPromotion: boolean;
+  /** For how long the lost hosts must stay silent after the operator's word, in ms. */
+  readonly waitMs: number;
+}
+
+/** More epochs than the lost hosts can have used without this one, and far fewer than count as impossible. */
+const EPOCH_LEAP = 100_000;
+
+/** A reset that is not repeated this long after its wait is forgotten, in ms. */
+const FORGET_MS = 10_000;
+
+/** The plan; or the answer, if there is nothing to reset or that is not possible. Changes nothing. */
+export function planReset(state: State): ResetPlan | Outcome {
+  const { config, record } = state;
+  const { table } = record;
+  if (hasQuorum(state)) return membersSet(state);
+  if (table === null || config.discovers) return { kind: 'noQuorum', counts: voterCounts(state) };
+  const cause = promiseLack(state);
+  if (cause !== null) return { kind: 'monitorMuted', monitor: config.self, cause };
+  const beats = liveVoters(state).flatMap((voter) => state.peers.get(voter)?.heartbeat ?? []);
+  if (beats.some(({ version }) => compareTables(version, table) > 0)) return { kind: 'changeEnding' };
+  const lost = settledVoters(state).filter((voter) => !isPresent(state, voter));
+  const hosts = lostHosts(state, lost);
+  const members = afterLoss(state, hosts);
+  const gone = hosts.flatMap(({ server }) => server ?? []);
+  const alive = lost.find((voter) => isHeardByOthers(state, voter)) ?? gone.find((server) => isSeen(state, server));
+  if (alive !== undefined) return { kind: 'hostAlive', member: alive };
+  const isPromotion = table.phase !== 'stable' || !members.order.includes(table.master);
+  const master = isPromotion ? bestForcible(state, members.order) : table.master;
+  if (master === null) return { kind: 'noServerLeft' };
+  const leases = [record, ...beats].map(({ longestLeaseMs }) => longestLeaseMs);
+  const waitMs = Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0, config.lease?.unguardedMs ?? 0, ...leases);
+  return whyUnusable(state, members) ?? { kind: 'plan', lost, members, master, isPromotion, waitMs };
+}
+
+/**
+ * The first request begins the wait, and one after its end writes the table. So an operator who stops asking stops the
+ * reset. @returns the answer; null if the table was written, and the answer waits for the disk
+ */
+export function askReset(state: State): Outcome | null {
+  const plan = planReset(state);
+  const earlier = state.reset;
+  state.reset = null;
+  if (plan.kind !== 'plan') return plan;
+  const { lost, waitMs, master, members } = plan;
+  const isSame =
+    earlier !== null && isSameElectorate(earlier.lost, lost) && isSilentSince(state, plan, earlier.sinceMs);
+  const sinceMs = isSame && state.now - earlier.sinceMs < waitMs + FORGET_MS ? earlier.sinceMs : state.now;
+  if (state.now - sinceMs < waitMs) {
+    state.reset = { lost, sinceMs };
+    return { kind: 'resetWaits', waitMs };
+  }
+  // Two monitors that reset at the same time must not write different tables of one version.
+  const place = settledVoters(state).indexOf(state.config.self) + 1;
+  const epoch = ((Math.floor(highestKnown(state) / EPOCH_LEAP) + 2) * EPOCH_LEAP + place) as Epoch;
+  const role = plan.isPromotion
+    ? ({ phase: 'promoting', target: master, forced: master } as const)
+    : ({ phase: 'stable', target: null } as const);
+  impose(state, nextTable(state, epoch, { ...role, master, members, next: null }));
+  return null;
+}
+
+/** The answer to a reset whose table was written; null until that is on disk. */
+export function resetAnswer(state: State): Outcome | null {
+  const { muted, durable, record, config } = state;
+  if (muted !== null) return { kind: 'monitorMuted', monitor: config.self, cause: muted };
+  return isSameElectorate(durable.table?.voters ?? [], record.table?.voters ?? []) ? membersSet(state) : null;
+}
+
+function membersSet(state: State): Outcome {
+  const { order: servers, voters } = membershipOf(state);
+  return { kind: 'membersSet', servers, voters };
+}
+
+/** The lost voters with their servers, and the servers that have no monitor on their host and do not answer. */
+function lostHosts(state: State, lost: readonly MonitorId[]): { monitor: MonitorId | null; server: ServerId | null }[] {
+  const watched = liveVoters(state).map(hostOf);
+  const unwatched = serversOf(state).filter((server) => !watched.includes(hostOf(server)));
+  const hosts = lost.map((monitor) => ({
+    monitor,
+    server: unwatched.find((server) => hostOf(server) === hostOf(monitor)) ?? null,
+  }));
+  const others = unwatched.filter((each) => !isAnswering(state, each) && hosts.every(({ server }) => server !== each));
+  return [...hosts, ...others.map((server) => ({ monitor: null, server }))];
+}
+
+function isHeardByOthers(state: State, lost: MonitorId): boolean {
+  return liveVoters(state).some((voter) => {
+    const peer = state.peers.get(voter);
+    const echo = peer?.heartbeat?.echoes.find(({ monitor }) => monitor === lost);
+    return peer !== undefined && echo !== undefined && echo.heldMs < livenessMs(state, peer);
+  });
+}
+
+function isSeen(state: State, server: ServerId): boolean {
+  const isServing = viewsOf(state, server).some(({ view }) => view.role !== null && view.evidence === null);
+  return isServing || isAnswering(state, server);
+}
+
+/** A configured number that the members could never reach. */
+function whyUnusable({ config: { quorum, minHealthyReplicas } }: State, { voters, order }: Membership): Outcome | null {
+  if (quorum !== null && quorum > voters.length) return { kind: 'quorumTooHigh', quorum, left: voters.length };
+  const left = order.length - 1;
+  return minHealthyReplicas !== null && left < minHealthyReplicas
+    ? { kind: 'tooFewReplicas', least: minHealthyReplicas, left }
+    : null;
+}
+
+function isSilentSince(state: State, { lost, members }: ResetPlan, sinceMs: number): boolean {
+  const peers = lost.flatMap((voter) => state.peers.get(voter) ?? []);
+  const servers = serversOf(state).filter((server) => !members.order.includes(server));
+  const signsMs = [
+    ...peers.flatMap(({ heardAtMs, linkTurnedAtMs }) => [heardAtMs, linkTurnedAtMs]),
+    ...servers.map((server) => healthOf(state, server).reportedAtMs),
+  ];
+  return signsMs.every((atMs) => atMs === null || atMs <= sinceMs);
+}
