@@ -22,6 +22,7 @@ import { checkInvariants } from './invariant.js';
 import { picture } from './show/inspect.js';
 import { judgeKeeper } from './lease/unguarded.js';
 import { onLeased, onRelease } from './lease/lease.js';
+import { noteSpentTables } from './lease/token.js';
 import { newLeaseBook } from './state/lease-book.js';
 import { newPeer, tendConnections, welcome } from './members/connections.js';
 import { isMember, votersOf } from './members/members.js';
@@ -70,6 +71,7 @@ export function create(config: CoreConfig, start: Start): State {
     pace: newPace(start.now + config.unixOffsetMs),
     lease: newLeaseBook(config, start),
     guard: newGuard(start.now),
+    tokens: { spent: null, last: 0 },
     virtualAddress: newVirtualAddressHold(config.hasVirtualAddress, start.now),
     isBlank: start.record === null && !config.discovers,
     muted: null,
@@ -152,6 +154,7 @@ function passTime(state: State, now: number): void {
 function advance(state: State): void {
   const before = state.record;
   maybeRemember(state);
+  noteSpentTables(state);
   maybeRetryPersist(state);
   maybeSavePause(state);
   tendConnections(state);

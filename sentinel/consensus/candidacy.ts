@@ -3,7 +3,7 @@ import { currentPause } from '../state/pause.js';
 import { highestKnown } from './epoch-check.js';
 import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isFencedHere } from '../fencing/guard.js';
+import { awaitsToken, isFencedHere } from '../fencing/guard.js';
 import { isOutOfUse, keptMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
 import {
   canLead,
@@ -124,6 +124,7 @@ function causeToStand(state: State): Cause | null {
   if (table.phase === 'handover' && isReachable(state, table.master)) return 'resume';
   if (isHalfChanged(state, table)) return 'resume';
   if (isOvertaken(state, table)) return 'confirm';
+  if (table.phase === 'stable' && awaitsToken(state) && presentMaster(state) !== null) return 'confirm';
   const isPaused = currentPause(state) !== null;
   if (table.phase === 'stable' && !isPaused && relief(state) !== null) return 'relieve';
   if (!isFencedHere(state, table.master)) return null;

@@ -1,6 +1,7 @@
 import { isVirtualAddressFree } from './virtual-address-free.js';
 import { countLinked } from './master-open.js';
 import { holdsLease, isOutOfUse, isRegaining, keptMaster, releaseLease } from '../lease/lease.js';
+import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import { newGuard } from '../state/guard-state.js';
@@ -66,8 +67,14 @@ export function tendGuard(state: State): void {
   if (state.guard.state === 'fenced' && isLetGo(state, server)) maybeRelease(state);
   noteTampering(state, server);
   if (isGone(state, server)) return;
-  if (isWantedOpen(state, server)) maybeOpen(state, server);
+  if (isWantedOpen(state, server) && !lacksToken(state, server)) maybeOpen(state, server);
   else maybeFence(state, server);
+}
+
+/** Whether the own server would be opened if the table had a fencing token for it. */
+export function awaitsToken(state: State): boolean {
+  const server = keptMaster(state);
+  return server !== null && lacksToken(state, server) && !isGone(state, server) && isWantedOpen(state, server);
 }
 
 interface Guarded {
@@ -127,7 +134,7 @@ function maybeOpen(state: State, server: ServerId): void {
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
   become(state, 'opening');
   state.guard = { ...state.guard, leastReplicas: leastReplicas(state) };
-  emit(state, { kind: 'unfence', server });
+  emit(state, { kind: 'unfence', server, ...takeToken(state) });
 }
 
 /**

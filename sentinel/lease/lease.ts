@@ -12,6 +12,7 @@ import { announce, send, sendAll } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { compareTables } from '../model/table.js';
 import type { Table } from '../model/table.js';
+import { lacksToken } from './token.js';
 import { isBlind, unguardedUntilMs } from './unguarded.js';
 
 /** The server on this host if the table names it as the master: this monitor may hold a lease for it. */
@@ -50,6 +51,8 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
   if (master === null || table === null || length === null) return null;
   if (!canPromise(state, state.config.self) || isBlind(viewOf(state, healthOf(state, master)))) return null;
   if (healthOf(state, master).isDown && !mayGetLease(state, table)) return null;
+  // Without its disk the keeper cannot write the table for a token. Another server must take over.
+  if (state.muted !== null && healthOf(state, master).isDown && lacksToken(state, master)) return null;
   const lengthMs = askedLengthMs(state, length);
   const { lease } = state;
   noteLength(state, lengthMs);

@@ -30,9 +30,9 @@ export type ServerAction =
   /**
    * Let a server take writes, within the operator's own limits and with the present `leastReplicas`. It is the server
    * on this host, or the master of the table when that has no keeper. An open server on this host gets this again when
-   * that number has changed.
+   * that number has changed. `token`: the fencing token, where the group has them; an open server keeps the one it has.
    */
-  | { readonly kind: 'unfence'; readonly server: ServerId }
+  | { readonly kind: 'unfence'; readonly server: ServerId; readonly token?: number }
   /**
    * Make the server a replica of `master`. Clients are disconnected unless `keepsClients`. Idempotent. `mayDiscard`: the
    * writes that only this server has are kept, or an operator has given them up.

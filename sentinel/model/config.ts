@@ -40,6 +40,8 @@ export interface CoreConfig {
   readonly rejoin?: 'automatic' | 'manual';
   /** The servers hold no data, so the first one that answers may become the first master. */
   readonly picksFirstMaster?: boolean;
+  /** Each opening of the master carries a fencing token. */
+  readonly hasTokens?: boolean;
   /** For a watched group: how many of its servers must work. Absent: only the master. */
   readonly leastWorking?: number;
   /** For a watched group: all servers work, and none is the master. */

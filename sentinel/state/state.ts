@@ -37,6 +37,8 @@ export interface State {
   readonly lease: LeaseBook;
   /** The fence of the server on this host. */
   guard: Guard;
+  /** Fencing tokens. `spent`: the latest table that may be older than this run; null until known. `last`: 0 at first. */
+  readonly tokens: { spent: Version | null; last: number };
   /** The virtual addresses on this host. */
   virtualAddress: VirtualAddressHold;
   /** Started without memory: takes no part in votes until it has learned what it may have promised. */

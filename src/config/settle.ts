@@ -126,6 +126,7 @@ function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Pa
     ...(kind.elects === 'servers'
       ? { leastWorking: kind.leastWorking(engineKeys, servers.length), isActiveActive: kind.isActiveActive }
       : kind.picksFirstMaster && { picksFirstMaster: true }),
+    ...(kind.elects === 'monitors' && kind.hasTokens?.(engineKeys) === true ? { hasTokens: true } : {}),
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
     ...(rejoin === 'manual' ? { rejoin } : {}),
     ...(depends_on === undefined ? {} : { dependsOn: depends_on }),

@@ -27,7 +27,7 @@ export interface Fencer {
   /** Stops writes to the server, by stronger means if weaker ones fail. Ends within the limit. */
   fence(server: ServerId, options: FenceOptions): Promise<ActionResult>;
   /** Lets the server take writes, under the operator's own limits and those of the group. Waits for a running fence. */
-  unfence(server: ServerId, limitMs: number): Promise<ActionResult>;
+  unfence(server: ServerId, limitMs: number, token?: number): Promise<ActionResult>;
   /** The limits under which the server takes writes, for a promotion that opens it. */
   limitsOf(server: ServerId): WriteLimits;
   /** For a promotion that fences: the function that saves the limits found on the server. */
@@ -64,9 +64,9 @@ export function createFencer(given: FencerOptions): Fencer {
       const found = fences.get(server);
       return found === undefined ? unknown(server) : askToFence(options, found, request);
     },
-    unfence: (server, limitMs) => {
+    unfence: (server, limitMs, token) => {
       const found = fences.get(server);
-      return found === undefined ? unknown(server) : askToOpen(options, found, limitMs);
+      return found === undefined ? unknown(server) : askToOpen(options, found, limitMs, token);
     },
     limitsOf: (server) => limits.of(server),
     keepLimits: (server, limitMs) => limits.keeperFor(server, limitMs),
@@ -124,8 +124,9 @@ function askToFence(options: Means, { engineServer, ladder, queue }: ServerFence
   });
 }
 
-function askToOpen(options: Means, { engineServer, queue }: ServerFence, limitMs: number): Promise<ActionResult> {
-  const begin = (isWanted: () => boolean): Promise<ActionResult> => open({ options, engineServer, limitMs, isWanted });
+function askToOpen(options: Means, { engineServer, queue }: ServerFence, limitMs: number, token?: number) {
+  const begin = (isWanted: () => boolean): Promise<ActionResult> =>
+    open({ options, engineServer, limitMs, token, isWanted });
   // With other limits it is another request: the one that is under way does not fulfil it.
   const name = `unfence within ${JSON.stringify(options.limits.of(engineServer.server))}`;
   return queue.ask({ name, yields: true, begin, patience: null });
@@ -160,11 +161,12 @@ interface Opening {
   readonly options: Means;
   readonly engineServer: EngineServer;
   readonly limitMs: number;
+  readonly token: number | undefined;
   readonly isWanted: () => boolean;
 }
 
 /** Changes the settings before it removes the port block: no client is served under the old settings. */
-async function open({ options, engineServer, limitMs, isWanted }: Opening): Promise<ActionResult> {
+async function open({ options, engineServer, limitMs, token, isWanted }: Opening): Promise<ActionResult> {
   const { log, portBlock, timers } = options;
   const { server } = engineServer;
   const beganAtMs = timers.nowMs();
@@ -175,7 +177,7 @@ async function open({ options, engineServer, limitMs, isWanted }: Opening): Prom
     limits = options.limits.of(server);
     return limits;
   };
-  const result = await engineServer.unfence({ limitMs, limits, limitsOver, isWanted });
+  const result = await engineServer.unfence({ limitMs, limits, limitsOver, token, isWanted });
   if (result.isDone) options.limits.noteGiven(server, limits);
   if (!result.isDone || !isWanted()) return result;
   const freed = await portBlock.unblock(server, Math.max(1, limitMs - (timers.nowMs() - beganAtMs)));

@@ -1,4 +1,4 @@
-import { holdsLease, leaseEndMs, serversOf, votersOf } from '../../../sentinel/index.js';
+import { holdsLease, leaseEndMs, mayHaveOpened, serversOf, votersOf } from '../../../sentinel/index.js';
 import type { State, Table } from '../../../sentinel/index.js';
 import type { Engine } from '../../engines/contract/engine.js';
 
@@ -7,15 +7,11 @@ export function groupTeller(engine: Engine): (state: State) => void {
   let told: Table | null | undefined;
   return (state) => {
     const { table } = state.record;
-    engine.noteLease?.({ untilMs: holdsLease(state) ? leaseEndMs(state) : 0, age: ageOf(table) });
+    const untilMs = holdsLease(state) ? leaseEndMs(state) : 0;
+    engine.noteLease?.({ untilMs, hasTable: table !== null, mayHaveOpened: mayHaveOpened(state) });
     if (table === told) return;
     told = table;
     const master = table?.phase === 'stable' ? table.master : null;
     engine.noteGroup?.({ servers: serversOf(state), voters: votersOf(state), master });
   };
-}
-
-/** After a power cut a later epoch may use the last versions again, so an epoch counts for more than they do. */
-function ageOf(table: Table | null): number {
-  return table === null ? 0 : 10 * table.epoch + table.version;
 }

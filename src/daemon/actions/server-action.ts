@@ -29,7 +29,7 @@ export function actOnServer(effect: Extract<Effect, { kind: Action }>, tools: Ac
     case 'fence':
       return fencer?.fence(effect.server, effect) ?? NO_FENCER;
     case 'unfence':
-      return fencer?.unfence(effect.server, limitMs) ?? NO_FENCER;
+      return fencer?.unfence(effect.server, limitMs, effect.token) ?? NO_FENCER;
     case 'follow':
       return server.follow(effect.master, {
         keepsClients: effect.keepsClients,

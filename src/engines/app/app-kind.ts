@@ -33,6 +33,7 @@ export const appKind: LedKind<'app', typeof KEYS> = {
   actsFrom: 'own-host',
   hasData: false,
   picksFirstMaster: true,
+  hasTokens: ({ app }) => app?.protocol !== 'role',
   heldWrites: 'wait',
   keys: KEYS,
   actionLimitMs: 5000,

@@ -8,7 +8,6 @@ import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
 import { identityFields, wordShape } from '../member/member-state.js';
 import type { MemberState } from '../member/member-state.js';
 import { conflictOf } from './identities.js';
-import { Tokens } from './tokens.js';
 
 const statementShape = z.object({
   instance: wordShape,
@@ -26,14 +25,13 @@ const STOP_PART = 0.05;
 export class LeasedProgram implements OwnMember {
   readonly #place: MemberPlace;
   readonly #socket: MemberSocket<Statement>;
-  readonly #tokens: Tokens;
-  #lease: LeaseNote = { untilMs: 0, age: 0 };
+  /** Until when a lease of the last run of this monitor may last; 0 once that is accounted for. */
+  #inheritedUntilMs: number;
+  #leaseUntilMs = 0;
   #master: ServerId | null = null;
   #follows: ServerId | null = null;
   /** Null while it is fenced. */
   #token: number | null = null;
-  /** Grows with each fence, so that an opening that is under way can give up. */
-  #fences = 0;
   #cancelHold: Cancel | null = null;
   /** Until when the present program may work, by all that it was told. */
   #grantedUntilMs = 0;
@@ -45,7 +43,7 @@ export class LeasedProgram implements OwnMember {
   readonly actions: Actions = {
     isUnblockable: true,
     promote: (options) => this.#promote(options),
-    unfence: (options) => this.#open(options),
+    unfence: (options) => Promise.resolve(this.#open(options)),
     fence: async ({ limitMs }) => {
       const result = await this.#fence(limitMs);
       return result.isDone ? { ...result, doubt: null } : { ...result, server: 'silent' };
@@ -65,7 +63,7 @@ export class LeasedProgram implements OwnMember {
 
   constructor(place: MemberPlace) {
     this.#place = place;
-    this.#tokens = new Tokens(place.home);
+    this.#inheritedUntilMs = place.timers.nowMs() + place.leaseMs;
     this.#socket = new MemberSocket({
       ...place,
       path: memberSocketOf(place.home.directory, place.home.group),
@@ -79,11 +77,8 @@ export class LeasedProgram implements OwnMember {
     });
   }
 
-  async start(): Promise<void> {
-    await this.#tokens.read();
-    // The last run of this monitor may have given a lease.
-    if (this.#tokens.last > 0) this.#former = { untilMs: this.#place.timers.nowMs() + this.#place.leaseMs };
-    await this.#socket.listen();
+  start(): Promise<void> {
+    return this.#socket.listen();
   }
 
   close(): void {
@@ -96,9 +91,11 @@ export class LeasedProgram implements OwnMember {
     if (master !== null && master !== this.#place.server) this.#former = null;
   }
 
-  noteLease(lease: LeaseNote): void {
-    const isLonger = lease.untilMs > this.#lease.untilMs;
-    this.#lease = lease;
+  noteLease({ untilMs, mayHaveOpened }: LeaseNote): void {
+    if (mayHaveOpened && this.#inheritedUntilMs > 0)
+      [this.#former, this.#inheritedUntilMs] = [{ untilMs: this.#inheritedUntilMs }, 0];
+    const isLonger = untilMs > this.#leaseUntilMs;
+    this.#leaseUntilMs = untilMs;
     if (isLonger && this.#token !== null) this.#socket.tell();
   }
 
@@ -119,10 +116,11 @@ export class LeasedProgram implements OwnMember {
     if (conflict !== null) return conflict;
     this.#follows = this.#master === server || !this.#place.joinsAsStandby ? null : this.#master;
     this.#isToldToStop = false;
-    if (statement.token === this.#tokens.last && this.#former !== null) {
+    const untilMs = this.#former?.untilMs ?? this.#inheritedUntilMs;
+    if (statement.token !== null && timers.nowMs() < untilMs) {
       // It has led all the time, while the monitor was restarted.
       [this.#token, this.#follows] = [statement.token, null];
-      [this.#grantedUntilMs, this.#former] = [this.#former.untilMs, null];
+      [this.#grantedUntilMs, this.#former, this.#inheritedUntilMs] = [untilMs, null, 0];
     }
     timers.after(0, onChange);
     return null;
@@ -140,8 +138,8 @@ export class LeasedProgram implements OwnMember {
   #answer(askedAtMs: number): object {
     this.#isToldToStop = this.#token === null || this.#cancelHold !== null;
     if (this.#isToldToStop) return { role: 'standby', leader: this.#follows };
-    this.#grantedUntilMs = Math.max(this.#grantedUntilMs, this.#lease.untilMs);
-    const validMs = this.#lease.untilMs - askedAtMs - STOP_PART * this.#place.leaseMs;
+    this.#grantedUntilMs = Math.max(this.#grantedUntilMs, this.#leaseUntilMs);
+    const validMs = this.#leaseUntilMs - askedAtMs - STOP_PART * this.#place.leaseMs;
     return { role: 'leader', token: this.#token, valid_ms: Math.max(0, Math.floor(validMs)) };
   }
 
@@ -153,21 +151,18 @@ export class LeasedProgram implements OwnMember {
     return doneAt(0);
   }
 
-  async #open({ isWanted }: UnfenceOptions): Promise<ActionResult> {
+  #open({ token, isWanted }: UnfenceOptions): ActionResult {
     if (this.#token !== null) return doneAt(0);
-    const isReady = (): boolean => this.#socket.statement !== null && this.#follows === null && !this.#mayFormerWork();
-    if (!isReady()) return this.#failed('has no program that could lead');
-    const fences = this.#fences;
-    const token = await this.#tokens.next(this.#lease.age).catch(String);
-    if (typeof token === 'string') return this.#failed(`gets no token: ${token}`);
-    if (fences !== this.#fences || !isReady() || isWanted?.() === false) return this.#failed('was fenced meanwhile');
+    if (this.#socket.statement === null || this.#follows !== null || this.#mayFormerWork())
+      return this.#failed('has no program that could lead');
+    if (token === undefined) return this.#failed('has no fencing token yet');
+    if (isWanted?.() === false) return this.#failed('was fenced meanwhile');
     this.#token = token;
     this.#socket.tell();
     return doneAt(0);
   }
 
   #fence(limitMs: number): Promise<ActionResult> {
-    this.#fences += 1;
     this.#token = null;
     this.#cancelHold?.();
     this.#cancelHold = null;

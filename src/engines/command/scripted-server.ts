@@ -75,7 +75,8 @@ export class ScriptedServer implements OwnMember {
       onEnd: onChange,
       answer: (askedAtMs) => ({
         // Before the first table nobody can have replaced the server.
-        valid_ms: this.#lease?.age === 0 ? place.leaseMs : Math.max(0, (this.#lease?.untilMs ?? 0) - askedAtMs),
+        valid_ms:
+          this.#lease?.hasTable === false ? place.leaseMs : Math.max(0, (this.#lease?.untilMs ?? 0) - askedAtMs),
         order: this.#wanted(),
       }),
     });

@@ -45,6 +45,8 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   acknowledgements?(values: ValuesOf<Keys>): number;
   /** Whether any server that answers may become the first master. Absent: an operator chooses among several. */
   readonly picksFirstMaster?: true;
+  /** Whether each opening of the master carries a fencing token. Absent: none does. */
+  hasTokens?(values: ValuesOf<Keys>): boolean;
   /** The default of `action_limit` in ms, where actions may take longer than a second. */
   readonly actionLimitMs?: number;
   /** How many times as often as the others the server on the own host is probed, where probes are costly. */

@@ -68,8 +68,10 @@ export interface Engine extends WatchedEngine {
 export interface LeaseNote {
   /** Until when the server on this host may take writes, by the monitor's clock; 0 without a lease. */
   readonly untilMs: number;
-  /** Grows with each table, so each later master has a higher one; 0 before the first table. */
-  readonly age: number;
+  /** False until the group has its first master. */
+  readonly hasTable: boolean;
+  /** Whether an earlier run of this monitor may have opened the server. Only for engines with fencing tokens. */
+  readonly mayHaveOpened: boolean;
 }
 
 /** The members of a group, as this monitor knows them. */
@@ -175,6 +177,8 @@ export type FenceResult =
   | { readonly isDone: false; readonly reason: string; readonly server: 'gone' | 'silent' | 'answers' };
 
 export interface UnfenceOptions {
+  /** The fencing token for a server that is not open yet, where the engine's kind has them. */
+  readonly token?: number | undefined;
   readonly limitMs: number;
   readonly limits: WriteLimits;
   /** Called if the server is open already: gets its limits, and returns those to set instead. Never rejects. */

@@ -1,0 +1,70 @@
+/**
+ * Fencing tokens: each opening of a master gets a number above all before it, on any host. A token follows from the
+ * table, so nothing more is kept on disk. A monitor cannot know which tokens its earlier runs have given. So it gives
+ * tokens only under a table that was written after its start (docs/adr/0058-tokens-follow-from-new-tables.md).
+ */
+import { isEnough, isPresent, mutedReason } from '../members/members.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import { compareTables } from '../model/table.js';
+import type { Version } from '../model/table.js';
+import { healthOf } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+
+/** How many tokens one table has. */
+const TOKENS_A_TABLE = 1_000_000;
+/** After a power cut a later epoch may use the last versions again, so an epoch counts for more than they do. */
+const VERSIONS_AN_EPOCH = 10;
+
+/**
+ * Learns which tables may be older than this run. Each epoch that has had a leader is on the disks of a majority. Only
+ * the leader of the last one can tell which of its versions are still to come.
+ */
+export function noteSpentTables(state: State): void {
+  const { config, tokens, peers, record } = state;
+  if (config.hasTokens !== true) return;
+  if (state.isBlank) tokens.spent = null;
+  else if (tokens.spent === null && isEnough(state, (voter) => remembers(state, voter))) {
+    const epoch = Math.max(record.promised, ...[...peers.values()].map(({ heartbeat }) => heartbeat?.promised ?? 0));
+    tokens.spent = { epoch: epoch as Epoch, version: Number.MAX_SAFE_INTEGER };
+  }
+  if (tokens.spent?.version !== Number.MAX_SAFE_INTEGER) return;
+  for (const { heartbeat } of peers.values()) {
+    if (heartbeat?.leads === tokens.spent.epoch)
+      tokens.spent = { epoch: heartbeat.leads, version: heartbeat.version?.version ?? 0 };
+  }
+}
+
+/** The token for an opening of the own server; absent where the group has none, or the table has none to give. */
+export function takeToken(state: State): { readonly token?: number } {
+  const token = nextToken(state);
+  if (token === null) return {};
+  state.tokens.last = token;
+  return { token };
+}
+
+/** Whether the own server must wait for a new table. One that has worked since before this run keeps its token. */
+export function lacksToken(state: State, server: ServerId): boolean {
+  const { config, guard } = state;
+  if (config.hasTokens !== true || guard.state === 'open' || guard.state === 'opening') return false;
+  const isWorking = guard.state === 'unknown' && healthOf(state, server).report?.isFenced === false;
+  return !isWorking && nextToken(state) === null;
+}
+
+/** Whether the group may be older than this run, so that an earlier run may have opened the own server. */
+export function mayHaveOpened({ record, tokens }: State): boolean {
+  return record.table !== null && tokens.spent?.epoch !== 0;
+}
+
+function remembers(state: State, voter: MonitorId): boolean {
+  return isPresent(state, voter) && mutedReason(state, voter)?.kind !== 'noMemory';
+}
+
+function nextToken({ record: { table }, tokens: { spent, last } }: State): number | null {
+  if (table === null || spent === null || compareTables(table, spent) <= 0) return null;
+  const token = Math.max(firstToken(table), last + 1);
+  return token < firstToken(table) + TOKENS_A_TABLE ? token : null;
+}
+
+function firstToken({ epoch, version }: Version): number {
+  return (VERSIONS_AN_EPOCH * epoch + version) * TOKENS_A_TABLE;
+}
