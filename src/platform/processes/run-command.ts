@@ -1,5 +1,7 @@
-import { spawn } from 'node:child_process';
-import type { Timers } from '../timers.js';
+import { constants } from 'node:os';
+import type { Cancel, Timers } from '../timers.js';
+import { ProcessTree } from './process-tree.js';
+import type { TreeEnd } from './process-tree.js';
 
 /**
  * Runs a command. Resolves with null, or with the reason of a failure; never rejects. At the limit, or on the signal,
@@ -11,6 +13,8 @@ const MAX_COMPLAINT_CHARS = 4096;
 const MAX_REASON_CHARS = 200;
 /** How long to wait for the end of the output after a command has ended: another process may hold it open. */
 const CLOSE_LIMIT_MS = 100;
+/** How long its processes may need to die. The guard also waits this long before it enforces the limit by itself. */
+const KILL_LIMIT_MS = 1000;
 
 /** Runs commands without a shell. The reason of a failure is the first line of the error output. */
 export function createRunCommand({ timers }: { readonly timers: Timers }): RunCommand {
@@ -29,6 +33,8 @@ export interface CommandStart {
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** Whether its standard output is kept; default: it is dropped. */
   readonly output?: 'keep';
+  /** Whether the processes that it leaves behind are killed; default: they stay if it ends by itself. */
+  readonly leftovers?: 'kill';
   readonly timers: Timers;
 }
 
@@ -36,7 +42,7 @@ export interface CommandStart {
 export interface CommandEnd {
   /** Null if it succeeded. */
   readonly problem: string | null;
-  /** Null if a signal ended it; 127 if it could not be started, as in a shell. */
+  /** Null if a signal ended it; 126 or 127 if it could not be started, as in a shell. */
   readonly exitCode: number | null;
   /** The beginning of what it has printed, if that is kept. */
   readonly output?: string;
@@ -44,28 +50,32 @@ export interface CommandEnd {
 
 /** Never rejects. */
 export function runToEnd(start: CommandStart): Promise<CommandEnd> {
-  const { command, limitMs, signal, directory: cwd, env, timers } = start;
-  const [program, ...words] = command;
+  const { command, limitMs, signal, directory, env, timers } = start;
+  const [program] = command;
   return new Promise((resolve) => {
     if (program === undefined) return resolve({ problem: 'there is no command', exitCode: 127 });
     if (signal?.aborted === true) return resolve({ problem: `${program}: ${UNWANTED}`, exitCode: null });
-    // A process group of its own, so that all of it can be killed. Otherwise a program started by a script would go on
-    // alone.
     const stdout = start.output === 'keep' ? 'pipe' : 'ignore';
-    const child = spawn(program, words, { stdio: ['ignore', stdout, 'pipe'], detached: true, cwd, env });
+    const mode = start.leftovers === 'kill' ? 'leased' : signal === undefined ? 'lasting' : 'command';
+    const place = { outputs: [stdout, 'pipe'], directory, env, timers } as const;
+    const tree = new ProcessTree({ command, mode, limitMs: limitMs + KILL_LIMIT_MS, ...place });
+    const child = tree.guard;
     let output = '';
     let complaint = '';
     let broken: string | null = null;
+    let cancelWait: Cancel | undefined;
     const end = (reason: string | null, exitCode: number | null): void => {
       cancel();
+      cancelWait?.();
       signal?.removeEventListener('abort', abort);
       for (const stream of [child.stdout, child.stderr]) stream?.destroy();
       const problem = reason === null ? null : `${program}: ${reason}`.slice(0, MAX_REASON_CHARS);
       resolve({ problem, exitCode, ...(stdout === 'pipe' ? { output } : {}) });
     };
     const breakOff = (reason: string): void => {
-      broken ??= killGroup(child.pid) ? reason : `${reason}, and could not be ended`;
-      timers.after(CLOSE_LIMIT_MS, () => end(broken, null));
+      broken ??= reason;
+      tree.limit(0);
+      cancelWait ??= timers.after(KILL_LIMIT_MS, () => end(`${reason}, and could not be ended`, null));
     };
     const abort = (): void => breakOff(UNWANTED);
     const cancel = timers.after(limitMs, () => breakOff(`took longer than ${limitMs} ms`));
@@ -76,22 +86,21 @@ export function runToEnd(start: CommandStart): Promise<CommandEnd> {
     child.stderr?.on('data', (piece: Buffer) => {
       complaint = `${complaint}${String(piece)}`.slice(0, MAX_COMPLAINT_CHARS);
     });
-    const conclude = (code: number | null, by: string | null): void =>
-      end(broken ?? (code === 0 ? null : complaint.split('\n')[0] || `ended with ${code ?? by}`), code);
-    child.on('error', (error) => end(error.message, 127));
-    child.on('exit', (code, by) => void timers.after(CLOSE_LIMIT_MS, () => conclude(code, by)));
-    child.on('close', conclude);
+    const conclude = async (): Promise<void> => {
+      const how = await tree.ended;
+      if (broken !== null) return end(broken, null);
+      if (how.kind === 'exited' && how.code === 0) return end(null, 0);
+      end(complaint.split('\n')[0] || textOf(how), how.kind === 'exited' ? how.code : null);
+    };
+    void tree.ended.then(() => timers.after(CLOSE_LIMIT_MS, () => void conclude()));
+    child.on('close', () => void conclude());
   });
 }
 
 const UNWANTED = 'it was cancelled, because the lease is over';
 
-/** False when it has ended meanwhile, or runs with rights that this process does not have. */
-function killGroup(pid: number | undefined): boolean {
-  if (pid === undefined) return false;
-  try {
-    return process.kill(-pid, 'SIGKILL');
-  } catch {
-    return false;
-  }
+function textOf(end: TreeEnd): string {
+  if (end.kind === 'unguarded') return end.reason;
+  if (end.kind === 'exited') return `ended with ${end.code}`;
+  return `ended with ${Object.entries(constants.signals).find(([, number]) => number === end.signal)?.[0] ?? end.signal}`;
 }

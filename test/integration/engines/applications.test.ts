@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Member } from 'quorate-client';
+import { readProcStat } from '../../../src/local-hosts/proc-stat.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { Work } from '../../kit/fleet/work.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -30,6 +31,18 @@ describe('application groups', () => {
   }
   const plain = (n: number) => ['--', ...work.command(n)];
 
+  /** `timeout` puts the work into a process group of its own. */
+  const scripted = (n: number) => ['--', 'sh', '-c', 'timeout 2m "$@"; echo finished', 'job', ...work.command(n)];
+
+  it('end every process of a script in a planned move', async () => {
+    const first = await startPair(scripted);
+    await fleet.order(3, 'failover', '--group', 'primary');
+    await work.after(first.token);
+    expect(readProcStat(first.pid)).to.equal(null);
+    await fleet.order(3, 'failover', '--group', 'primary');
+    expect(work.refused()).to.deep.equal([]);
+  });
+
   it('let the first program lead and stay, and another one when it is killed', async () => {
     const first = await startPair(plain);
     await fleet.shows(3, 'primary', /\.5 leader \.5 \.6 ok.*\n\.6 standby \.5 - ok/);
@@ -46,7 +59,7 @@ describe('application groups', () => {
 
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
     it(`end the program before another one leads, after ${signal} to ts run`, async () => {
-      const first = await startPair(plain);
+      const first = await startPair(scripted);
       running[0]?.kill(signal);
       await work.after(first.token);
       running[0]?.kill('SIGCONT');

@@ -18,8 +18,8 @@ describe('a command', () => {
 
   afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-  /** A script that waits for its own child process, and writes down the PID of that process. */
-  const waiting = () => ['/bin/sh', '-c', `sleep 60 & echo $! >${join(dir, 'pid')}; wait`];
+  /** A script that starts a daemon, writes down its PID, and hangs. */
+  const waiting = () => ['/bin/sh', '-c', `(setsid sleep 60 & echo $! >${join(dir, 'pid')}); sleep 60`];
   const isAlive = () => {
     const stat = readProcStat(Number(readFileSync(join(dir, 'pid'), 'utf8')));
     return stat !== null;
@@ -37,12 +37,13 @@ describe('a command', () => {
 
   it('succeeds although a remaining child process keeps its output open', async () => {
     expect(await run(['/bin/sh', '-c', `sleep 60 & echo $! >${join(dir, 'pid')}`], 5000)).to.equal(null);
+    expect(isAlive()).to.equal(true);
     process.kill(Number(readFileSync(join(dir, 'pid'), 'utf8')));
   });
 
   it('is killed with all its child processes when it takes too long', async () => {
-    expect(await run(waiting(), 200)).to.equal('/bin/sh: took longer than 200 ms');
-    await waitFor('the end of the program', () => !isAlive());
+    expect(await run(waiting(), 1000)).to.equal('/bin/sh: took longer than 1000 ms');
+    expect(isAlive()).to.equal(false);
   });
 
   it('is killed with all its child processes when it is cancelled, and does not start after that', async () => {
@@ -51,7 +52,7 @@ describe('a command', () => {
     await waitFor('the program to run', () => readIfThere(join(dir, 'pid')) !== '');
     control.abort();
     expect(await running).to.include('cancelled');
-    await waitFor('the end of the program', () => !isAlive());
+    expect(isAlive()).to.equal(false);
     expect(await run(['/bin/sh', '-c', `echo >${join(dir, 'begun')}`], 5000, control.signal)).to.include('cancelled');
     expect(readIfThere(join(dir, 'begun'))).to.equal('');
   });

@@ -51,12 +51,14 @@ export class Wrapper {
   #isStopping = false;
   #startedAtMs = 0;
   #telling: Promise<unknown> = Promise.resolve();
+  /** Kills a hook that is still promoting when the role is gone. */
+  #promotion = new AbortController();
   #exitCode: number = EXIT.ok;
   #problem = '';
 
   constructor(options: WrapperOptions) {
     this.#options = options;
-    this.#program = new GuardedProgram(options.command, () => this.#end(EXIT.failed, 'its guard, a bash, has ended'));
+    this.#program = new GuardedProgram({ ...options, onUnguarded: (reason) => this.#end(EXIT.failed, reason) });
     this.#member = new Member({
       ...options.identity,
       socket: options.socket,
@@ -86,7 +88,6 @@ export class Wrapper {
       this.#done.abort();
       endSchedule?.();
       await this.#stop(PATIENCE_MS);
-      await this.#program.close();
       rmSync(this.#directory, { recursive: true, force: true });
     }
   }
@@ -103,6 +104,7 @@ export class Wrapper {
     const { manner, say } = this.#options;
     say(`leader, with the token ${token}`);
     this.#isWorking = true;
+    this.#promotion = new AbortController();
     if (manner.kind !== 'every') this.#telling = this.#promote(token);
   }
 
@@ -125,6 +127,7 @@ export class Wrapper {
   async #standBy(): Promise<void> {
     const { manner, say } = this.#options;
     say('standby');
+    this.#promotion.abort();
     await this.#telling;
     const canConfirm = (manner.kind === 'hook' || manner.kind === 'url') && this.#program.processGroup !== undefined;
     const problem = canConfirm && this.#member.leftMs > 0 ? await this.#tell(null, this.#member.leftMs) : '';
@@ -139,8 +142,10 @@ export class Wrapper {
     const { manner, timers } = this.#options;
     const env = this.#publish(token);
     if (manner.kind === 'signal') this.#program.signal(manner.signal);
-    if (manner.kind === 'hook')
-      return (await runToEnd({ command: [manner.hook, env.QUORATE_ROLE], env, limitMs, timers })).problem;
+    if (manner.kind === 'hook') {
+      const [command, signal] = [[manner.hook, env.QUORATE_ROLE], token === null ? undefined : this.#promotion.signal];
+      return (await runToEnd({ command, env, limitMs, timers, signal, leftovers: 'kill' })).problem;
+    }
     if (manner.kind !== 'url') return null;
     const body = JSON.stringify({ role: env.QUORATE_ROLE, token });
     return problemAt(manner.url, limitMs, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
@@ -199,8 +204,8 @@ export class Wrapper {
     this.#done.abort();
     this.#exitCode = exitCode;
     this.#options.say(reason);
-    // Without its guard nothing else would end the program. `run` gets an error of the member, too.
     if (exitCode !== EXIT.ok) void this.#stop(0);
+    // `run` gets an error of the member, too.
     void this.#member.leave().catch(() => undefined);
   }
 }
