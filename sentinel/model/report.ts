@@ -17,9 +17,10 @@ export type ProbeResult =
 /**
  * Why a server refuses writes although nobody fenced it. `cannot-save`: it cannot write to its own disk; `memory-full`:
  * it may use no more memory; `few-replicas`: fewer replicas are connected than it requires. A replica reports why it
- * would refuse writes as a master.
+ * would refuse writes as a master. Only in watched groups: `locked` against writes, as for a backup; `stalled`: it has
+ * committed nothing for too long; `no-connections`: it answers only on connections that it has already.
  */
-export type WriteRefusal = 'cannot-save' | 'memory-full' | 'few-replicas';
+export type WriteRefusal = 'cannot-save' | 'memory-full' | 'few-replicas' | 'locked' | 'stalled' | 'no-connections';
 
 /** Why clients cannot write to a master that answers: its own refusal, or a fence (`fencing/write-stop.ts`). */
 export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'rights';
@@ -36,6 +37,7 @@ export type Fault =
   | 'wrong-password'
   | 'no-permission'
   | 'other-engine'
+  | 'tls-error'
   | 'too-old'
   | 'no-agent'
   | 'not-ready'

@@ -70,6 +70,7 @@ const fault: z.ZodMiniType<Fault> = z.enum([
   'wrong-password',
   'no-permission',
   'other-engine',
+  'tls-error',
   'too-old',
   'no-agent',
   'not-ready',

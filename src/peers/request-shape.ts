@@ -22,7 +22,14 @@ import {
 } from '../store/core-values.js';
 
 /** Why a server refuses writes, on the wire. */
-export const writeRefusalShape: z.ZodMiniType<WriteRefusal> = z.enum(['cannot-save', 'memory-full', 'few-replicas']);
+export const writeRefusalShape: z.ZodMiniType<WriteRefusal> = z.enum([
+  'cannot-save',
+  'memory-full',
+  'few-replicas',
+  'locked',
+  'stalled',
+  'no-connections',
+]);
 
 /** For how long automatic failovers are off, on the wire. */
 export const pauseShape: z.ZodMiniType<Pause> = z.object({ forMs: count, untilUnixMs: timeMs, reason: text });

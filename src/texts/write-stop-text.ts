@@ -18,6 +18,10 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
       if (stop.isSync === true)
         return `each commit waits for ${stop.needed} of its replicas, and ${stop.linked} are connected. Start the missing ones, or set when_alone: continue.`;
       return `${stop.linked} of its replicas are connected, but it needs ${stop.needed} (min_healthy_replicas, or more in its own configuration). Start the missing ones.`;
+    case 'locked':
+    case 'stalled':
+    case 'no-connections':
+      return `${cause}. See the log of the server.`;
     case 'fenced':
       return `${cause}. docs/reference/fence.md says how to open it.`;
   }
@@ -35,6 +39,9 @@ const CAUSES = {
   'cannot-save': 'it cannot write its data to its disk',
   'memory-full': 'it has reached its memory limit',
   'few-replicas': 'too few of its replicas are connected',
+  locked: 'it is locked against writes',
+  stalled: 'it commits no writes',
+  'no-connections': 'it accepts no new connections',
   fenced: 'somebody fenced it by hand, and this group has no leases',
   'monitor-late': 'the monitor on its host is overloaded',
 } as const;

@@ -39,10 +39,12 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
   it('shows all nodes at work, and answers balancers', async () => {
     await fleet.shows(1, GROUP, /(?:\.\d active - - ok.*\n){3}\nMembers working: 3\/3. 1 more may fail/);
     for (const n of HOSTS) expect(await fleet.get(n, '/v2/ping/net/broker/se/')).to.equal('ok 200');
-    await waitFor(
-      'the canaries',
-      async () => (await rabbit.api(1, 'GET', 'queues?columns=name')).match(/quorate.canary/g)?.length === 9,
-    );
+  });
+
+  it('is not ok while it accepts no new client', async () => {
+    await rabbit.api(1, 'PUT', 'vhost-limits/%2F/max-connections', { value: 0 });
+    await fleet.shows(1, GROUP, /(?:\.\d active - - canary fails.*\n){3}/);
+    await rabbit.api(1, 'DELETE', 'vhost-limits/%2F/max-connections');
   });
 
   it('tells of an alarm, which blocks the canary on all nodes', async () => {

@@ -280,7 +280,7 @@ describe('PostgreSQL with tls', () => {
     await waitFor('the start', () => third.files.sql('select').then(() => true));
     const far = group.hosts[0].attach(third.id);
     const result = await far.probe(5000).finally(() => void far.close());
-    expect(result).to.deep.include({ kind: 'faulty', fault: 'not-ready' });
-    expect(JSON.stringify(result)).to.include('altnames');
+    expect(result).to.deep.include({ kind: 'faulty', fault: 'tls-error' });
+    expect(JSON.stringify(result)).to.include('not valid for this address');
   });
 });

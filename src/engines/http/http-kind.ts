@@ -32,6 +32,9 @@ const KEYS = {
   ),
 };
 
+/** A server that accepts no new client may still answer on an old connection. So each is used only this long, in ms. */
+const CONNECTION_MS = 5000;
+
 /** Web servers that all work at the same time. */
 export const httpKind: WatchedKind<'http', typeof KEYS> = {
   name: 'http',
@@ -46,8 +49,15 @@ export const httpKind: WatchedKind<'http', typeof KEYS> = {
     return {
       attach: (server) => {
         const client = createWebClient({ ...options, address: splitAddress(server) });
+        let connectedAtMs = timers.nowMs();
         return {
-          probe: async (limitMs) => resultOf(await client.ask(path, limitMs), path),
+          probe: async (limitMs) => {
+            if (timers.nowMs() - connectedAtMs >= CONNECTION_MS) {
+              client.close();
+              connectedAtMs = timers.nowMs();
+            }
+            return resultOf(await client.ask(path, limitMs), path);
+          },
           onConnectionLost: () => undefined,
           close: () => Promise.resolve(client.close()),
         };

@@ -6,6 +6,7 @@ import type { Address } from '../../endpoint/host-port.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faulty.js';
+import { tlsFault } from '../contract/tls-fault.js';
 import type { PreparedTls } from './prepare-tls.js';
 import { readText } from './read-text.js';
 
@@ -19,6 +20,7 @@ export type WebAnswer = { readonly kind: 'page'; readonly status: number; readon
 export interface WebClient {
   /** Never rejects. */
   ask(path: string, limitMs: number, method?: 'GET' | 'POST'): Promise<WebAnswer>;
+  /** Ends its connections. A later question opens a new one. */
   close(): void;
 }
 
@@ -34,7 +36,11 @@ export interface WebClientOptions {
 
 /** Opens no connection before the first question. */
 export function createWebClient({ address, auth, tls, clientName, timers, mostBytes }: WebClientOptions): WebClient {
-  const agent = tls === null ? new PlainAgent({ keepAlive: true }) : new TlsAgent({ keepAlive: true, ...tls });
+  // A resumed TLS session would hide a certificate that new clients refuse.
+  const agent =
+    tls === null
+      ? new PlainAgent({ keepAlive: true })
+      : new TlsAgent({ keepAlive: true, maxCachedSessions: 0, ...tls });
   const target = {
     ...address,
     agent,
@@ -73,7 +79,9 @@ export function createWebClient({ address, auth, tls, clientName, timers, mostBy
 function failureOf(error: Error): NoReport {
   const code = codeOf(error);
   if (code === 'ECONNREFUSED') return { kind: 'refused' };
-  const isSilence = code === '' || code === 'ECONNRESET' || ('syscall' in error && code !== 'EPROTO');
+  const ofTls = tlsFault(error);
+  if (ofTls !== null) return ofTls;
+  const isSilence = code === '' || code === 'ECONNRESET' || 'syscall' in error;
   return isSilence ? { kind: 'silent' } : faulty('other-engine', `it cannot be asked by HTTP (${code})`);
 }
 

@@ -4,6 +4,7 @@ import { splitAddress } from '../../endpoint/host-port.js';
 import { within } from '../../platform/limit.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faulty.js';
+import { tlsFault } from '../contract/tls-fault.js';
 import { portState } from '../http/port-state.js';
 import type { PreparedTls } from '../http/prepare-tls.js';
 import type { NoReport } from '../http/web-client.js';
@@ -106,8 +107,13 @@ function failureOf(error: unknown): Unanswered | null {
   if (known !== undefined) return new Unanswered(known);
   if (error.name === 'MongoServerError') return null;
   if (error.message.includes('ECONNREFUSED')) return new Unanswered({ kind: 'refused' });
+  const ofTls = tlsFault(error);
+  if (ofTls !== null) return new Unanswered(ofTls);
   // Another program at the port closes each connection, or answers with something else.
   const isStranger = error.name === 'MongoServerSelectionError' && !/timed out|ETIMEDOUT|UNREACH/.test(error.message);
-  const stranger = faulty('other-engine', 'it does not answer as MongoDB does: check its port, and tls');
+  const stranger = faulty(
+    'other-engine',
+    'it does not answer as MongoDB does: check its port, tls, and its limit of connections',
+  );
   return new Unanswered(isStranger ? stranger : { kind: 'silent' });
 }

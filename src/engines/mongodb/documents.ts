@@ -11,7 +11,16 @@ const memberShape = z.object({
 });
 
 /** The answer to `replSetGetStatus`. */
-export const statusShape = z.object({ set: name, term: z.optional(z.number()), members: z.array(memberShape) });
+export const statusShape = z.object({
+  set: name,
+  term: z.optional(z.number()),
+  /** The clock of the member that answers. */
+  date: z.optional(z.date()),
+  optimes: z.optional(
+    z.object({ lastAppliedWallTime: z.optional(z.date()), lastCommittedWallTime: z.optional(z.date()) }),
+  ),
+  members: z.array(memberShape),
+});
 
 export type SetStatus = z.output<typeof statusShape>;
 
@@ -24,6 +33,7 @@ export const configShape = z.object({
         host: name,
         votes: z.number(),
         priority: z.number(),
+        arbiterOnly: z.optional(z.boolean()),
         secondaryDelaySecs: z.optional(z.number()),
       }),
     ),
@@ -49,6 +59,16 @@ export function lagSecondsOf({ members }: SetStatus, member: string): number | n
   const own = members.find((each) => each.name === member)?.optimeDate;
   return primary === undefined || own === undefined ? null : Math.max(0, (primary.getTime() - own.getTime()) / 1000);
 }
+
+/** The answer of an arbiter to `hello`. It has no users, so with access control it answers nothing else. */
+export const arbiterShape = z.object({
+  arbiterOnly: z.literal(true),
+  me: name,
+  setName: name,
+  primary: z.optional(name),
+});
+
+export type ArbiterHello = z.output<typeof arbiterShape>;
 
 const helloShape = z.object({ secondary: z.boolean(), primary: z.optional(name), setVersion: z.number() });
 

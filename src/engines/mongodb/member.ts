@@ -5,8 +5,10 @@ import type { WatchedServer } from '../contract/engine.js';
 import { faulty } from '../contract/faulty.js';
 import { DirectClient, Unanswered } from './client.js';
 import type { Access } from './client.js';
-import { configShape, isAsBefore, lagSecondsOf, oplogShape, statusShape } from './documents.js';
-import type { MemberView, SetConfig } from './documents.js';
+import { arbiterShape, configShape, isAsBefore, lagSecondsOf, oplogShape, statusShape } from './documents.js';
+import type { ArbiterHello, MemberView, SetConfig } from './documents.js';
+import { acceptsClients, noConnections, writeObstacle } from './writes.js';
+import type { WriteObstacle } from './writes.js';
 
 /** What the members of one group have in common. */
 export interface ReplicaSet extends Access {
@@ -15,10 +17,12 @@ export interface ReplicaSet extends Access {
 }
 
 const REPORT_MS = 10_000;
+/** A new connection costs more than a report. So a secondary gets one only with every so many reports. */
+const SECONDARY_FACTOR = 6;
 const OPLOG_PERIOD_MS = 60_000;
 /** The priorities of MongoDB go up to this, and the higher one is preferred. In Quorate the lower one is. */
 const MOST_PRIORITY = 1000;
-const USUAL_STATES = new Set(['PRIMARY', 'SECONDARY', 'ARBITER']);
+const USUAL_STATES = new Set(['PRIMARY', 'SECONDARY']);
 
 /** One mongod. */
 export class MongoMember implements WatchedServer {
@@ -26,10 +30,11 @@ export class MongoMember implements WatchedServer {
   readonly client: DirectClient;
   /** Its name in the replica set; null until it has answered once. */
   name: string | null = null;
-  /** Null while it does not answer. */
+  /** Null while it does not answer, and for an arbiter. */
   view: MemberView | null = null;
   readonly #set: ReplicaSet;
   #report: { readonly result: ServerReport; readonly untilMs: number } | null = null;
+  #connectedAtMs = Number.NEGATIVE_INFINITY;
   #unusualSinceMs: number | null = null;
   #oplog: { readonly seconds: number | null; readonly dueAtMs: number } = { seconds: null, dueAtMs: 0 };
 
@@ -52,14 +57,21 @@ export class MongoMember implements WatchedServer {
   /** Reads the whole state now. */
   async look(limitMs: number): Promise<ProbeResult> {
     const { timers, settings } = this.#set;
+    const reportMs = Math.min(REPORT_MS, settings.stuck_after);
     try {
+      const { data: arbiter } = arbiterShape.safeParse(await this.client.run({ hello: 1 }, limitMs));
+      if (arbiter !== undefined) return this.#arbiterReport(arbiter);
       const view = await this.#read(limitMs);
       [this.view, this.name] = [view, view.own.name];
       if (timers.nowMs() >= this.#oplog.dueAtMs) void this.#readOplog();
-      const result = this.#reportOf(view);
+      const connectMs = reportMs * (view.own.stateStr === 'PRIMARY' ? 1 : SECONDARY_FACTOR);
+      const isOpen = await this.#acceptsClients(connectMs, limitMs);
+      // This also finds a member that has just ended.
+      const obstacle = await writeObstacle(this.client, view, limitMs);
+      const result = this.#reportOf(view, isOpen ? obstacle : noConnections(view));
       // The first reports of a replica may not know its primary by its address yet.
-      const isSettled = result.role === 'master' || result.upstream !== null;
-      this.#report = { result, untilMs: isSettled ? timers.nowMs() + Math.min(REPORT_MS, settings.stuck_after) : 0 };
+      const isSettled = result.refusal === null && (result.role === 'master' || result.upstream !== null);
+      this.#report = { result, untilMs: isSettled ? timers.nowMs() + reportMs : 0 };
       return this.#report.result;
     } catch (error) {
       this.view = null;
@@ -88,9 +100,7 @@ export class MongoMember implements WatchedServer {
     const own = status?.members.find(({ self }) => self === true);
     if (status === undefined || own === undefined)
       throw new Unanswered(faulty('other-engine', 'it does not tell its state'));
-    const wanted = this.#set.settings.replica_set ?? status.set;
-    if (status.set !== wanted)
-      throw new Unanswered(faulty('other-cluster', `its replica set has the name ${status.set}, not ${wanted}`));
+    this.#demandSet(status.set);
     const known = this.view?.config;
     return {
       status,
@@ -99,12 +109,27 @@ export class MongoMember implements WatchedServer {
     };
   }
 
+  #demandSet(name: string): void {
+    const wanted = this.#set.settings.replica_set ?? name;
+    if (name !== wanted)
+      throw new Unanswered(faulty('other-cluster', `its replica set has the name ${name}, not ${wanted}`));
+  }
+
+  /** A new connection that has worked is believed for `periodMs`. */
+  async #acceptsClients(periodMs: number, limitMs: number): Promise<boolean> {
+    const nowMs = this.#set.timers.nowMs();
+    if (nowMs - this.#connectedAtMs < periodMs) return true;
+    const isOpen = await acceptsClients(this.server, this.#set, limitMs);
+    if (isOpen) this.#connectedAtMs = nowMs;
+    return isOpen;
+  }
+
   /** Rejects as `run` of its client. */
   async readConfig(limitMs: number): Promise<SetConfig> {
     return configShape.parse(await this.client.run({ replSetGetConfig: 1 }, limitMs)).config;
   }
 
-  /** An arbiter has no oplog, and the user may lack the right to read it. */
+  /** The user may lack the right to read it. */
   async #readOplog(): Promise<void> {
     const dueAtMs = this.#set.timers.nowMs() + OPLOG_PERIOD_MS;
     this.#oplog = { ...this.#oplog, dueAtMs };
@@ -125,12 +150,23 @@ export class MongoMember implements WatchedServer {
     this.#oplog = { dueAtMs, seconds: Number.isNaN(seconds) ? null : seconds };
   }
 
-  #reportOf(view: MemberView): ServerReport {
+  #arbiterReport({ me, setName, primary }: ArbiterHello): ServerReport {
+    this.#demandSet(setName);
+    [this.view, this.name] = [null, me];
+    const details = { member: me, state: 'ARBITER', replica_set: setName };
+    return { ...healthyReport(me, this.#serverOf(primary) ?? null), role: 'replica', priority: 0, details };
+  }
+
+  #serverOf(member: string | undefined): ServerId | undefined {
+    return [...this.#set.members.values()].find(({ name }) => name === member)?.server;
+  }
+
+  #reportOf(view: MemberView, obstacle: WriteObstacle | null): ServerReport {
     const { own, status, config } = view;
     const { votes = 0, priority = 0 } = config.members.find(({ host }) => host === own.name) ?? {};
     const isPrimary = own.stateStr === 'PRIMARY';
     const primaryName = status.members.find(({ stateStr }) => stateStr === 'PRIMARY')?.name;
-    const master = [...this.#set.members.values()].find(({ name }) => name === primaryName)?.server;
+    const master = this.#serverOf(primaryName);
     const lag = own.stateStr === 'SECONDARY' ? lagSecondsOf(status, own.name) : null;
     const details: Details = {
       member: own.name,
@@ -149,7 +185,11 @@ export class MongoMember implements WatchedServer {
       upstream: isPrimary || master === undefined ? null : { master, isLinked: true, downMs: 0, isSyncing },
       priority: priority === 0 ? 0 : Math.max(1, Math.round(MOST_PRIORITY + 1 - priority)),
       details,
-      concerns: this.#concernsOf(view, lag ?? 0),
+      refusal: isPrimary ? (obstacle?.refusal ?? null) : null,
+      concerns: [
+        ...(obstacle === null ? [] : [{ word: obstacle.word, text: obstacle.text }]),
+        ...this.#concernsOf(view, lag ?? 0),
+      ],
     };
   }
 

@@ -1,4 +1,9 @@
+import { writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
 import { expect } from 'chai';
+import { makeCertificates } from '../../kit/certificates.js';
+import type { Certificates } from '../../kit/certificates.js';
 import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { MONGOD_BIN, askMongo, startMongods, startStandIn } from '../../kit/fleet/mongo-set.js';
 import type { MongoSet } from '../../kit/fleet/mongo-set.js';
@@ -102,6 +107,14 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
         expect((await fleet.ts(1, 'failover')).said).to.include('no secondary that may become primary has caught up');
         lagSeconds.fill(0);
       });
+    } else {
+      it('is not ok while its primary commits nothing', async () => {
+        const secondaries = HOSTS.filter((n) => n !== primary).map((n) => fleet.address(n));
+        for (const address of secondaries) await askMongo(address, { fsync: 1, lock: true });
+        await fleet.shows(1, GROUP, /^no-writes[^]*refuses writes \(stalled\)[^]*has committed no write/);
+        await fleet.shows(1, GROUP, /replica \S+ - locked/);
+        for (const address of secondaries) await askMongo(address, { fsyncUnlock: 1 });
+      });
     }
 
     it('tells of another name, other members, a wrong password and another program, and steers nothing', async () => {
@@ -121,3 +134,89 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
     });
   });
 }
+
+describe('a replica set of MongoDB with access control, TLS and an arbiter', function () {
+  this.timeout(120_000);
+  const MOST_CONNECTIONS = 60;
+  let fleet: Fleet;
+  let set: MongoSet;
+  let certificates: Certificates;
+  const ask = (command: object) => askMongo(fleet.address(1), command, 'root:root@');
+  const watch = (keys: object) => {
+    const auth = { user: 'quorate', password: 'first' };
+    const group = { name: GROUP, engine: 'mongodb', servers: fleet.addresses, auth, mongodb: { stuck_after: '1s' } };
+    return fleet.startMonitors([{ ...group, ...keys }], [1]);
+  };
+  before(async function () {
+    if (MONGOD_BIN === undefined) return this.skip();
+    fleet = new Fleet(125);
+    certificates = await makeCertificates(['192.0.2.1']);
+    const [keyFile, pem] = [join(fleet.dir, 'key'), join(fleet.dir, 'server.pem')];
+    writeFileSync(keyFile, 'thekeyoftheset', { mode: 0o600 });
+    writeFileSync(pem, certificates.key + certificates.cert);
+    const tls = ['--tlsMode', 'allowTLS', '--tlsCertificateKeyFile', pem, '--tlsCAFile', certificates.files.ca];
+    set = await startMongods(fleet, MONGOD_BIN, {
+      args: [
+        ...tls,
+        '--tlsAllowConnectionsWithoutCertificates',
+        '--keyFile',
+        keyFile,
+        `--maxConns=${MOST_CONNECTIONS}`,
+      ],
+      members: [{}, { priority: 0 }, { arbiterOnly: true }],
+    });
+    await waitFor(
+      'the first user',
+      async () => {
+        await askMongo(fleet.address(1), { createUser: 'root', pwd: 'root', roles: ['root'] });
+        return true;
+      },
+      60_000,
+    );
+    await ask({ createUser: 'quorate', pwd: 'first', roles: ['clusterMonitor'] });
+    await watch({ tls: { verify: false } });
+  });
+  beforeEach(() => fleet.settle(GROUP));
+  afterEach(function () {
+    fleet?.explain(this.currentTest);
+  });
+  after(async () => {
+    for (const n of HOSTS) await set?.kill(n);
+    await fleet?.close();
+    await certificates?.remove();
+  });
+
+  it('shows the arbiter as a member that works', async () => {
+    await fleet.shows(1, GROUP, /\.7 replica \.5 - ok[^]*Members working: 3\/3/);
+  });
+
+  it('says that a locked primary takes no writes', async () => {
+    await ask({ fsync: 1, lock: true });
+    await fleet.shows(1, GROUP, /^no-writes[^]*refuses writes \(locked\)[^]*db\.fsyncUnlock/);
+    await ask({ fsyncUnlock: 1 });
+  });
+
+  it('says that a primary accepts no new client, although it answers the monitor', async () => {
+    // The monitor's own new connection may hold a place at any moment, so refused ones come again.
+    const clients = Array.from({ length: MOST_CONNECTIONS }, () => connect(27_017, fleet.address(1)));
+    const fill = setInterval(() => clients.push(connect(27_017, fleet.address(1)).on('error', () => undefined)), 100);
+    for (const client of clients) client.on('error', () => undefined);
+    await fleet
+      .shows(1, GROUP, /^no-writes[^]*refuses writes \(no connections\)[^]*maxIncomingConnections/)
+      .finally(() => {
+        clearInterval(fill);
+        for (const client of clients) client.destroy();
+      });
+  });
+
+  it('notices a changed password, although its old connection stays logged in', async () => {
+    await ask({ updateUser: 'quorate', pwd: 'second' });
+    await fleet.shows(1, GROUP, /\.5 master .* wrong password/);
+    await ask({ updateUser: 'quorate', pwd: 'first' });
+  });
+
+  it('tells why it refuses a certificate', async () => {
+    await watch({ tls: { ca_file: certificates.files.ca } });
+    await fleet.shows(1, GROUP, /tls error[^]*not valid for this address[^]*subjectAltName/);
+  });
+});

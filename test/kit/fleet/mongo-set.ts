@@ -25,8 +25,15 @@ export async function startStandIn(fleet: Fleet): Promise<MongoStandIn> {
   return set;
 }
 
+/** How a set differs from three plain members. */
+export interface MongoSetOptions {
+  readonly args?: readonly string[];
+  /** More fields of each member in the configuration of the set. */
+  readonly members?: readonly Document[];
+}
+
 /** Host 1 becomes the primary first. */
-export async function startMongods(fleet: Fleet, program: string): Promise<MongoSet> {
+export async function startMongods(fleet: Fleet, program: string, more: MongoSetOptions = {}): Promise<MongoSet> {
   const servers = new Map<number, ProcessHandle>();
   for (const n of HOSTS) {
     const dir = join(fleet.home(n), 'mongo');
@@ -41,10 +48,13 @@ export async function startMongods(fleet: Fleet, program: string): Promise<Mongo
       '--nounixsocket',
       '--oplogSize',
       '50',
+      '--setParameter',
+      'periodicNoopIntervalSecs=1',
+      ...(more.args ?? []),
     ];
     servers.set(n, await fleet.start(n, 'mongod', [program, ...options, '--wiredTigerCacheSizeGB', '0.25']));
   }
-  const members = fleet.addresses.map((host, _id) => ({ _id, host: `${host}:27017` }));
+  const members = fleet.addresses.map((host, _id) => ({ _id, host: `${host}:27017`, ...more.members?.[_id] }));
   const config = { _id: 'rs0', members, settings: { electionTimeoutMillis: 3000, heartbeatIntervalMillis: 500 } };
   const script = `const { MongoClient } = require(process.argv[1]), client = new MongoClient('mongodb://${fleet.address(1)}/?directConnection=true');
     client.db('admin').command({ replSetInitiate: ${JSON.stringify(config)} }).finally(() => client.close())`;
@@ -61,8 +71,8 @@ export async function startMongods(fleet: Fleet, program: string): Promise<Mongo
 }
 
 /** Sends a command to the member at a loopback address. */
-export async function askMongo(address: string, command: Document): Promise<Document> {
-  const client = new MongoClient(`mongodb://${address}`, { directConnection: true });
+export async function askMongo(address: string, command: Document, login = ''): Promise<Document> {
+  const client = new MongoClient(`mongodb://${login}${address}`, { directConnection: true });
   return await client
     .db('admin')
     .command(command)

@@ -24,6 +24,7 @@ const FAULTS = namesOf<Fault>({
   'wrong-password': 1,
   'no-permission': 1,
   'other-engine': 1,
+  'tls-error': 1,
   'too-old': 1,
   'no-agent': 1,
   'not-ready': 1,
@@ -48,6 +49,9 @@ const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   rights: { cause: 'rights', reason: 'NOPERM' },
   'cannot-save': { cause: 'cannot-save' },
   'memory-full': { cause: 'memory-full' },
+  locked: { cause: 'locked' },
+  stalled: { cause: 'stalled' },
+  'no-connections': { cause: 'no-connections' },
   'few-replicas': { cause: 'few-replicas', linked: 1, needed: 2 },
 };
 

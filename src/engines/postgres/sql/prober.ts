@@ -3,6 +3,7 @@ import { splitAddress } from '../../../endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';
+import { tlsFault } from '../../contract/tls-fault.js';
 import { agentSays, hasReadOwnWal, isStreaming, placeSince, readerOf } from './facts.js';
 import type { Reader } from './facts.js';
 import { knock, noDataReport } from './knock.js';
@@ -149,6 +150,8 @@ interface Attempt {
 function resultOf(error: unknown): ProbeResult | null {
   const code = codeOf(error);
   if (code === 'ECONNREFUSED') return { kind: 'refused' };
+  const ofTls = tlsFault(error);
+  if (ofTls !== null) return ofTls;
   if (code === '57P03') return { kind: 'loading' };
   if (code === '28P01') return faulty('wrong-password', reasonOf(error));
   if (['', 'ECONNRESET', 'EPIPE', '57P01', '57P02'].includes(code)) return isWrongTls(error);
@@ -158,5 +161,7 @@ function resultOf(error: unknown): ProbeResult | null {
 
 /** The driver gives no code to this error. */
 function isWrongTls(error: unknown): ProbeResult | null {
-  return reasonOf(error).includes('SSL') ? faulty('not-ready', reasonOf(error)) : null;
+  return reasonOf(error).includes('SSL')
+    ? faulty('tls-error', `${reasonOf(error)}: set ssl = on there, or remove groups[].tls`)
+    : null;
 }

@@ -1,5 +1,6 @@
 import type { Fault, ProbeResult, ServerReport } from '../../../../sentinel/index.js';
 import { isTlsError } from '../../../tls/tls-error.js';
+import { tlsFault } from '../../contract/tls-fault.js';
 import type { ErrorReply } from './reply.js';
 
 /** Why a server could not be used: for the core, and as the rest of a sentence that begins with its address. */
@@ -39,9 +40,8 @@ export function failureOfConnect(error: Error): Failure {
   if (code.includes('ALERT_CERTIFICATE_REQUIRED')) {
     return faultyFailure('no-permission', 'asks for a client certificate');
   }
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return faultyFailure('other-engine', `the TLS certificate is not valid for this address: ${code}`);
-  if (isTlsError(error)) return faultyFailure('other-engine', `TLS cannot be agreed on: ${code || error.message}`);
+  if (isTlsError(error))
+    return faultyFailure('tls-error', tlsFault(error)?.detail ?? `the TLS handshake fails (${code})`);
   return silence(`cannot be reached (${code || error.message})`);
 }
 

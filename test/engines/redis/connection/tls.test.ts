@@ -72,11 +72,11 @@ describe('Redis over TLS', () => {
   };
 
   it('refuses a certificate of another authority', async () => {
-    expect(await probeWith(hosts[0], { ca: null })).to.deep.include({ kind: 'faulty', fault: 'other-engine' });
+    expect(await probeWith(hosts[0], { ca: null })).to.deep.include({ kind: 'faulty', fault: 'tls-error' });
   });
 
   it('refuses a certificate for another address', async () => {
-    expect(await probeWith(hosts[2], {})).to.deep.include({ kind: 'faulty', fault: 'other-engine' });
+    expect(await probeWith(hosts[2], {})).to.deep.include({ kind: 'faulty', fault: 'tls-error' });
   });
 
   it('accepts every certificate with `verify: false`', async () => {

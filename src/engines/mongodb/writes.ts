@@ -1,0 +1,72 @@
+/** Whether a new client could write to a member. The role does not say that, and Quorate itself writes nothing. */
+import type { Document } from 'mongodb';
+import * as z from 'zod/mini';
+import type { Concern, ServerId, WriteRefusal } from '../../../sentinel/index.js';
+import { DirectClient, Unanswered } from './client.js';
+import type { Access } from './client.js';
+import type { MemberView } from './documents.js';
+
+/** What stands between a new client and its writes. */
+export interface WriteObstacle extends Concern {
+  /** Null if only some writes wait. */
+  readonly refusal: WriteRefusal | null;
+}
+
+/** Logs in on a new connection. Rejects with `Unanswered` if the member refuses the login, or if TLS fails. */
+export async function acceptsClients(server: ServerId, access: Access, limitMs: number): Promise<boolean> {
+  const client = new DirectClient(server, access);
+  try {
+    await client.run({ ping: 1 }, limitMs);
+    return true;
+  } catch (error) {
+    const result = error instanceof Unanswered ? error.result : null;
+    if (result?.kind === 'faulty' && result.fault !== 'other-engine') throw error;
+    return false;
+  } finally {
+    void client.close();
+  }
+}
+
+/** For a member that answers only on the connection that the monitor has already. */
+export function noConnections({ own }: MemberView): WriteObstacle {
+  const text = `${own.name} accepts no new connections. Raise net.maxIncomingConnections and its limit of open files, or end idle clients`;
+  return { refusal: 'no-connections', word: 'no connections', text };
+}
+
+const operationsShape = z.object({ fsyncLock: z.literal(true) });
+const noopShape = z.object({ writePeriodicNoops: z.literal(true), periodicNoopIntervalSecs: z.number() });
+
+/** For replication, beyond the two periods in which an idle primary writes an entry to its oplog. */
+const COMMIT_SECONDS = 10;
+
+/** Null if nothing keeps the member from writing. Rejects with `Unanswered`. */
+export async function writeObstacle(
+  client: DirectClient,
+  view: MemberView,
+  limitMs: number,
+): Promise<WriteObstacle | null> {
+  const { own, status, config } = view;
+  const ask = (command: Document): Promise<unknown> =>
+    client
+      .run(command, limitMs)
+      .catch((error: unknown) => (error instanceof Unanswered ? Promise.reject(error) : null));
+  if (operationsShape.safeParse(await ask({ currentOp: 1, $ownOps: true })).success) {
+    const text = `${own.name} is locked against writes. When the backup has ended, run db.fsyncUnlock() on it`;
+    return { refusal: 'locked', word: 'locked', text };
+  }
+  const secondsSince = (time: Date | undefined): number =>
+    time === undefined || status.date === undefined ? 0 : (status.date.getTime() - time.getTime()) / 1000;
+  const { lastAppliedWallTime: applied, lastCommittedWallTime: committed } = status.optimes ?? {};
+  if (own.stateStr !== 'PRIMARY' || secondsSince(committed) <= COMMIT_SECONDS) return null;
+  // Without these entries an idle primary cannot be told from one that hangs.
+  const { data: noops } = noopShape.safeParse(
+    await ask({ getParameter: 1, writePeriodicNoops: 1, periodicNoopIntervalSecs: 1 }),
+  );
+  const limitSeconds = 2 * (noops?.periodicNoopIntervalSecs ?? Number.POSITIVE_INFINITY) + COMMIT_SECONDS;
+  if (secondsSince(committed) <= limitSeconds) return null;
+  // With an arbiter the default write concern is w: 1.
+  const hasArbiter = config.members.some(({ arbiterOnly }) => arbiterOnly === true);
+  const isWriting = secondsSince(applied) <= limitSeconds;
+  const text = `${own.name} has committed no write on a majority for more than ${limitSeconds} s. Check its disk, and start or unlock the secondaries`;
+  return { refusal: hasArbiter && isWriting ? null : 'stalled', word: 'no majority writes', text };
+}
