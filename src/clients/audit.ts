@@ -17,7 +17,7 @@ export interface AuditEntry {
   readonly group: string | null;
   /** Arguments of the command, or the body. Secrets are never included. */
   readonly given: string;
-  /** `done`, or the code of the refusal or failure; `text` then has its message. */
+  /** `done`, `failed` for a test that has found a problem, or the code of the refusal; `text` then has its message. */
   readonly outcome: string;
   readonly text?: string;
   readonly durationMs: number;

@@ -1,6 +1,7 @@
 import * as z from 'zod/mini';
 import type { EventDocument } from '../api/documents/events/event.js';
 import type { TimelineEntry } from '../api/documents/events/timeline.js';
+import { splitAddress } from '../endpoint/host-port.js';
 import { durationText } from '../values/measure-text.js';
 import { isNotable } from './details.js';
 import { oldNews } from './old-news.js';
@@ -104,17 +105,24 @@ function explanationOf(
   const { former } = change.data;
   const isAboutFormer = ({ data }: EventDocument): boolean => data['server'] === former;
   const ended = after.find(({ event }) => event === 'failover-ended');
-  const asked = after.find((each) => isRequestFor(change, each));
+  // In a watched group the request may end before the monitors have seen its effect.
+  const asked = [...after, ...(change.epoch === 0 ? before : [])].find((each) => isRequestFor(change, each));
   const cause = causeOf(ended);
   const relief = cause === 'relief' ? before.findLast(({ event }) => event === 'relief-started') : undefined;
   const isPlanned = cause === 'handover' || cause === 'relief' || (cause !== 'master-down' && asked !== undefined);
-  const losses = ['server-down', 'master-down'].map((name) =>
-    before.findLast((each) => each.event === name && isAboutFormer(each)),
-  );
+  const losses = ['server', 'master'].map((subject) => {
+    const last = (end: string) => before.findLast((each) => each.event === `${subject}-${end}` && isAboutFormer(each));
+    return cause !== 'master-down' && isLongOver(last('down'), last('up'), change) ? undefined : last('down');
+  });
   const promoted = before.findLast(({ event }) => event === 'promotion-started');
   const cost = promoted?.data['missing_bytes'] === undefined ? undefined : promoted;
   const lost = after.filter((each) => each.event === 'history-kept' && isAboutFormer(each));
   return [...(isPlanned ? [] : losses), relief, asked, cost, ended, ...lost].filter((event) => event !== undefined);
+}
+
+/** A master that has just been restarted may still lose its role for that. An older failure is no reason. */
+function isLongOver(down: EventDocument | undefined, up: EventDocument | undefined, change: EventDocument): boolean {
+  return down !== undefined && up !== undefined && up.at >= down.at && msBetween(up, change) > SAME_MS;
 }
 
 const summaryShape = z.object({ failover: z.object({ cause: z.string() }) });
@@ -130,8 +138,12 @@ const MOVES = /failover|order$/i;
 const CLOCKS_MS = 1000;
 
 /** Whether the request was being carried out when the master changed. It is reported when it has ended. */
-export function isRequestFor(change: EventDocument, { event, at, data }: EventDocument): boolean {
-  if (event !== 'request' || data['outcome'] !== 'done' || !MOVES.test(String(data['request']))) return false;
+export function isRequestFor(change: EventDocument, { event, at, data, told_by }: EventDocument): boolean {
+  if (event !== 'request' || data['outcome'] !== 'done') return false;
+  const request = String(data['request']);
+  const isDrainOfFormer =
+    request.endsWith('/drain') && splitAddress(told_by).host === splitAddress(String(change.data['former'])).host;
+  if (!MOVES.test(request) && !isDrainOfFormer) return false;
   const sinceChangeMs = Date.parse(at) - Date.parse(change.at);
   return sinceChangeMs >= -CLOCKS_MS && sinceChangeMs <= Number(data['duration_ms']) + CLOCKS_MS;
 }

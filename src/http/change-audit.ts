@@ -2,6 +2,7 @@ import type { Request, RequestHandler } from 'express';
 import { joinAddress } from '../endpoint/host-port.js';
 import type { Audit } from '../clients/audit.js';
 import type { ErrorDocument } from '../api/documents/error.js';
+import type { ChannelTest, NotificationTestDocument } from '../api/documents/events/notifications.js';
 import type { Operator } from './access.js';
 import { Gate } from './gate/gate.js';
 
@@ -31,8 +32,8 @@ export function createChangeAudit({ audit, operatorOf, nowMs }: ChangeAuditOptio
       const { remoteAddress = '?', remotePort = 0 } = request.socket;
       const { name } = request.params;
       const answer = response.json.bind(response);
-      response.json = (document: Partial<ErrorDocument>) => {
-        const { error } = document;
+      response.json = (document: Partial<ErrorDocument & NotificationTestDocument>) => {
+        const error = document.error ?? failureOf(document.tests);
         const { user, isSigned } = operatorOf(request);
         audit.write({
           port: 'HTTP',
@@ -57,4 +58,11 @@ export function createChangeAudit({ audit, operatorOf, nowMs }: ChangeAuditOptio
       next();
     },
   };
+}
+
+/** A test of the notifications is answered without an error, whatever it finds. */
+function failureOf(tests: readonly ChannelTest[] | undefined): { code: 'failed'; message: string } | undefined {
+  if (tests?.length === 0) return { code: 'failed', message: 'no channel is configured' };
+  const problems = tests?.flatMap(({ channel, problem }) => (problem === null ? [] : `${channel}: ${problem}`)) ?? [];
+  return problems.length === 0 ? undefined : { code: 'failed', message: problems.join('; ') };
 }

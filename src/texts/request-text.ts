@@ -3,12 +3,12 @@ import { sizeText } from '../values/measure-text.js';
 
 /**
  * What an operator has asked for, as the object of a sentence. `request`: a command, or method and path; `given`: its
- * arguments, or its body. Rare requests stay as they were sent.
+ * arguments, or its body; `askedHost`: that of the monitor that got it. Rare requests stay as they were sent.
  */
-export function requestText(request: string, given: string): string {
+export function requestText(request: string, given: string, askedHost: string): string {
   const body = readBody(given);
   const write = WORDS.find(([path]) => path.test(request))?.[1];
-  return write?.(body, request) ?? `${request} ${given}`.trim();
+  return write?.(body, request, askedHost) ?? `${request} ${given}`.trim();
 }
 
 const bodyShape = z.object({
@@ -24,7 +24,9 @@ const bodyShape = z.object({
 
 type Body = z.output<typeof bodyShape>;
 
-const WORDS: readonly (readonly [path: RegExp, write: (body: Body, request: string) => string | undefined])[] = [
+type Write = (body: Body, request: string, askedHost: string) => string | undefined;
+
+const WORDS: readonly (readonly [path: RegExp, write: Write])[] = [
   [/\/order$/, ({ order }) => (order === undefined ? 'another order' : `the order ${order.join(', ')}`)],
   [/\/failover$|^SENTINEL FAILOVER$/, failoverText],
   [/\/pause$/, (body) => `a pause of automatic failovers for ${body.for ?? '?'} (${body.reason ?? '?'})`],
@@ -37,6 +39,9 @@ const WORDS: readonly (readonly [path: RegExp, write: (body: Body, request: stri
   [/\/members\/remove$/, ({ host }) => host && `the removal of ${host}`],
   [/\/drop$/, (_body, request) => `the deletion of the saved history ${request.split('/').at(-2)}`],
   [/\/give-up$/, ({ server }) => server && `the loss of the writes that only ${server} has`],
+  [/\/drain$/, (_body, _request, askedHost) => `the drain of ${askedHost}`],
+  [/\/undrain$/, (_body, _request, askedHost) => `the end of the drain of ${askedHost}`],
+  [/\/rebalance$/, () => 'a rebalance'],
   [/\/notifications\/test$/, () => 'a test of the notifications'],
 ];
 

@@ -16,6 +16,9 @@ const ROWS: readonly (readonly [request: string, given: object | string, text: s
   [`POST ${GROUP}/lost/a1/drop`, {}, 'the deletion of the saved history a1'],
   [`POST ${GROUP}/give-up`, { server: '10.0.0.7' }, 'the loss of the writes that only 10.0.0.7 has'],
   [`POST ${GROUP}/notifications/test`, {}, 'a test of the notifications'],
+  [`POST ${GROUP}/drain`, {}, 'the drain of 10.0.0.5'],
+  [`POST ${GROUP}/undrain`, {}, 'the end of the drain of 10.0.0.5'],
+  [`POST ${GROUP}/rebalance`, {}, 'a rebalance'],
   ['SENTINEL FAILOVER', 'telemetry', 'a failover'],
   ['SENTINEL RESET', 'telemetry', 'SENTINEL RESET telemetry'],
   [`PUT ${GROUP}/order`, '{"order":["10.0.0.6","10.0', 'another order'],
@@ -32,6 +35,11 @@ describe('the event of a request', () => {
       expect(textOf(request, sent, { outcome: 'done' })).to.equal(`anna on 10.0.0.9 asked for ${text}: done`);
     });
   }
+
+  it('says why a test has failed', () => {
+    const failure = { outcome: 'failed', text: 'mail: no route' };
+    expect(textOf(`POST ${GROUP}/notifications/test`, '{}', failure)).to.match(/: failed, mail: no route$/);
+  });
 
   it('says why a request was refused', () => {
     const refusal = { outcome: 'E_BUSY', text: 'a failover is under way' };

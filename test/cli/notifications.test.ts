@@ -81,6 +81,15 @@ describe('the receivers of events', () => {
     expect(stderr).to.contain('sends events nowhere [E_USAGE]');
   });
 
+  it('leave a failed test in the history as failed', async () => {
+    for (const problem of [null, 'no route']) {
+      tests = [{ channel: 'mail', problem }];
+      await run('test', 'events');
+    }
+    const outcomes = bed.reception.entries.map(({ outcome, text }) => `${outcome} ${text ?? ''}`);
+    expect(outcomes).to.deep.equal(['done ', 'failed mail: no route']);
+  });
+
   it('get no sample from a stranger', async () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'sixteen characters and more' });

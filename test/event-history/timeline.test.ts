@@ -86,6 +86,25 @@ describe('the history for people', () => {
     }
   });
 
+  describe('of a watched group', () => {
+    const server = '10.0.0.5:27017';
+    const told = (n: number, atMs: number, event: string, data: EventDocument['data'] = { server }) =>
+      entry(n, atMs, { event, epoch: 0, text: event, data }).event;
+    const drain = (n: number) =>
+      told(n, 149_900, 'request', { request: 'POST /drain', outcome: 'done', duration_ms: 9 });
+    const changed = { ...told(6, 150_000, 'master-changed', { former: server }), version: 2 };
+    const down = told(6, 1000, 'server-down');
+    for (const [title, events, details] of [
+      ['gives a failure that lasts as the reason', [down], ['server-down']],
+      ['gives a failure that has just ended as the reason', [down, told(6, 148_000, 'server-up')], ['server-down']],
+      ['gives no failure that is long over as the reason', [down, told(6, 3000, 'server-up')], []],
+      ['gives the drain of the former master as the reason', [drain(5)], ['request']],
+      ['does not give the drain of another host as the reason', [drain(7)], []],
+    ] as const) {
+      it(title, () => expect(timelineOf([...events, changed]).at(-1)?.details).to.deep.equal(details));
+    }
+  });
+
   it('shows once what several monitors report at the same time', () => {
     const down = (n: number, number: number) =>
       entry(n, number, { event: 'server-down', data: { server: '10.0.0.7:6379' } }).event;

@@ -12,13 +12,13 @@ export function requestEvent(entry: AuditEntry, picture: GroupPicture, atUnixMs:
   const { group, epoch, version, self, master } = picture;
   const { host } = splitAddress(from);
   const operator = user === undefined ? `somebody on ${host}` : `${user} on ${host}`;
-  const result = outcome === 'done' ? outcome : `refused, ${text}`;
+  const result = outcome === 'done' ? outcome : `${outcome === 'failed' ? outcome : 'refused'}, ${text}`;
   return {
     id: [group, epoch, version, 'request', self, atUnixMs, from].join('/'),
     group,
     event: 'request',
     at: isoTime(atUnixMs),
-    text: printable(`${operator} asked for ${requestText(request, given)}: ${result}`),
+    text: printable(`${operator} asked for ${requestText(request, given, splitAddress(self).host)}: ${result}`),
     told_by: self,
     epoch,
     version,
