@@ -10,6 +10,11 @@ const replica = { server: serverId('10.0.0.6:6379'), role: 'replica' } as const;
 const TABLE: readonly (readonly [string, Partial<GroupPicture>, string])[] = [
   ['all well', {}, 'ok'],
   ['a note', { notes: [{ kind: 'monitorAbsent', monitor: otherMonitor.monitor }] }, 'degraded'],
+  [
+    'a webhook that is down',
+    { notes: [{ kind: 'channelFailing', channel: 'webhook', ...otherMonitor, reason: 'no route' }] },
+    'ok',
+  ],
   ['a handover under way', { phase: 'handover' }, 'degraded'],
   [
     'a replica that is not ok',

@@ -28,7 +28,8 @@ function hasMaster({ master, phase, servers }: GroupPicture): boolean {
 function isAllWell({ phase, notes, servers, monitors }: GroupPicture): boolean {
   return (
     phase === 'stable' &&
-    notes.length === 0 &&
+    // A receiver of events that is down changes nothing for the clients, or for a failover.
+    notes.every(({ kind }) => kind === 'channelFailing') &&
     servers.every(({ status }) => status.kind === 'ok') &&
     monitors.every(({ isLive, muted }) => isLive && muted === null)
   );
