@@ -1,5 +1,6 @@
 import type { GroupConfig } from '../../config/config.js';
 import { virtualAddressText } from '../../config/virtual-address.js';
+import { engineOf } from '../../engines/registry.js';
 import { toSeconds } from '../../values/times.js';
 
 /** Settings by their names in quorate.yaml. Durations are in seconds, sizes in bytes. */
@@ -25,11 +26,33 @@ export function sharedSettings(group: GroupConfig): Settings {
     address_conflict: group.virtualAddressConflict,
     ...(group.confirmDelayMs === undefined ? {} : { confirm_delay: toSeconds(group.confirmDelayMs) }),
     ...(group.rejoin === undefined ? {} : { rejoin: group.rejoin }),
-    engine_keys: numbersIn(group.engineKeys),
+    ...(group.dependsOn === undefined ? {} : { depends_on: group.dependsOn }),
+    ...(group.tls === null ? {} : { 'tls.verify': group.tls.isVerified }),
+    ...(group.keepalived === null
+      ? {}
+      : {
+          'keepalived.virtual_router_id': group.keepalived.virtualRouterId,
+          'keepalived.advert_interval': toSeconds(group.keepalived.advertMs),
+        }),
+    ...Object.fromEntries([...leavesOf('labels', group.labels), ...engineSettings(group)]),
   };
 }
 
-/** The engine's own keys, as it reads them: durations in ms. A text might be a secret. */
-function numbersIn(keys: GroupConfig['engineKeys']): Settings {
-  return Object.fromEntries(Object.entries(keys).filter(([, value]) => typeof value === 'number'));
+type Leaf = readonly [path: string, value: unknown];
+
+/** The engine's own keys, as it reads them: durations in ms. Other texts are paths and commands, which may hold a secret. */
+function engineSettings({ engine, engineKeys }: GroupConfig): readonly Leaf[] {
+  const { keys, sharedTexts = [] } = engineOf(engine);
+  return (
+    Object.entries(keys)
+      // A mapping that is left out means the same as an empty one.
+      .flatMap(([key, schema]) => leavesOf(key, engineKeys[key] ?? schema.safeParse({}).data))
+      .filter(([path, value]) => ['number', 'boolean'].includes(typeof value) || sharedTexts.includes(path))
+  );
+}
+
+function leavesOf(path: string, value: unknown): readonly Leaf[] {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    return value === undefined ? [] : [[path, value]];
+  return Object.entries(value).flatMap(([key, inner]) => leavesOf(`${path}.${key}`, inner));
 }

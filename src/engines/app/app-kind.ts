@@ -36,6 +36,7 @@ export const appKind: LedKind<'app', typeof KEYS> = {
   hasTokens: ({ app }) => app?.protocol !== 'role',
   heldWrites: 'wait',
   keys: KEYS,
+  sharedTexts: ['app.protocol'],
   actionLimitMs: 5000,
   ownProbes: 1,
   // Clocks may run at rates that differ by a tenth. The lease of a program ends before that of its monitor.

@@ -15,6 +15,8 @@ interface AnyKind<Name extends string, Keys extends EngineKeys> {
   readonly keys: Keys;
   /** Keys that a group of this engine must have, unless it is only watched. Absent: none. */
   readonly neededKeys?: readonly string[];
+  /** Those of its keys with texts that must be the same on all hosts, and hold no secret. Numbers and flags always count. */
+  readonly sharedTexts?: readonly string[];
 }
 
 /** Servers that elect their master themselves, so that Quorate only watches them. */

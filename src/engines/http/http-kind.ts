@@ -42,6 +42,7 @@ export const httpKind: WatchedKind<'http', typeof KEYS> = {
   elects: 'servers',
   isActiveActive: true,
   keys: KEYS,
+  sharedTexts: ['http.path'],
   leastWorking: ({ http }) => http?.min_working ?? 1,
   open: (settings, { clientName, timers }) => {
     const options = { auth: settings.auth, tls: prepareTls(settings.tls, 'http'), clientName, timers, mostBytes: 1e6 };

@@ -13,6 +13,7 @@ export const mongodbKind: WatchedKind<'mongodb', typeof MONGODB_KEYS> = {
   elects: 'servers',
   isActiveActive: false,
   keys: MONGODB_KEYS,
+  sharedTexts: ['mongodb.replica_set', 'mongodb.auth_source'],
   leastWorking: (_values, servers) => majorityOf(servers),
   open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
     const settings = engineKeys.mongodb ?? mongodbDefaults();

@@ -14,6 +14,7 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   hasData: true,
   heldWrites: 'fail',
   keys: POSTGRES_KEYS,
+  sharedTexts: ['postgres.when_alone', 'postgres.allow_from'],
   neededKeys: ['postgres', 'auth'],
   actionLimitMs: 5000,
   ownProbes: 3,
