@@ -42,6 +42,13 @@ describe('PostgreSQL behind a virtual address', () => {
     });
   }
 
+  it('passes ts check access on every host, also on that which has the address', async () => {
+    for (const host of lab.hosts) {
+      const { code, stdout } = await tsOn(host, 'check', 'access', VIRTUAL_ADDRESS);
+      expect(code, stdout).to.equal(0);
+    }
+  });
+
   it('is found by libpq in a list of hosts', async () => {
     const conninfo = `host=${lab.hosts.map(({ address }) => address).join(',')} user=app dbname=app target_session_attrs=read-write`;
     const said = await master.server.run(

@@ -155,6 +155,8 @@ export interface Caller {
   readonly home?: Home;
   /** The address of the monitor; absent where no monitor asks. */
   readonly address?: string;
+  /** The address from which connections are made. Absent: the kernel chooses. */
+  readonly localAddress?: string | undefined;
   /** The name that the servers show for the connections. */
   readonly clientName: string;
   readonly timers: Timers;

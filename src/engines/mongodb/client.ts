@@ -62,7 +62,7 @@ export class DirectClient {
   }
 
   async #open(): Promise<MongoClient> {
-    const { auth, tls, settings, clientName, timers } = this.#access;
+    const { auth, tls, settings, clientName, timers, localAddress } = this.#access;
     const port = await portState(splitAddress(this.#server), CONNECT_LIMIT_MS, timers);
     if (port !== 'open') throw new Unanswered({ kind: port });
     const driver = await import('mongodb');
@@ -73,6 +73,7 @@ export class DirectClient {
       heartbeatFrequencyMS: 60_000,
       serverSelectionTimeoutMS: PATIENCE_MS,
       connectTimeoutMS: CONNECT_LIMIT_MS,
+      ...(localAddress === undefined ? {} : { localAddress }),
       ...(tls === null ? {} : { tls: true, ...tls }),
       ...(auth === null
         ? {}

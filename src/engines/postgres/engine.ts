@@ -21,7 +21,7 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     const isFar = home?.address !== splitAddress(server).host;
     const prober = new Prober({
       server,
-      login: loginOf(settings),
+      login: { ...loginOf(settings), localAddress: caller.localAddress },
       clientName,
       acknowledgements,
       waitsWhenAlone: postgres?.when_alone === 'wait',

@@ -15,6 +15,7 @@ export interface RedisEngineOptions {
   readonly replicaTimeoutSeconds: number;
   /** How the connections show up in `CLIENT LIST`. */
   readonly clientName: string;
+  readonly localAddress?: string | undefined;
   readonly timers: Timers;
 }
 
@@ -31,6 +32,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine {
         auth: options.auth,
         tls,
         clientName: options.clientName,
+        localAddress: options.localAddress,
         timers: options.timers,
       }),
     limitsWith: (leastReplicas, own) =>

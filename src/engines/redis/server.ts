@@ -15,12 +15,15 @@ import { createSession } from './session/session.js';
 import type { RedisPeer, SessionOptions } from './session/session.js';
 
 export interface RedisServerOptions extends Omit<SessionOptions, 'address'> {
+  /** The address from which connections are made. Absent: the kernel chooses. */
+  readonly localAddress?: string | undefined;
   readonly server: ServerId;
 }
 
 /** One Redis server, seen through one connection. */
 export function createRedisServer({ server, ...options }: RedisServerOptions): EngineServer {
-  const session = createSession({ ...options, address: splitAddress(server) });
+  const address = { ...splitAddress(server), localAddress: options.localAddress };
+  const session = createSession({ ...options, address });
   const act = async (limitMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
     const result = await session.run({ kind: 'action', limitMs, task, otherwise: ({ why }) => notDone(why) });
     return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };

@@ -1,9 +1,11 @@
 import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
 import { serverId } from '../../../../sentinel/index.js';
 import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
-import { joinAddress, readAddress, splitAddress, splitGiven } from '../../../endpoint/host-port.js';
+import { isLoopback, joinAddress, readAddress, splitAddress, splitGiven } from '../../../endpoint/host-port.js';
 import type { Address } from '../../../endpoint/host-port.js';
+import { isOwnAddress, ownInterfaces } from '../../../endpoint/own-address.js';
 import { engineOf } from '../../../engines/registry.js';
 import { AppError } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
@@ -19,7 +21,8 @@ const ANSWER_LIMIT_MS = 3000;
 
 /** `ts check access ADDRESS`: connects as a client does, and says whether the address leads to the master. */
 export async function checkAccess(io: Io, text: string, options: ShowOptions): Promise<number> {
-  const group = onlyGroup(groupsNamed(readOwnConfig(io, options).groups, options.group));
+  const config = readOwnConfig(io, options);
+  const group = onlyGroup(groupsNamed(config.groups, options.group));
   const kind = engineOf(group.engine);
   if (group.isActiveActive === true || (kind.elects === 'monitors' && !kind.hasData)) {
     const hint = 'Ask the address with a client of that service.';
@@ -29,9 +32,10 @@ export async function checkAccess(io: Io, text: string, options: ShowOptions): P
   }
   const { host, port } = readGiven(text, group);
   const address = serverId(joinAddress(host, port));
-  const [found, answers, direct] = await Promise.all([
-    lookup(host, { all: true }).catch(() => []),
-    Promise.all(group.servers.map(() => probe(group, address))),
+  const found = await lookup(host, { all: true }).catch(() => []);
+  const source = sourceFor(found[0]?.address ?? host, config.address);
+  const [answers, direct] = await Promise.all([
+    Promise.all(group.servers.map(() => probe(group, address, source))),
     Promise.all(group.servers.map(async (server) => [server, await probe(group, server)] as const)),
   ]);
   const resolved = found.map((each) => joinAddress(each.address, port));
@@ -57,9 +61,20 @@ function readGiven(text: string, { servers }: GroupConfig): Address {
   });
 }
 
+/** A connection to a virtual address on this host would come from that address. The servers know only the monitor's. */
+function sourceFor(target: string, monitor: string): string | undefined {
+  const interfaces = ownInterfaces();
+  const isHere = !isLoopback(target) && [target, monitor].every((host) => isOwnAddress(host, interfaces));
+  return isHere && isIP(target) === isIP(monitor) ? monitor : undefined;
+}
+
 /** Uses the password and the certificates of the group. */
-async function probe(group: GroupConfig, address: ServerId): Promise<ProbeResult> {
-  const engine = engineOf(group.engine).open(group, { clientName: 'quorate-check', timers: systemTimers });
+async function probe(group: GroupConfig, address: ServerId, localAddress?: string): Promise<ProbeResult> {
+  const engine = engineOf(group.engine).open(group, {
+    clientName: 'quorate-check',
+    timers: systemTimers,
+    localAddress,
+  });
   const server = engine.attach(address);
   try {
     return await server.probe(ANSWER_LIMIT_MS);

@@ -30,6 +30,8 @@ export interface Login {
   readonly user: string;
   readonly password: string;
   readonly tls: Tls | null;
+  /** The address from which it connects, which `pg_hba.conf` must admit. Absent: the kernel chooses. */
+  readonly localAddress?: string | undefined;
 }
 
 export interface SessionOptions extends Address, Login {
@@ -57,7 +59,7 @@ const SETTINGS =
 
 /** Begins to connect. The driver is loaded only now: most monitors never need it. */
 export function openSession(options: SessionOptions): Session {
-  const socket = new Socket();
+  const socket = socketFrom(options.localAddress);
   const inTurn = oneByOne();
   let isOpen = true;
   const connecting = import('pg').then(async ({ Client }) => {
@@ -96,6 +98,14 @@ export function openSession(options: SessionOptions): Session {
     isOpen: () => isOpen,
     close,
   };
+}
+
+/** The driver has no option for the local address. It calls `connect(port, host)`. */
+function socketFrom(localAddress: string | undefined): Socket {
+  const socket = new Socket();
+  if (localAddress === undefined) return socket;
+  const connect = socket.connect.bind(socket);
+  return Object.assign(socket, { connect: (port: number, host: string) => connect({ port, host, localAddress }) });
 }
 
 /** The server answers the message Sync with ReadyForQuery. */
