@@ -11,6 +11,7 @@ import type { AuditEntry } from '../clients/audit.js';
 import type { VirtualAddressReport } from '../virtual-address/mover.js';
 import type { RungReport } from '../fence/rung.js';
 import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
+import type { Caution, MasterChange } from '../engines/contract/engine.js';
 import type { ChannelDocument, ChannelTest } from './documents/events/notifications.js';
 import type { Answer } from '../texts/refusals.js';
 import type { EventDocument } from './documents/events/event.js';
@@ -37,6 +38,8 @@ export interface Supervisor {
   forecast(group: string): Forecast | null;
   /** What a request would do now; changes nothing. */
   preview(group: string, change: PreviewedChange): Preview;
+  /** What replication would not bring to a new master. It asks the servers, and may take some seconds. */
+  cautions(group: string, change: MasterChange): Promise<readonly Caution[]>;
   /** The identity of another monitor in the Sentinel protocol; null until it was heard. */
   runIdOf(monitor: MonitorId): string | null;
   /** Time since the last hello of a monitor; null without one. It is the only sign of life of a genuine Sentinel. */

@@ -255,6 +255,7 @@ class RunningDaemon implements Daemon {
       forecast: (group) => this.#groups.get(group)?.forecast() ?? null,
       preview: (group, change) =>
         this.#groups.get(group)?.preview(change) ?? { kind: 'answered', outcome: { kind: 'noMaster' } },
+      cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
       settings: (group) => config.groups.find((each) => each.name === group),
       runIdOf: (monitor) => (monitor === config.monitor ? runId : knownMonitors.runIdOf(monitor)),
       helloAgoMs: (monitor) => knownMonitors.helloAgoMs(monitor),

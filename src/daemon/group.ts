@@ -33,7 +33,7 @@ import type {
   ServerId,
 } from '../../sentinel/index.js';
 import type { VirtualAddressMover, VirtualAddressReport } from '../virtual-address/mover.js';
-import type { Engine, EngineServer, Steering } from '../engines/contract/engine.js';
+import type { Caution, Engine, EngineServer, MasterChange, Steering } from '../engines/contract/engine.js';
 import type { Fencer } from '../fence/fencer.js';
 import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
 import type { Cancel, Timers } from '../platform/timers.js';
@@ -74,6 +74,8 @@ export interface Group {
   forecast(): Forecast | null;
   /** What a request would do now; changes nothing. */
   preview(change: PreviewedChange): Preview;
+  /** Absent where the monitors do not lead. */
+  cautions?(change: MasterChange): Promise<readonly Caution[]>;
   /** How long the last answered probe of each server took, in ms. */
   probeMs(): ReadonlyMap<ServerId, number | null>;
   /** State of the virtual addresses on this host; empty where there are none. */
@@ -136,6 +138,10 @@ class RunningGroup implements Group {
 
   preview(change: PreviewedChange): Preview {
     return previewOf(this.#state, change);
+  }
+
+  async cautions(change: MasterChange): Promise<readonly Caution[]> {
+    return (await this.#options.engine.cautions?.(change)) ?? [];
   }
 
   probeMs(): ReadonlyMap<ServerId, number | null> {

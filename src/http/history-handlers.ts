@@ -1,5 +1,6 @@
 import type { Request, Response } from 'express';
-import type { PreviewedChange, ServerId } from '../../sentinel/index.js';
+import { serverId } from '../../sentinel/index.js';
+import type { Preview, PreviewedChange, ServerId } from '../../sentinel/index.js';
 import type { EventsDocument, HistoryDocument } from '../api/documents/events/timeline.js';
 import { factDocument } from '../api/documents/fact.js';
 import type { FactDocument } from '../api/documents/fact.js';
@@ -22,7 +23,7 @@ export interface HistoryHandlers {
   readonly history: (request: Request, response: Response) => Promise<void>;
   readonly events: (request: Request, response: Response) => void;
   readonly why: (request: Request, response: Response) => Promise<void>;
-  readonly preview: (request: Request, response: Response) => void;
+  readonly preview: (request: Request, response: Response) => Promise<void>;
 }
 
 /** Entries in an answer, if the client does not ask for another number. */
@@ -48,6 +49,13 @@ export function createHistoryHandlers(options: { supervisor: Supervisor; nowMs: 
     },
     nowMs,
   });
+  const cautions = createSharedAnswers({
+    make: (key) => {
+      const [group = '', to = '', from] = key.split(' ');
+      return supervisor.cautions(group, { to: serverId(to), from: from === undefined ? null : serverId(from) });
+    },
+    nowMs,
+  });
   return {
     history: async (request, response) => {
       const { group, self } = findGroup(supervisor, request);
@@ -62,9 +70,13 @@ export function createHistoryHandlers(options: { supervisor: Supervisor; nowMs: 
     why: async (request, response) => {
       response.json(await reasons.get(findGroup(supervisor, request).group));
     },
-    preview: (request, response) => {
+    preview: async (request, response) => {
       const { group, order } = findGroup(supervisor, request);
-      response.json(previewDocument(supervisor, group, changeIn(queryOf(request), order)));
+      const preview = supervisor.preview(group, changeIn(queryOf(request), order));
+      if (preview.kind === 'answered') return void response.json(outcomeDocument(supervisor, group, preview));
+      const key = `${group} ${preview.master}${preview.kind === 'move' ? ` ${preview.former}` : ''}`;
+      const found = preview.kind === 'newOrder' ? [] : await cautions.get(key);
+      response.json(factDocument(preview, previewText(preview, found)));
     },
   };
 }
@@ -79,9 +91,11 @@ function latest<T>(entries: readonly T[], request: Request): readonly T[] {
 }
 
 /** Throws the AppError with which the change itself would be refused. */
-function previewDocument(supervisor: Supervisor, group: string, change: PreviewedChange): FactDocument {
-  const preview = supervisor.preview(group, change);
-  if (preview.kind !== 'answered') return factDocument(preview, previewText(preview));
+function outcomeDocument(
+  supervisor: Supervisor,
+  group: string,
+  preview: Extract<Preview, { readonly kind: 'answered' }>,
+): FactDocument {
   return factDocument(preview.outcome, doneText(answerOf(preview.outcome, supervisor.forecast(group)?.servers)));
 }
 

@@ -2,6 +2,8 @@ import type { GroupConfig } from '../config/config.js';
 import type { GroupNote } from '../engines/contract/engine.js';
 import type { AgentStatus, Answer, Order, Problem, Request } from '../engines/postgres/agent-link/messages.js';
 import { contentOf } from '../engines/postgres/host/data-directory.js';
+import { unloggedTables } from '../engines/postgres/host/databases.js';
+import { openLocal, using } from '../engines/postgres/host/local-session.js';
 import { otherCluster } from '../engines/postgres/host/strangers.js';
 import { reasonOf } from '../engines/postgres/sql/session.js';
 import { oneByOne } from '../platform/one-by-one.js';
@@ -119,7 +121,7 @@ export class Agent {
   }
 
   async #act(order: Order, call: Call): Promise<Answer | void> {
-    const { postmaster, gate, writes } = this.#parts;
+    const { site, postmaster, gate, writes } = this.#parts;
     switch (order.kind) {
       case 'fence':
         await writes.fence();
@@ -134,6 +136,10 @@ export class Agent {
         return this.#unfence(call);
       case 'hold':
         return writes.hold(order.forMs, call.leftMs);
+      case 'unlogged': {
+        const names = await using(openLocal(site), (session) => unloggedTables(site, session));
+        return { kind: 'tables', names: names.slice(0, 100) };
+      }
       case 'resume':
         return writes.resume();
       case 'promote':

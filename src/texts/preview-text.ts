@@ -1,13 +1,24 @@
 import type { Fate, Loss, Preview } from '../../sentinel/index.js';
 import { durationText, sizeText } from '../values/measure-text.js';
+import { printable } from '../values/printable.js';
 
-/** What a request would do, and what it would cost. */
-export function previewText(preview: Exclude<Preview, { readonly kind: 'answered' }>): string {
+type Change = Exclude<Preview, { readonly kind: 'answered' }>;
+
+/** What a request would do, and what it would cost. `cautions`: what the engine knows besides. */
+export function previewText(
+  preview: Change,
+  cautions: readonly { readonly text: string; readonly isLoss: boolean }[] = [],
+): string {
+  const isLossless = cautions.every(({ isLoss }) => !isLoss);
+  return [changeText(preview, isLossless), ...cautions.map(({ text }) => printable(text))].join(' ');
+}
+
+function changeText(preview: Change, isLossless: boolean): string {
   switch (preview.kind) {
     case 'move':
       return (
         `${preview.master} would become the master in the place of ${preview.former}. ` +
-        `No write would be taken until it has caught up, and none would be lost. After ${durationText(preview.limitMs)} the move would be undone.`
+        `No write would be taken until it has caught up${isLossless ? ', and none would be lost' : ''}. After ${durationText(preview.limitMs)} the move would be undone.`
       );
     case 'promotion':
       return `${preview.master} would be promoted${formerText(preview)}. ${lossText(preview)}`;

@@ -241,6 +241,25 @@ describe('the agent', () => {
   });
 });
 
+describe('PostgreSQL with a slot of another program', () => {
+  const groupOf = useAgentGroups();
+
+  it("limits the WAL that Quorate's slots keep, and names that slot but leaves it alone", async () => {
+    const group = groupOf({ lines: ['min_wal_size = 2MB', 'max_wal_size = 4MB'] });
+    const master = await group.startMaster("select pg_create_physical_replication_slot('barman', true)");
+    const large = () =>
+      master.files.sql(
+        'select slot_name from pg_replication_slots where pg_current_wal_lsn() - restart_lsn > 16 * 2 ^ 20',
+      );
+    expect(await master.checkConfig()).to.not.include('barman');
+    await master.files.sql("select pg_logical_emit_message(true, 'test', repeat('x', 20000000))");
+    await master.files.sql('checkpoint');
+    await waitFor('small slots', async () => (await large()).length === 1);
+    expect(await large()).to.deep.equal([{ slot_name: 'barman' }]);
+    expect(await master.checkConfig()).to.include('keeps more WAL than max_wal_size for the replication slot barman');
+  });
+});
+
 describe('PostgreSQL with tls', () => {
   const groupOf = useAgentGroups();
   const addresses = [freshHost(), freshHost(), freshHost()] as const;
@@ -272,6 +291,21 @@ describe('PostgreSQL with tls', () => {
   it('gets a warning for a virtual address that its certificate does not cover', async () => {
     const master = await tlsGroup({ virtual_addresses: [{ address: '192.0.2.9', interface: 'none0' }] }).startMaster();
     expect(await master.checkConfig()).to.include('a certificate that is not valid for the virtual address 192.0.2.9');
+  });
+
+  it("gets a warning if Quorate's lines undercut rules that require TLS", async () => {
+    const master = await tlsGroup({ tls: undefined }).startMaster();
+    const block = readFileSync(master.files.hbaFile, 'utf8').replace(/(?<=# END Quorate\n)[^]*/, '');
+    const secure = 'hostssl all all all scram-sha-256';
+    for (const [rules, isUndercut] of [
+      [[secure, 'host all all 127.0.0.0/8 trust'], false],
+      [['host all all 127.0.0.0/8 trust', 'hostnossl all all all reject'], false],
+      [[secure, 'host all all ::1/128 trust', 'host all all 192.0.2.0/24 trust'], true],
+      [['hostnossl all all 0.0.0.0/0 reject', 'host all all all trust'], true],
+    ] as const) {
+      writeFileSync(master.files.hbaFile, `${block}${rules.join('\n')}\n`);
+      expect((await master.checkConfig()).includes('requires TLS'), rules.join()).to.equal(isUndercut);
+    }
   });
 
   it('is faulty, not down, if its certificate is not valid for its address', async () => {

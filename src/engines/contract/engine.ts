@@ -59,9 +59,25 @@ export interface Engine extends WatchedEngine {
   noteGroup?(group: GroupNote): void;
   /** Called after each step of the core. For servers that stop by themselves when it ends. */
   noteLease?(lease: LeaseNote): void;
+  /** What a change of master would leave behind, for its preview. Absent where replicas have everything. */
+  cautions?(change: MasterChange): Promise<readonly Caution[]>;
   /** For an engine that listens for its server. `start` throws an AppError. */
   start?(): Promise<void>;
   close?(): Promise<void>;
+}
+
+/** A change of master that an operator considers. */
+export interface MasterChange {
+  /** Null if it is down, or if there is none. */
+  readonly from: ServerId | null;
+  readonly to: ServerId;
+}
+
+/** One sentence on what replication does not bring to a new master. */
+export interface Caution {
+  readonly text: string;
+  /** Whether acknowledged writes may be lost by it. */
+  readonly isLoss: boolean;
 }
 
 /** The lease of this monitor. */

@@ -41,6 +41,11 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
   return {
     attach,
     limitsWith: () => ({}),
+    cautions: async (change) => {
+      if (home === undefined) return [];
+      const { cautionsOf } = await import('./advice/cautions.js');
+      return cautionsOf({ socket: agentSocket(home), login: loginOf(settings), timers }, change);
+    },
     noteGroup: (note) => {
       group = note;
       own?.tellAgent();

@@ -1,19 +1,37 @@
-import { SLOT_PREFIX, slotOf } from '../../engines/postgres/host/site.js';
+import { KEPT_BYTES, MAX_WAL_BYTES } from '../../engines/postgres/host/hazards.js';
+import { SLOT_PREFIX, SLOT_WAL_FACTOR, slotOf } from '../../engines/postgres/host/site.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
+import { listOf } from '../../engines/postgres/sql/session.js';
 import { offsetOf } from '../../engines/postgres/sql/timeline.js';
 import type { Parts } from './parts.js';
 
 /** Every server has a slot for each other one. So a new master still has the WAL that the slowest standby needs. */
-export async function keepSlots({ site, sessions, group }: Parts, facts: Facts): Promise<void> {
+export async function keepSlots(parts: Parts, facts: Facts): Promise<void> {
+  const { site, sessions, group } = parts;
   const wanted = group()
     .servers.filter((server) => server !== site.server)
     .map(slotOf);
   const own = facts.slots.filter(({ name }) => name.startsWith(SLOT_PREFIX));
-  const useless = own.filter(({ name, active, status }) => !active && (status === 'lost' || !wanted.includes(name)));
+  const overgrown = await overgrownSlots(parts, facts);
+  const useless = own.filter(
+    ({ name, active, status }) => !active && (status === 'lost' || !wanted.includes(name) || overgrown.includes(name)),
+  );
   for (const { name } of useless) await sessions.slow().query(`select pg_drop_replication_slot('${name}')`);
   for (const name of wanted.filter((each) => !own.some((slot) => slot.name === each && !useless.includes(slot)))) {
     await sessions.slow().query(`select pg_create_physical_replication_slot('${name}', true)`);
   }
+}
+
+/** `max_slot_wal_keep_size` would limit the slots of other programs, too. So beside those the agent keeps the limit itself. */
+async function overgrownSlots({ log, sessions }: Parts, facts: Facts): Promise<readonly string[]> {
+  if (facts.slots.every(({ name }) => name.startsWith(SLOT_PREFIX))) return [];
+  const slots = await listOf(
+    sessions.slow(),
+    `select slot_name from pg_replication_slots where starts_with(slot_name, '${SLOT_PREFIX}') and not active
+       and current_setting('max_slot_wal_keep_size') = '-1' and ${KEPT_BYTES} > ${SLOT_WAL_FACTOR} * ${MAX_WAL_BYTES}`,
+  );
+  if (slots.length > 0) log.warn({ slots }, 'the slot of an absent standby keeps too much WAL, so it is made anew');
+  return slots;
 }
 
 /** Moves the slots of a standby to where those of its master are. */

@@ -45,6 +45,7 @@ export function createFakeSupervisor(
     picture: find,
     forecast: () => null,
     preview: () => ({ kind: 'answered', outcome: { kind: 'noMaster' } }),
+    cautions: async () => [],
     settings: (group) => (find(group) === undefined ? undefined : SETTINGS),
     runIdOf: () => null,
     helloAgoMs: () => null,

@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { APP } from '../../../src/local-hosts/postgres/postgres-host.js';
+import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { tsOn } from './kit/postgres-lab.js';
 import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
@@ -42,6 +43,41 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
       .to.match(/^quorate_server_timeline\{.*\} 1$/m)
       .and.match(/^quorate_replica_lag_seconds\{.*\} \d/m)
       .and.match(/^quorate_server_kept_wal_bytes\{.*\} \d/m);
+  });
+
+  it('name what a move would leave behind, and print no command', async () => {
+    const next = lab.host(2);
+    const check = async () => (await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr;
+    const dryRun = async () => (await tsOn(lab.host(3), 'failover', next.address, '--dry-run')).stdout;
+    const run = async (...queries: readonly string[]) => {
+      for (const query of [...queries, 'select pg_reload_conf()']) await master.server.sql(query, APP);
+    };
+    await waitFor('a preview without a loss', async () => {
+      expect(await dryRun()).to.include('none would be lost');
+      return true;
+    });
+    await run(
+      'create unlogged table public.cache (n int)',
+      "select pg_create_physical_replication_slot('barman')",
+      "alter system set restore_command = 'false watchword'",
+      "alter system set work_mem = '7MB'",
+    );
+    await waitFor('the table in the preview', async () => (await dryRun()).includes('emptied: app.public.cache.'));
+    const [preview, warnings] = [await dryRun(), await check()];
+    await run(
+      'drop table public.cache',
+      "select pg_drop_replication_slot('barman')",
+      'alter system reset restore_command',
+      'alter system reset work_mem',
+    );
+    expect(preview)
+      .to.match(/slots would stay on .*: barman\. These settings .*: restore_command, work_mem\./)
+      .and.not.include('none would be lost');
+    expect(warnings)
+      .to.match(/unlogged tables.*: app\.public\.cache/)
+      .and.include('for: restore_command, work_mem')
+      .and.include('postgresql.auto.conf, line');
+    expect(preview + warnings).to.not.include('watchword');
   });
 
   it('lose nothing in a planned move, and need no rewind', async () => {

@@ -91,8 +91,8 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
   if (contentOf(site) === 'other')
     return [{ problem: `cannot be cloned: ${dataDir} holds no database, but is not empty`, hint: 'empty it' }];
   const others = await systemIdsOf(site, servers);
-  const [peer] = [...others].filter(([, systemId]) => systemId === systemIdOf(site)).map(([server]) => server);
-  if (peer === undefined && others.size > 0)
+  const peers = [...others].filter(([, systemId]) => systemId === systemIdOf(site)).map(([server]) => server);
+  if (peers.length === 0 && others.size > 0)
     return [{ problem: `has another database than ${[...others.keys()].join(' and ')}`, hint: empty }];
   if (readPidFile(site) === null) return [{ problem: 'does not run', hint: `start it; or, ${empty}` }];
   // With a full disk it may admit no session.
@@ -101,7 +101,7 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
     const [own] = await session.query(
       'select pg_is_in_recovery() or exists (select from pg_stat_replication) as is_known',
     );
-    const isLeftAlone = peer === undefined && servers[0] !== site.server && own?.['is_known'] === 'f';
+    const isLeftAlone = peers.length === 0 && servers[0] !== site.server && own?.['is_known'] === 'f';
     if (isLeftAlone)
       return [
         {
@@ -109,6 +109,6 @@ async function ofDatabase(site: Site, { servers = [], voters = [] }: PostgresGro
           hint: `if that is the data of the group, name this server first; ${empty}`,
         },
       ];
-    return [...(await planOf(site, session, { servers, voters })), ...(await risksOf(site, session, peer ?? null))];
+    return [...(await planOf(site, session, { servers, voters })), ...(await risksOf(site, session, peers))];
   });
 }

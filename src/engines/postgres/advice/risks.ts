@@ -4,21 +4,25 @@ import { resolve } from 'node:path';
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Advice } from '../../contract/engine.js';
 import { readOrEmpty } from '../host/data-directory.js';
-import { openLocal, using } from '../host/local-session.js';
+import { listInDatabases, unloggedTables } from '../host/databases.js';
+import { hazardsOf } from '../host/hazards.js';
 import { askServer } from '../host/other-server.js';
 import type { Site } from '../host/site.js';
-import { firstValue, literal } from '../sql/session.js';
+import { firstValue, listOf, literal } from '../sql/session.js';
 import type { Session } from '../sql/session.js';
+import { differences, namesText, readSettings } from './differences.js';
 
-/** What would go wrong at or after a failover. `peer` is another server with the same database; null if none answers. */
-export async function risksOf(site: Site, session: Session, peer: ServerId | null): Promise<readonly Advice[]> {
-  const found: Advice[] = [];
+/** What would go wrong at or after a failover. `peers` are the other servers with the same database that answer. */
+export async function risksOf(site: Site, session: Session, peers: readonly ServerId[]): Promise<readonly Advice[]> {
+  const found = [...(await hazardsOf(site, session)), ...(await ofUnlogged(site, session))];
   for (const [query, problem, hint] of site.settings.acknowledgements > 0 ? [...RISKS, UNCONFIRMED_COMMITS] : RISKS) {
     const names = await listOf(session, query);
     if (names.length > 0) found.push({ problem: `${problem}: ${names.join(', ')}`, hint });
   }
   if (lstatSync(resolve(site.dataDir, 'pg_wal')).isSymbolicLink()) found.push(LINKED_WAL);
-  const ofPeer = peer === null ? [] : await missingRules(site, session, peer);
+  found.push(...(await otherSettings(site, peers)));
+  const [peer] = peers;
+  const ofPeer = peer === undefined ? [] : await missingRules(site, session, peer);
   return [...found, ...(await missingExtensions(site, session)), ...ofPeer, ...(await ofCertificate(site, session))];
 }
 
@@ -33,8 +37,9 @@ const RISKS: readonly Risk[] = [
     'their consumers must then make new ones, and miss the changes in between',
   ],
   [
-    "select setting from pg_settings where name = 'restore_command' and setting <> ''",
-    'has a restore_command, which a change of master runs about ten times on each server while clients wait',
+    // The command itself may hold a password.
+    "select coalesce(sourcefile || ', line ' || sourceline, source) from pg_settings where name = 'restore_command' and setting <> ''",
+    'has a restore_command, which a change of master runs about ten times on each server while clients wait; it is set in',
     'remove it, unless it is fast: replication slots keep the WAL for the standbys',
   ],
   [
@@ -69,18 +74,34 @@ const UNCONFIRMED_COMMITS: Risk = [
   'set it to on there; otherwise postgres.acknowledgements does not protect these commits',
 ];
 
+async function ofUnlogged(site: Site, session: Session): Promise<readonly Advice[]> {
+  const tables = await unloggedTables(site, session);
+  const problem = `has unlogged tables, which each change of master and each restart empties: ${namesText(tables)}`;
+  return tables.length === 0 ? [] : [{ problem, hint: 'if you need their rows, run ALTER TABLE ... SET LOGGED' }];
+}
+
+async function otherSettings(site: Site, peers: readonly ServerId[]): Promise<readonly Advice[]> {
+  // Both sides are read by the same role, because a role may have settings of its own.
+  const read = (server: ServerId) => askServer(site, server, readSettings).catch(() => []);
+  const [own = [], ...others] = peers.length === 0 ? [] : await Promise.all([site.server, ...peers].map(read));
+  const hint = 'settings are not replicated: set the same values on all servers, or a change of master changes them';
+  return others.flatMap((other, place) => {
+    const names = differences(own, other);
+    return names.length === 0
+      ? []
+      : { problem: `has other values than ${peers[place]} for: ${namesText(names)}`, hint };
+  });
+}
+
 /** The catalog of a standby is that of its master, but the files of an extension are not copied. */
 async function missingExtensions(site: Site, session: Session): Promise<readonly Advice[]> {
-  const missing = new Set<string>();
-  for (const database of await listOf(session, 'select datname from pg_database where datallowconn limit 100')) {
-    const query = 'select extname from pg_extension except select name from pg_available_extensions';
-    for (const name of await using(openLocal(site, { database }), (each) => listOf(each, query))) missing.add(name);
-  }
-  return missing.size === 0
+  const query = 'select extname from pg_extension except select name from pg_available_extensions';
+  const missing = await listInDatabases(site, session, query);
+  return missing.length === 0
     ? []
     : [
         {
-          problem: `lacks the files of extensions that its databases use: ${[...missing].join(', ')}`,
+          problem: `lacks the files of extensions that its databases use: ${missing.join(', ')}`,
           hint: 'install their packages on this host',
         },
       ];
@@ -118,8 +139,4 @@ async function ofCertificate({ dataDir, virtualAddresses }: Site, session: Sessi
     problem: `has a certificate that is not valid for the virtual address ${address}`,
     hint: `add it to ${file} on each host, unless clients use a name`,
   }));
-}
-
-async function listOf(session: Session, query: string): Promise<readonly string[]> {
-  return (await session.query(query)).map((row) => firstValue([row]) ?? '');
 }

@@ -27,6 +27,7 @@ const orderShape = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('status'), group: z.nullable(group) }),
   z.object({ kind: z.enum(['ended', 'promote', 'fence', 'dismiss', 'unfence', 'resume', 'stop']) }),
   z.object({ kind: z.literal('follow'), master: server, mayDiscard: z.boolean() }),
+  z.object({ kind: z.literal('unlogged') }),
   z.object({ kind: z.literal('hold'), forMs: z.number() }),
   z.object({ kind: z.literal('copy'), master: server }),
 ]);
@@ -60,12 +61,13 @@ const found = z.object({
   tables: z.optional(z.readonly(z.array(table))),
 });
 
-/** The lines that the agent sends. The last one is of the first five kinds. */
+/** The lines that the agent sends. The last one is of the first six kinds. */
 export const answerShape = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('done') }),
   z.object({ kind: z.literal('failed'), reason: z.string() }),
   /** `process`: `none` only when no process of the server is left. `restarts`: the agent has stopped it for a moment. */
   z.object({ kind: z.literal('status'), process: z.enum(['runs', 'restarts', 'none']), problem: z.nullable(problem) }),
+  z.object({ kind: z.literal('tables'), names: z.readonly(z.array(z.string())) }),
   z.object({ kind: z.literal('copied'), found }),
   z.object({ kind: z.literal('nothing'), why: z.string(), position: z.nullable(position) }),
   z.object({ kind: z.literal('bytes'), file: name, base64: z.string() }),

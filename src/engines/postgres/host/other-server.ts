@@ -11,7 +11,7 @@ const LIMIT_MS = 3000;
 
 /** Asks a server over the network, with the role of the group. Rejects if that fails or takes too long. */
 export function askServer<T>(
-  { login, timers }: Site,
+  { login, timers }: Pick<Site, 'login' | 'timers'>,
   server: ServerId,
   ask: (session: Session) => Promise<T>,
 ): Promise<T> {

@@ -54,3 +54,6 @@ export function slotOf(server: ServerId): string {
 
 /** All slots with this prefix belong to Quorate. */
 export const SLOT_PREFIX = 'quorate_';
+
+/** Such a slot may keep so many times `max_wal_size`. */
+export const SLOT_WAL_FACTOR = 4;

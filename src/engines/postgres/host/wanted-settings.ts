@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
 import { splitAddress } from '../../../endpoint/host-port.js';
 import type { Session } from '../sql/session.js';
-import { SLOT_PREFIX } from './site.js';
+import { SLOT_PREFIX, SLOT_WAL_FACTOR } from './site.js';
 import type { Site } from './site.js';
 
 /** A setting that must change. */
@@ -67,7 +67,12 @@ function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[
     atLeast('max_wal_senders', 5 * hosts, 'standbys, clones and monitors each take one'),
     atLeast('max_replication_slots', 2 * hosts, 'each other server has a slot'),
     atLeast('wal_keep_size', walMegabytes, 'a rewind reads the WAL since the last common checkpoint'),
-    ['max_slot_wal_keep_size', isUnbounded, 4 * walMegabytes, 'a standby that is down must not fill the disk'],
+    [
+      'max_slot_wal_keep_size',
+      isUnbounded,
+      SLOT_WAL_FACTOR * walMegabytes,
+      'a standby that is down must not fill the disk',
+    ],
     exactly('restart_after_crash', 'off', 'a standby takes over faster than the server recovers'),
     atMost('wal_receiver_status_interval', 1, 'the master must notice a lost standby'),
     atMost('wal_receiver_timeout', 10_000, 'a standby must notice a lost master'),

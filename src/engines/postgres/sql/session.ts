@@ -170,3 +170,8 @@ export function literal(value: string): string {
 export function identifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
+
+/** The first value of each row. */
+export async function listOf(session: Session, query: string): Promise<readonly string[]> {
+  return (await session.query(query)).map((row) => firstValue([row]) ?? '');
+}

@@ -1,0 +1,57 @@
+import type { ServerId } from '../../../../sentinel/index.js';
+import type { Caution, MasterChange } from '../../contract/engine.js';
+import { askAgent } from '../agent-link/ask-agent.js';
+import type { AgentPlace } from '../agent-link/ask-agent.js';
+import { FOREIGN_SLOTS } from '../host/hazards.js';
+import { askServer } from '../host/other-server.js';
+import { listOf, reasonOf } from '../sql/session.js';
+import type { Login } from '../sql/session.js';
+import { differences, namesText, readSettings } from './differences.js';
+
+/** How a monitor reaches the agent of its host, and the servers. */
+export interface Access extends AgentPlace {
+  readonly login: Login;
+}
+
+const AGENT_LIMIT_MS = 3000;
+
+/** What the WAL does not bring to a new master. Never rejects. */
+export async function cautionsOf(access: Access, { from, to }: MasterChange): Promise<readonly Caution[]> {
+  const [tables, others] = await Promise.all([ofTables(access), from === null ? [] : ofServers(access, from, to)]);
+  return [...tables, ...others];
+}
+
+/** The role of the group may not enter the databases, so the agent looks. */
+async function ofTables(agent: AgentPlace): Promise<readonly Caution[]> {
+  const answer = await askAgent(agent, { kind: 'unlogged' }, AGENT_LIMIT_MS);
+  if (answer.kind !== 'tables')
+    return [
+      {
+        isLoss: true,
+        text: 'Unlogged tables would be emptied; ts check config on a server names them, if there are any.',
+      },
+    ];
+  return answer.names.length === 0
+    ? []
+    : [{ isLoss: true, text: `These unlogged tables would be emptied: ${namesText(answer.names)}.` }];
+}
+
+async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<readonly Caution[]> {
+  try {
+    const [[slots, old], next] = await Promise.all([
+      askServer(access, from, (session) =>
+        Promise.all([listOf(session, `${FOREIGN_SLOTS} order by 1`), readSettings(session)]),
+      ),
+      askServer(access, to, readSettings),
+    ]);
+    const found = [
+      [slots, `These replication slots would stay on ${from}, and keep WAL there until you drop them`],
+      [differences(old, next), `These settings have other values on ${to}`],
+    ] as const;
+    return found.flatMap(([names, text]) =>
+      names.length === 0 ? [] : { isLoss: false, text: `${text}: ${namesText(names)}.` },
+    );
+  } catch (error) {
+    return [{ isLoss: false, text: `Replication slots and settings could not be checked: ${reasonOf(error)}.` }];
+  }
+}

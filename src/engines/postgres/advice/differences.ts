@@ -1,0 +1,28 @@
+import type { Row, Session } from '../sql/session.js';
+
+/** Settings that belong to a host, or to the present role of its server. */
+const OWN_SETTINGS =
+  '^(primary_|recovery_target|unix_socket_|synchronous_standby_names$|listen_addresses$|port$|cluster_name$)|_(file|directory|dir)$';
+
+/** The settings that should be the same on all servers. Their values may hold passwords: only compare them. */
+export function readSettings(session: Session): Promise<readonly Row[]> {
+  return session.query(`select name, setting, source in ('configuration file', 'command line') as is_set
+    from pg_settings where name !~ '${OWN_SETTINGS}' order by name`);
+}
+
+/** The names of the settings that one of two servers has set, and that have another value on the other. */
+export function differences(one: readonly Row[], other: readonly Row[]): readonly string[] {
+  const others = new Map(other.map((row) => [row['name'], row]));
+  return one.flatMap(({ name, setting, is_set }) => {
+    const twin = others.get(name);
+    const isDifferent = twin !== undefined && twin['setting'] !== setting && [is_set, twin['is_set']].includes('t');
+    return isDifferent ? (name ?? []) : [];
+  });
+}
+
+const MOST_NAMES = 20;
+
+/** A list for a sentence. */
+export function namesText(names: readonly string[]): string {
+  return `${names.slice(0, MOST_NAMES).join(', ')}${names.length > MOST_NAMES ? ' and more' : ''}`;
+}

@@ -1,0 +1,23 @@
+import { listOf } from '../sql/session.js';
+import type { Session } from '../sql/session.js';
+import { openLocal, using } from './local-session.js';
+import type { Site } from './site.js';
+
+/** The different values that the query gives in the databases of the server. */
+export async function listInDatabases(site: Site, session: Session, query: string): Promise<readonly string[]> {
+  const found = new Set<string>();
+  for (const database of await listOf(
+    session,
+    'select datname from pg_database where datallowconn order by 1 limit 100',
+  )) {
+    for (const name of await using(openLocal(site, { database }), (each) => listOf(each, query))) found.add(name);
+  }
+  return [...found];
+}
+
+/** As `database.schema.table`, at most 100 of each database. A standby knows them, too, although it has none of their rows. */
+export function unloggedTables(site: Site, session: Session): Promise<readonly string[]> {
+  const query = `select current_database() || '.' || oid::regclass from pg_class
+    where relpersistence = 'u' and relkind = 'r' order by 1 limit 100`;
+  return listInDatabases(site, session, query);
+}

@@ -1,0 +1,52 @@
+import { splitAddress } from '../../../endpoint/host-port.js';
+import type { Advice } from '../../contract/engine.js';
+import { listOf, literal } from '../sql/session.js';
+import type { Session } from '../sql/session.js';
+import { SLOT_PREFIX } from './site.js';
+import type { Site } from './site.js';
+
+/** What harms a server even without a failover, and only its operator can end. The table and `ts check config` show it. */
+export async function hazardsOf(site: Site, session: Session): Promise<readonly Advice[]> {
+  const slots = await listOf(session, `${FOREIGN_SLOTS} and ${KEPT_BYTES} > ${MAX_WAL_BYTES} order by 1`);
+  const isUndercut = site.login.tls === null && (await listOf(session, tlsOnlyQuery(site))).length > 0;
+  return [...slots.map(keepsWal), ...(isUndercut ? [undercutsTls(site)] : [])];
+}
+
+/** SQL for the names of the slots that belong to other programs. */
+export const FOREIGN_SLOTS = `select slot_name from pg_replication_slots where not temporary and not starts_with(slot_name, '${SLOT_PREFIX}')`;
+
+/** SQL for the WAL that a row of `pg_replication_slots` keeps. */
+export const KEPT_BYTES =
+  '(case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_lsn() end - restart_lsn)';
+
+/** SQL for the WAL that the server keeps anyway. */
+export const MAX_WAL_BYTES = "pg_size_bytes(current_setting('max_wal_size'))";
+
+function keepsWal(slot: string): Advice {
+  return {
+    problem: `keeps more WAL than max_wal_size for the replication slot ${slot}, which is not Quorate's, and may fill its disk`,
+    hint: `start the consumer of that slot, or run there: select pg_drop_replication_slot('${slot}')`,
+  };
+}
+
+function undercutsTls({ login }: Site): Advice {
+  return {
+    problem: `requires TLS in pg_hba.conf, but Quorate's lines there let ${login.user}, who can read all data, log in without it`,
+    hint: 'set groups[].tls in quorate.yaml on all hosts, and restart the monitors and the agents',
+  };
+}
+
+/** Has a row if the operator's own rules admit clients from the address of this member only with TLS. */
+function tlsOnlyQuery({ server, login }: Site): string {
+  const [member, user] = [`${literal(splitAddress(server).host)}::inet`, literal(login.user)];
+  return `with rules as (select * from pg_hba_file_rules() with ordinality
+      where not (user_name = array[${user}] and database = '{postgres,replication}'))
+    select where current_setting('ssl')::bool and coalesce(
+      (select auth_method = 'reject' from rules
+       where (type in ('host', 'hostnossl') and auth_method <> 'reject' or type = 'hostnossl' and user_name && array['all', ${user}])
+         and case when netmask is null then address in ('all', 'samenet', 'samehost')
+                  when family(address::inet) = family(${member})
+                  then host(address::inet & netmask::inet) = host(${member} & netmask::inet) end
+       order by ordinality limit 1),
+      exists (select from rules where type = 'hostssl' and auth_method <> 'reject'))`;
+}
