@@ -11,6 +11,8 @@ import { onDiscovered, onReset, withKnown } from './members/discovery.js';
 import type { Effect } from './model/effect.js';
 import { answerWaiting, onVote, onVoteRequest } from './consensus/election.js';
 import { endAction } from './failover/end-action.js';
+import { judgeReign } from './failover/judge-reign.js';
+import { newReign } from './state/reign.js';
 import { fire } from './failover/transitions.js';
 import { askKeepers, giveUpActions, onAct, onActed, onActRefused, onPerformedFor } from './failover/ask-keeper.js';
 import type { MonitorId } from './model/ids.js';
@@ -95,6 +97,8 @@ export function create(config: CoreConfig, start: Start): State {
     isFloorUnsaved: false,
     votedFloor: null,
     reignSinceMs: start.now,
+    reign: newReign(),
+    unopened: null,
     keepers: { table: null, discovered: null, byServer: new Map(), own: null },
     guests: new Map(),
     waitingCandidates: new Map(),
@@ -158,6 +162,7 @@ function advance(state: State): void {
   maybeRetryPersist(state);
   maybeSavePause(state);
   tendConnections(state);
+  judgeReign(state);
   judgeAll(state);
   judgeMaster(state);
   judgeKeeper(state);

@@ -2,6 +2,7 @@
 export type { Action, ActionResult, AskedAction, Asker, ServerAction } from './model/action.js';
 export type { Announcement, FailoverSummary, Happening, Removal } from './model/announcement.js';
 export type { CoreConfig, LeaseLength } from './model/config.js';
+export type { Backoff } from './detection/confirmation.js';
 export type { Effect } from './model/effect.js';
 export type { Exclusion } from './detection/selection.js';
 export { forkOf } from './repair/fork.js';

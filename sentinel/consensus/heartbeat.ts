@@ -1,7 +1,15 @@
 import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
 import { isImpossible, tellImpossible } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
-import { abstainsUntilMs, heldMs, onLeaseRequest, onSameTable, promiseLeft, requestLease } from '../lease/lease.js';
+import {
+  abstainsUntilMs,
+  heldMs,
+  keptMaster,
+  onLeaseRequest,
+  onSameTable,
+  promiseLeft,
+  requestLease,
+} from '../lease/lease.js';
 import { isLive, keeperOf, promiseLack, serversOf } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
 import { checkMemory } from './memory.js';
@@ -9,6 +17,8 @@ import { diskMs, echoesOf, lateMs, nextSeq, noteEcho, patienceMs } from '../memb
 import { earlyMs } from '../detection/probe.js';
 import { isGivenUp, isUseless } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
+import { keepersVerdict } from '../detection/trouble.js';
+import { openFailureHere } from '../state/failures.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, emit, send } from '../state/state.js';
 import type { Peer, State } from '../state/state.js';
@@ -55,10 +65,24 @@ function heartbeat(state: State): Heartbeat {
     floor: table !== null && healthOf(state, table.master).isDown ? state.record.floor : null,
     heldMs: heldMs(state),
     obstacle: obstacleHere(state),
+    ...failuresHere(state),
     muted: promiseLack(state),
     virtualAddressNotes: virtualAddressNotes(state),
     ...(table === null || table.pause === null ? {} : { pausedMs: pausedMs(state) }),
     ...(state.isDrained ? { isDrained: true } : {}),
+  };
+}
+
+/** The reason may be the output of a program, and peers refuse a heartbeat with a very long text. In characters. */
+const MOST_REASON = 1000;
+
+/** What only this monitor knows of the failures of the server on its host. */
+function failuresHere(state: State): Pick<Heartbeat, 'openFailure' | 'givenUp'> {
+  const [openFailure, master] = [openFailureHere(state), keptMaster(state)];
+  const givenUp = master === null ? null : keepersVerdict(state, master);
+  return {
+    ...(openFailure === null ? {} : { openFailure: openFailure.slice(0, MOST_REASON) }),
+    ...(givenUp === null ? {} : { givenUp }),
   };
 }
 

@@ -15,7 +15,9 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, save, send, sendAll } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { currentPause, noteNewPause } from '../state/pause.js';
-import { compareTables, isSameOrder, isSound } from '../model/table.js';
+import { recentLosses } from '../state/failures.js';
+import { newReign } from '../state/reign.js';
+import { MOST_SHORT_LIVED, compareTables, isSameOrder, isSound } from '../model/table.js';
 import type { Membership, Pause, Phase, Table } from '../model/table.js';
 import { probeSoon, wantReports } from '../detection/probe.js';
 
@@ -54,8 +56,21 @@ export function nextTable(state: State, epoch: Epoch, change: TableChange): Tabl
     pause: change.pause === undefined ? currentPause(state) : change.pause,
     next: change.next === undefined ? (table?.next ?? null) : change.next,
     ...(forced === undefined ? {} : { forced }),
+    ...shortLivedAfter(state, change),
     sinceUnixMs: isSame ? table.sinceUnixMs : Math.round(state.now + state.unixOffsetMs),
   };
+}
+
+/** A master that is about to be replaced before it has served well is added to those before it. */
+function shortLivedAfter(state: State, change: TableChange): Pick<Table, 'shortLived'> {
+  const isShort = isLoss(state, change) && !state.reign.hasServedWell;
+  const shortLived = [...recentLosses(state), ...(isShort ? [change.master] : [])].slice(-MOST_SHORT_LIVED);
+  return shortLived.length === 0 ? {} : { shortLived };
+}
+
+/** Whether the change begins a failover. A planned move may end as one, too, but its master has not failed. */
+function isLoss({ record: { table } }: State, { phase }: TableChange): boolean {
+  return table?.phase === 'stable' && phase === 'promoting';
 }
 
 /** Stores the table here and asks every voter to store it, all at the same time. */
@@ -196,6 +211,7 @@ function adopt(state: State, table: Table, from: MonitorId | null, extra: Partia
     state.isOdown = false;
     state.isToldOdown = false;
     state.reignSinceMs = state.now;
+    state.reign = newReign();
     dropLease(state);
     if (from !== null) onSameTable(state, from);
     if (from !== null) announce(state, { kind: 'tableReceived', monitor: from });

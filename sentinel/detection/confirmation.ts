@@ -1,16 +1,50 @@
+import type { ServerId } from '../model/ids.js';
+import { isRepeated, recentLosses } from '../state/failures.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasLostData } from './lost-data.js';
-
-/** Whether the master is down, and may still come back. One that is back without its data would empty the replicas. */
-export function isLossUnconfirmed(state: State): boolean {
-  const { config, isOdown, toldOdownAtMs, now, record } = state;
-  if (!isOdown || record.table === null || now >= toldOdownAtMs + (config.confirmDelayMs ?? 0)) return false;
-  return !hasLostData(state, healthOf(state, record.table.master));
-}
+import { successors } from './successor.js';
+import { keepersVerdict, troubleOf } from './trouble.js';
 
 /** Whether a lost master is replaced now without an operator. */
 export function isFailoverAllowed(state: State): boolean {
-  return currentPause(state) === null && !isLossUnconfirmed(state);
+  return currentPause(state) === null && !isLossUnconfirmed(state) && currentBackoff(state) === null;
+}
+
+/**
+ * Whether the master is down, and may still come back. One that is back without its data would empty the replicas. A
+ * crash loop counts as one loss, from its first crash on.
+ */
+export function isLossUnconfirmed(state: State): boolean {
+  const { config, isOdown, toldOdownAtMs, now, record, reign } = state;
+  const confirmedMs = now - (config.confirmDelayMs ?? 0);
+  if (!isOdown || record.table === null || toldOdownAtMs <= confirmedMs) return false;
+  const { master } = record.table;
+  if (isRepeated(reign.crashes, confirmedMs) || keepersVerdict(state, master) !== null) return false;
+  return !hasLostData(state, healthOf(state, master));
+}
+
+/** A wait between two automatic failovers. */
+export interface Backoff {
+  /** The best server, which has failed as the master, too. */
+  readonly successor: ServerId;
+  /** How many failovers in a row have not helped. */
+  readonly failovers: number;
+  /** How long after the last one the next may begin, in ms. */
+  readonly delayMs: number;
+}
+
+/** After so many failovers that did not help, the next waits. The wait doubles with each further one. */
+const BACKOFF = { free: 3, firstMs: 10_000, mostMs: 300_000 };
+
+/** The backoff that is in force; null if there is none. A server that has not failed is never kept waiting. */
+export function currentBackoff(state: State): Backoff | null {
+  const { table } = state.record;
+  const failovers = recentLosses(state).length;
+  if (table?.phase !== 'stable' || failovers < BACKOFF.free) return null;
+  const delayMs = Math.min(BACKOFF.mostMs, BACKOFF.firstMs * 2 ** (failovers - BACKOFF.free));
+  if (state.now - state.reignSinceMs >= delayMs || hasLostData(state, healthOf(state, table.master))) return null;
+  const [successor] = successors(state);
+  return successor === undefined || troubleOf(state, successor) === null ? null : { successor, failovers, delayMs };
 }

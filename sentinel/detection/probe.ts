@@ -2,13 +2,15 @@ import { withAncestors } from './ancestors.js';
 import { maybeAcceptLoss, maybeRaiseFloor } from './floor.js';
 import { hasLostData } from './lost-data.js';
 import { missingBytes } from './selection.js';
+import { keepersVerdict } from './trouble.js';
+import { STABLE_MS, extended, noteCrash } from '../state/failures.js';
 import { judge, missingMs, onProbed, suspicionMs } from '../state/detector.js';
 import type { ServerHealth, Standpoint } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import { maybeAdopt } from '../members/discovery.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isKeptHere, keeperOf, serverKeptHere, serversOf } from '../members/members.js';
-import { holdsLease } from '../lease/lease.js';
+import { holdsLease, keptMaster } from '../lease/lease.js';
 import { firstLeaseMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isLinkedTo } from '../model/report.js';
 import type { ProbeResult, ServerReport } from '../model/report.js';
@@ -24,6 +26,7 @@ export function onProbeResult(state: State, server: ServerId, told: ProbeResult)
   const before = health.report;
   const wasFaulty = health.fault?.kind ?? null;
   const askedAtMs = health.askedAtMs ?? state.now;
+  if (isCrash(state, health, result)) noteCrash(state);
   onProbed(health, result, state.now);
   const gapMs = result.kind === 'refused' ? state.periods.refusalGapMs : probePeriodMs(state, server);
   // If a report was requested while a pulse was under way, the next probe follows at once.
@@ -31,6 +34,13 @@ export function onProbeResult(state: State, server: ServerId, told: ProbeResult)
   health.nextProbeAtMs = isOwed ? state.now : askedAtMs + gapMs;
   if ((health.fault?.kind ?? null) !== wasFaulty) state.isHeartbeatDue = true;
   if (result.kind === 'answered') onReport(state, health, before, result);
+}
+
+/** Whether the master has ended while this monitor had it open. It may be back before any other monitor notices. */
+function isCrash(state: State, { server, report }: ServerHealth, result: ProbeResult): boolean {
+  const isNew = result.kind === 'answered' && report !== null && result.instance !== report.instance;
+  if (!isNew && result.kind !== 'refused' && result.kind !== 'loading') return false;
+  return state.guard.state === 'open' && state.record.table?.phase === 'stable' && keptMaster(state) === server;
 }
 
 /** Probes every server that is due. */
@@ -180,6 +190,8 @@ function isKeepingUp(state: State, report: ServerReport): boolean {
 /** A master may be back from an old snapshot. The replicas are asked what they have, before they copy its data. */
 function onRestarted(state: State, health: ServerHealth, before: ServerReport): void {
   announce(state, { kind: 'serverRestarted', server: health.server });
+  const isAgain = state.now - (health.restarts?.lastAtMs ?? state.now) < STABLE_MS;
+  health.restarts = extended(isAgain ? health.restarts : null, state.now);
   const isMaster = before.role === 'master' && health.report?.role === 'master';
   if (!isMaster || state.record.table?.master !== health.server) return;
   health.isRestarted = true;
@@ -202,10 +214,12 @@ function isNews(before: ServerReport | null, report: ServerReport): boolean {
 function standpoint(state: State, health: ServerHealth): Standpoint {
   const table = state.record.table;
   const keeper = keeperOf(state, health.server);
+  const isMaster = table?.phase === 'stable' && table.master === health.server;
   return {
     isKeeper: keeper === state.config.self,
     provenGoneAtMs: keeper === null ? null : (state.peers.get(keeper)?.goneAtMs ?? null),
-    isMaster: table?.phase === 'stable' && table.master === health.server,
+    isMaster,
+    givenUp: isMaster ? keepersVerdict(state, health.server) : null,
     lease: leaseOf(state, keeper),
     usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server),
     firstLeaseMs: health.fencedSinceMs === null ? 0 : firstLeaseMs(state),

@@ -19,6 +19,8 @@ export interface Candidate {
   readonly isGuarded: boolean;
   /** Whether an operator is about to restart its host. */
   readonly isDrained?: boolean;
+  /** Whether it has failed as the master lately, and will probably do so again. */
+  readonly isTroubled?: boolean;
 }
 
 /** The conditions that a successor must meet. */
@@ -74,7 +76,7 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
 
 /**
  * The servers that can be promoted, best first. First come those that clients can reach, that accept writes, that
- * have a keeper and that are not drained; then priority, position, place in the order and id decide. A backlog counts after the
+ * have not failed as the master lately, that have a keeper and that are not drained; then priority, position, place in the order and id decide. A backlog counts after the
  * position, and in a planned move before it.
  */
 export function rank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
@@ -120,6 +122,7 @@ function compare(
   return (
     Number(b.isWellReached) - Number(a.isWellReached) ||
     Number(isRefusing(a)) - Number(isRefusing(b)) ||
+    Number(a.isTroubled === true) - Number(b.isTroubled === true) ||
     Number(b.isGuarded) - Number(a.isGuarded) ||
     Number(a.isDrained === true) - Number(b.isDrained === true) ||
     priorityOf(a) - priorityOf(b) ||

@@ -12,6 +12,7 @@ import { exclusion, isRefusing, missingBytes, rank, rulesAmong } from './selecti
 import type { Candidate, Exclusion, Rules } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
+import { troubleOf } from './trouble.js';
 import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
 import { isCoveredBySync, neededWitnesses } from './witnesses.js';
 import { failedServer, isDrained } from '../state/pause.js';
@@ -69,6 +70,7 @@ export function betterOff(state: State): ServerId | null {
   const isBetterOff = (server: ServerId): boolean =>
     !isRefusing(healthOf(state, server)) &&
     !isSoonFull(state, server) &&
+    troubleOf(state, server) === null &&
     isWellReached(state, server) &&
     !isTooLate(state, latenessBeside(state, server));
   return successors(state).find(isBetterOff) ?? null;
@@ -236,6 +238,7 @@ function candidatesOf(state: State): readonly Candidate[] {
       isActedOn: canActOn(state, server) && !isFaultyAtHome(state, server),
       isGuarded: state.config.lease === null || (keeper !== null && hearsEnough(state, keeper)),
       isDrained: keeper !== null && isDrained(state, keeper),
+      isTroubled: troubleOf(state, server) !== null,
     });
   }
   return candidates;

@@ -4,6 +4,7 @@ import { holdsLease, isOutOfUse, isRegaining, keptMaster, releaseLease } from '.
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
+import { extended, isRepeated } from '../state/failures.js';
 import { newGuard } from '../state/guard-state.js';
 import type { Guard, Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, leastReplicas, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
@@ -94,12 +95,27 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
   }
   if (action === 'unfence' && state.guard.state === 'opening') {
     state.guard = { ...state.guard, obstacle: obstacleIn(result) };
+    noteOpening(state, server, result);
     become(state, isDone ? 'open' : 'unknown');
     // A server that can be opened does not refuse connections: it has been started again since.
     if (isDone && isGone(state, server))
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
     if (isDone) announceGuard(state, 'serverOpened');
   } else if (action === 'unfence' && !isDone) state.guard = { ...state.guard, leastReplicas: null };
+}
+
+/**
+ * Notes whether the server cannot be opened. That takes longer than a lease: until then it may only wait for the end of
+ * its former work. A server that is away or still loads its data is judged by that, and a missing right is shown as such.
+ */
+function noteOpening(state: State, server: ServerId, result: ActionResult): void {
+  const { reign, config, now } = state;
+  const { loadingSinceMs, unansweredSinceMs, report } = healthOf(state, server);
+  const isReady = loadingSinceMs === null && unansweredSinceMs === null && report?.hasBacklog !== true;
+  reign.openings = !result.isDone && result.isForbidden !== true && isReady ? extended(reign.openings, now) : null;
+  const isLasting = isRepeated(reign.openings, now - Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0));
+  if (result.isDone) state.unopened = null;
+  else if (isLasting) state.unopened = { reason: result.reason, atMs: now };
 }
 
 function obstacleIn(result: ActionResult): Obstacle | null {
@@ -132,6 +148,7 @@ function maybeOpen(state: State, server: ServerId): void {
   if (state.guard.state === 'opening' || state.guard.state === 'fencing') return;
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
+  if (isRepeated(state.reign.openings) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
   become(state, 'opening');
   state.guard = { ...state.guard, leastReplicas: leastReplicas(state) };
   emit(state, { kind: 'unfence', server, ...takeToken(state) });

@@ -1,12 +1,13 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { heldMs } from '../lease/lease.js';
-import { isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
+import { hasQuorum, isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
 import type { View } from '../model/message.js';
 import { isLinkedTo } from '../model/report.js';
 import type { Shortage, WriteRefusal } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { isReachable } from '../detection/successor.js';
+import { openFailureOf } from '../detection/trouble.js';
 import { isLost, viewsOf } from '../detection/verdict.js';
 
 /** Why clients cannot write to a master that answers. */
@@ -19,6 +20,8 @@ export type WriteStop =
   | { readonly cause: 'loading' }
   /** The monitor's user has no right to open it. */
   | { readonly cause: 'rights'; readonly reason: string }
+  /** Its keeper has had the lease, and has failed to open it. `reason` comes from the engine. */
+  | { readonly cause: 'not-opened'; readonly reason: string }
   | { readonly cause: Exclude<WriteRefusal, 'few-replicas'> }
   | ({ readonly cause: 'few-replicas' } & Shortage);
 
@@ -53,7 +56,9 @@ function closure(state: State, keeper: MonitorId | null): WriteStop | null {
   const isOwn = keeper === state.config.self;
   if ((isOwn ? heldMs(state) : (beat?.heldMs ?? null)) !== null) return null;
   const reason = isOwn ? obstacleHere(state) : (beat?.obstacle ?? null);
-  return reason === null ? { cause: 'no-lease' } : { cause: 'rights', reason };
+  if (reason !== null) return { cause: 'rights', reason };
+  const failure = hasQuorum(state) ? openFailureOf(state, master) : null;
+  return failure === null ? { cause: 'no-lease' } : { cause: 'not-opened', reason: failure };
 }
 
 /** Why this keeper may not open its server; null when it may. */

@@ -93,6 +93,10 @@ export interface Heartbeat {
   readonly heldMs: number | null;
   /** Why the sender has no right to open its server; null when it has that right, or keeps no server. */
   readonly obstacle: string | null;
+  /** Why the sender's server could not be opened lately, although the sender had the lease; absent if it could. */
+  readonly openFailure?: string | undefined;
+  /** Why the sender has given up the master on its host; absent if it has not. */
+  readonly givenUp?: Evidence | undefined;
   /** Why the sender cannot vote; null when it can. */
   readonly muted: MuteCause | null;
   /** What is wrong with the virtual addresses on the sender's host. */
@@ -163,7 +167,7 @@ export type HistoryProgress =
   /** Its history is being kept; `percent` is null while the size is unknown. */
   { readonly kind: 'underway'; readonly percent: number | null } | { readonly kind: 'failed'; readonly reason: string };
 
-export type Evidence = 'refused' | 'silent' | 'loading' | 'fenced' | 'not-opened' | 'role-mismatch';
+export type Evidence = 'refused' | 'silent' | 'loading' | 'fenced' | 'not-opened' | 'role-mismatch' | 'crash-loop';
 
 /** What a monitor sees of a group that is only watched: sent at once when it changes, and once a second. */
 export interface Observation {

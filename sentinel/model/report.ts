@@ -23,7 +23,7 @@ export type ProbeResult =
 export type WriteRefusal = 'cannot-save' | 'memory-full' | 'few-replicas' | 'locked' | 'stalled' | 'no-connections';
 
 /** Why clients cannot write to a master that answers: its own refusal, or a fence (`fencing/write-stop.ts`). */
-export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'rights';
+export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'rights' | 'not-opened';
 
 /** How many replicas a master finds connected, and how many it asks for before it takes writes. */
 export interface Shortage {

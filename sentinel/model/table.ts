@@ -35,6 +35,11 @@ export interface Table {
    * servers may have data that it lacks, in histories that cannot be compared with its own.
    */
   readonly forced?: ServerId | undefined;
+  /**
+   * The masters that were lost one after the other before they had served well, the latest last. At most
+   * `MOST_SHORT_LIVED`; absent without any. It does not count once the present master has served well.
+   */
+  readonly shortLived?: readonly ServerId[] | undefined;
   /** When the master or the order last changed: Unix time in ms, by the clock of the leader that wrote it. */
   readonly sinceUnixMs: number;
 }
@@ -69,6 +74,9 @@ export interface Former {
 
 /** How many removed hosts are remembered. */
 export const MOST_FORMER = 16;
+
+/** How many short-lived masters are remembered. */
+export const MOST_SHORT_LIVED = 16;
 
 /** The most servers, and the most voters, that a group may have. */
 export const MOST_MEMBERS = 64;

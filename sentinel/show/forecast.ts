@@ -1,5 +1,7 @@
 import { successors, whyExcluded } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
+import { troubleOf } from '../detection/trouble.js';
+import type { Trouble } from '../detection/trouble.js';
 import { isMember, serversOf, votersOf } from '../members/members.js';
 import { hostOf } from '../model/ids.js';
 import type { ServerId } from '../model/ids.js';
@@ -26,8 +28,8 @@ export interface Forecast {
 /** Whether a server would be promoted if the master were lost. */
 export type ServerProspect = { readonly server: ServerId } & (
   | { readonly kind: 'isMaster' }
-  /** `place`: 1 for the server that is chosen first. */
-  | { readonly kind: 'successor'; readonly place: number }
+  /** `place`: 1 for the server that is chosen first. `trouble`: why it comes after those that have none. */
+  | { readonly kind: 'successor'; readonly place: number; readonly trouble?: Trouble }
   | ({ readonly kind: 'excluded' } & Exclusion)
 );
 
@@ -63,7 +65,8 @@ function atOneMoment(state: State): State {
 function prospectOf(state: State, server: ServerId, ranked: readonly ServerId[]): ServerProspect {
   if (server === state.record.table?.master) return { server, kind: 'isMaster' };
   const exclusion = whyExcluded(state, server);
+  const trouble = troubleOf(state, server);
   return exclusion === null
-    ? { server, kind: 'successor', place: ranked.indexOf(server) + 1 }
+    ? { server, kind: 'successor', place: ranked.indexOf(server) + 1, ...(trouble === null ? {} : { trouble }) }
     : { server, kind: 'excluded', ...exclusion };
 }

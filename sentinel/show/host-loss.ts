@@ -1,3 +1,5 @@
+import { currentBackoff } from '../detection/confirmation.js';
+import type { Backoff } from '../detection/confirmation.js';
 import { successors, whyExcluded } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
 import { linkedReplicas } from '../fencing/write-stop.js';
@@ -20,6 +22,8 @@ export type HostLoss =
   | { readonly kind: 'noSuccessor'; readonly replicas: readonly ExcludedReplica[] }
   /** The master is lost, and `successor` could take its place, but an operator has paused automatic failovers. */
   | ({ readonly kind: 'paused'; readonly successor: ServerId } & PauseNotice)
+  /** The master is lost, and its successor has to wait. */
+  | ({ readonly kind: 'backoff' } & Backoff)
   /** `master`: it goes on without a quorum, because it has no lease; null when clients cannot write any more. */
   | { readonly kind: 'quorumLost'; readonly counts: readonly VoterCount[]; readonly master: ServerId | null };
 
@@ -39,6 +43,8 @@ export function lossOf(state: State, master: ServerId, host: string): HostLoss {
   if (successor === undefined) return { kind: 'noSuccessor', replicas: excludedReplicas(after, master) };
   const pause = pauseNotice(after);
   if (pause !== null) return { kind: 'paused', successor, ...pause };
+  const backoff = currentBackoff(after);
+  if (backoff !== null) return { kind: 'backoff', ...backoff };
   return { kind: 'masterReplaced', master: successor, stop: stopOf(after, successor) };
 }
 

@@ -1,3 +1,4 @@
+import type { Backoff } from '../detection/confirmation.js';
 import type { WriteStop } from '../fencing/write-stop.js';
 import type { Removal } from '../model/announcement.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
@@ -50,6 +51,8 @@ export type Note =
   | { readonly kind: 'promotionUnderway'; readonly target: ServerId | null; readonly master: ServerId }
   /** The master is down, and is replaced if it stays down for `delayMs`. */
   | { readonly kind: 'lossUnconfirmed'; readonly master: ServerId; readonly delayMs: number }
+  /** The last failovers have not helped, so the next one waits. */
+  | ({ readonly kind: 'backoff' } & Backoff)
   /** The preferred master was replaced, and waits for an operator. */
   | { readonly kind: 'serverFailed'; readonly server: ServerId; readonly master: ServerId }
   /** An operator is about to restart the host of the monitor. */

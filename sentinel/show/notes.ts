@@ -1,7 +1,7 @@
 import { isImpossible } from '../consensus/epoch-check.js';
 import type { MonitorId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
-import { isLossUnconfirmed } from '../detection/confirmation.js';
+import { currentBackoff, isLossUnconfirmed } from '../detection/confirmation.js';
 import { failedServer, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop } from '../fencing/write-stop.js';
 import { mostLengthMs } from '../lease/lease-length.js';
@@ -63,6 +63,8 @@ function waitingNotes(state: State): readonly Note[] {
   const [master, server] = [state.record.table?.master, failedServer(state)];
   if (master === undefined) return notes;
   if (server !== null) notes.push({ kind: 'serverFailed', server, master });
+  const backoff = currentBackoff(state);
+  if (backoff !== null) notes.push({ kind: 'backoff', ...backoff });
   const delayMs = state.config.confirmDelayMs ?? 0;
   return !isLossUnconfirmed(state) ? notes : [...notes, { kind: 'lossUnconfirmed', master, delayMs }];
 }

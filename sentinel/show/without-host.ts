@@ -21,6 +21,7 @@ export function withoutHost(state: State, host: string): State | null {
     ...state,
     ...ability,
     config: { ...config, self },
+    ...(self === config.self ? {} : failuresOf(state, self)),
     isDrained: isDrained(state, self),
     // In drop-in mode the voters are those that were discovered, and `self`.
     record: { ...record, discovered: { ...record.discovered, monitors: votersOf(state) } },
@@ -34,6 +35,12 @@ export function withoutHost(state: State, host: string): State | null {
     keepers: { table: null, discovered: null, byServer: new Map(), own: null },
     effects: [],
   };
+}
+
+/** What only `viewer` remembers of the server on its host, as far as its heartbeat tells it. */
+function failuresOf({ peers, now, reign }: State, viewer: MonitorId): Pick<State, 'unopened' | 'reign'> {
+  const reason = peers.get(viewer)?.heartbeat?.openFailure;
+  return { unopened: reason === undefined ? null : { reason, atMs: now }, reign: { ...reign, openings: null } };
 }
 
 /**

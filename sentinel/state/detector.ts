@@ -2,6 +2,7 @@ import type { CoreConfig, Moment } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import type { Fault, Position, ProbeResult, ServerReport } from '../model/report.js';
+import type { Streak } from './reign.js';
 import { measured } from './recent.js';
 import type { Recent } from './recent.js';
 
@@ -21,6 +22,8 @@ export interface ServerHealth {
   isMadeReplica: boolean;
   /** Whether it was restarted as the master, and its data do not count as those of the group yet. */
   isRestarted: boolean;
+  /** Its latest restarts, each within `STABLE_MS` of the one before; null if none was seen. */
+  restarts: Streak | null;
   /** How long its latest answers took. */
   took: Recent;
   /** Since when the server, as a master, refuses writes without being fenced; null while it does not. */
@@ -66,6 +69,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     answeredAtMs: null,
     isMadeReplica: false,
     isRestarted: false,
+    restarts: null,
     took: [],
     refusingSinceMs: null,
     fullAtMs: null,
@@ -113,6 +117,8 @@ export interface Standpoint {
   readonly firstLeaseMs: number;
   /** The server claims to be the master that this monitor knew, but it does not hold that master's data. */
   readonly hasLostData: boolean;
+  /** Why the keeper has given up this master; absent or null if it has not. */
+  readonly givenUp?: Evidence | null;
 }
 
 /** Takes in the answer to a probe. */
@@ -186,6 +192,8 @@ function weigh(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
     // A master that was down only for lack of a lease is not lost because an answer is late.
     return { evidence: 'silent', isDown: health.isDown && health.evidence !== 'fenced' };
   }
+  const { givenUp = null } = from;
+  if (givenUp !== null) return { evidence: givenUp, isDown: true };
   if (health.loadingSinceMs !== null) {
     return { evidence: 'loading', isDown: at.now - health.loadingSinceMs > at.config.rebootAfterMs };
   }

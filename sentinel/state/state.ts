@@ -6,6 +6,7 @@ import type { Leadership } from './leadership.js';
 import type { ServerHealth } from './detector.js';
 import type { Effect } from '../model/effect.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { Reign } from './reign.js';
 import type { Guard } from './guard-state.js';
 import type { LeaseBook } from './lease-book.js';
 import type { Heartbeat, Message, VoteRequest } from '../model/message.js';
@@ -85,6 +86,9 @@ export interface State {
   votedFloor: { readonly floor: Position | null } | null;
   /** When this monitor learned of the present master; the start of this run if that master was in its table already. */
   reignSinceMs: number;
+  reign: Reign;
+  /** Why the server on this host could not be opened for a long time, and when that was last tried; null if it could. */
+  unopened: { readonly reason: string; readonly atMs: number } | null;
   /** The keeper of each server, remembered because it is asked for many times in each step. */
   readonly keepers: KeeperBook;
   /** Monitors that an operator wants to add, and until when this monitor keeps a link to them for that. */

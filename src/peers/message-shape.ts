@@ -55,6 +55,7 @@ const table: z.ZodMiniType<Table> = z.object({
   pause: z.nullable(pause),
   next: z.nullable(z.object({ order: list(server), voters: list(monitor), former })),
   forced: z.optional(server),
+  shortLived: z.optional(list(server)),
   sinceUnixMs: timeMs,
 });
 
@@ -65,6 +66,7 @@ const evidence: z.ZodMiniType<Evidence> = z.enum([
   'fenced',
   'not-opened',
   'role-mismatch',
+  'crash-loop',
 ]);
 const fault: z.ZodMiniType<Fault> = z.enum([
   'wrong-password',
@@ -158,6 +160,8 @@ export const MESSAGE_SHAPES: { readonly [K in Message['kind']]: z.ZodMiniType<Ex
     floor: z.nullable(position),
     heldMs: z.nullable(timeMs),
     obstacle: z.nullable(text),
+    openFailure: z.optional(text),
+    givenUp: z.optional(evidence),
     muted: z.nullable(muteCause),
     virtualAddressNotes: list(addressNote),
     pausedMs: z.optional(count),

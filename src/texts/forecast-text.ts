@@ -1,6 +1,6 @@
 import type { HostLoss, ServerProspect } from '../../sentinel/index.js';
 import { exclusionText } from './exclusion-text.js';
-import { pauseText } from './pause-text.js';
+import { backoffText, pauseText } from './pause-text.js';
 import { stopText } from './status-text.js';
 import { voterCountText } from './voter-count-text.js';
 
@@ -10,10 +10,16 @@ export function prospectText(prospect: ServerProspect): string {
     case 'isMaster':
       return 'is the master';
     case 'successor':
-      return prospect.place === 1 ? 'would take over' : `is number ${prospect.place} in line`;
+      return `${prospect.place === 1 ? 'would take over' : `is number ${prospect.place} in line`}${troubleText(prospect)}`;
     case 'excluded':
       return `cannot take over: ${exclusionText(prospect)}`;
   }
+}
+
+function troubleText({ trouble }: Extract<ServerProspect, { readonly kind: 'successor' }>): string {
+  if (trouble === undefined) return '';
+  const what = trouble.cause === 'not-opened' ? `could not be opened (${trouble.reason})` : 'failed again and again';
+  return `, as a last resort: as the master it ${what}`;
 }
 
 /** What happens if a host is lost. */
@@ -27,6 +33,8 @@ export function lossText(loss: HostLoss): string {
       return `nobody can write: ${lackText(loss)}`;
     case 'paused':
       return `nobody can write until somebody runs ts failover. ${pauseText(loss)}`;
+    case 'backoff':
+      return `nobody can write until the backoff ends, or somebody runs ts failover. ${backoffText(loss)}`;
     case 'quorumLost': {
       const counts = voterCountText(loss.counts);
       return loss.master === null

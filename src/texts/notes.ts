@@ -1,7 +1,7 @@
 import type { FirstStart, MonitorId, Note, ServerId, ServerProspect } from '../../sentinel/index.js';
 import { splitAddress } from '../endpoint/host-port.js';
 import { removalText } from './announcement-text.js';
-import { pauseText } from './pause-text.js';
+import { backoffText, pauseText } from './pause-text.js';
 import { orderCommand } from './order-command.js';
 import { acceptLossText, forceText, replicasText } from './exclusion-text.js';
 import { muteText } from './vote-refusal-text.js';
@@ -23,6 +23,8 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
       return `This monitor is not a member of group ${note.group} yet. ${addText(note.monitor)}`;
     case 'paused':
       return `${pauseText(note)}. ${note.isMasterDown ? PAUSED_MASTER_DOWN : 'To end the pause: ts resume.'}`;
+    case 'backoff':
+      return `${backoffText(note)}. Find the cause in the logs of the servers. To fail over now: ts failover.`;
     case 'votersChange':
       return `The voters are being changed to ${note.voters.join(', ')}.`;
     case 'noQuorum':
@@ -150,7 +152,7 @@ function serverText(note: ServerNote): string {
         'If it takes long, its own log has the reason.'
       );
     case 'lossUnconfirmed':
-      return `The master ${note.master} is down. It is replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay). To replace it now: ts failover.`;
+      return `The master ${note.master} is down. It is replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay), or keeps crashing for that long. To replace it now: ts failover.`;
     case 'serverFailed':
       return `${note.server} has failed, and ${note.master} works in its place. Repair it, start it, and then run: ts init.`;
     case 'onlyServerDown':

@@ -1,7 +1,13 @@
-import type { PauseNotice } from '../../sentinel/index.js';
+import type { Backoff, PauseNotice } from '../../sentinel/index.js';
+import { durationText } from '../values/measure-text.js';
 import { zonedTime } from '../values/times.js';
 
 /** What an operator has switched off, until when, and why; without a full stop. */
 export function pauseText({ untilUnixMs, reason }: PauseNotice): string {
   return `Automatic failovers are paused until ${zonedTime(untilUnixMs)}: ${reason}`;
+}
+
+/** Why the next automatic failover waits, and for how long; without a full stop. */
+export function backoffText({ successor, failovers, delayMs }: Backoff): string {
+  return `The last ${failovers} failovers did not help, and ${successor} has failed as the master, too. The next one waits until ${durationText(delayMs)} after the last`;
 }

@@ -10,6 +10,8 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
       return `${cause}. It takes writes when that is done: see the log of the server.`;
     case 'rights':
       return `${cause} (${stop.reason}). Grant it that right.`;
+    case 'not-opened':
+      return `${cause} (${stop.reason}). ${moveText(successor)} Fix that on its host; the monitor keeps trying.`;
     case 'cannot-save':
       return `${cause}. ${moveText(successor)} Make room on that disk, or see the log of the server.`;
     case 'memory-full':
@@ -36,6 +38,7 @@ const CAUSES = {
   'no-lease': 'too few monitors grant a lease to the monitor on its host',
   loading: 'it is still loading or replaying its data',
   rights: 'its monitor has no right to open it',
+  'not-opened': 'the monitor on its host cannot open it',
   'cannot-save': 'it cannot write its data to its disk',
   'memory-full': 'it has reached its memory limit',
   'few-replicas': 'too few of its replicas are connected',

@@ -26,6 +26,7 @@ const FORECASTS: Readonly<Record<Kind, 1>> = {
   masterReplaced: 1,
   noSuccessor: 1,
   paused: 1,
+  backoff: 1,
   quorumLost: 1,
   move: 1,
   promotion: 1,

@@ -35,6 +35,10 @@ const LOSSES: readonly (readonly [string, HostLoss])[] = [
     '10.0.0.6:6379 takes over, but refuses writes (0 of 1 replicas)',
     { kind: 'masterReplaced', master: S(6), stop: few },
   ],
+  [
+    'nobody can write until the backoff ends, or somebody runs ts failover. The last 3 failovers did not help, and 10.0.0.6:6379 has failed as the master, too. The next one waits until 10 s after the last',
+    { kind: 'backoff', successor: S(6), failovers: 3, delayMs: 10_000 },
+  ],
   ['nobody can write: there is no other server', { kind: 'noSuccessor', replicas: [] }],
   [
     'nobody can write: 10.0.0.6:6379 cannot take over: its priority is 0',

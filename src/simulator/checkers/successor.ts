@@ -143,6 +143,8 @@ function judge({ site, host, table, reign, floors, calmSinceMs }: Choice): void 
   const worth = site.configOf(host.monitor).lease === null && held > 0 ? target.position.offset : held;
   for (const other of site.servers.values()) {
     const isPossible = other !== target && belongs(table, other.id) && isEligible(other, table.master);
+    // A server that was lost twice soon after its promotion is chosen last.
+    if ((table.shortLived ?? []).filter((lost) => lost === other.id).length > 1) continue;
     const reach = common(reign, { lineage: other.lineage, offset: other.position.offset });
     if (!isPossible || !site.network.reaches(host.n, other.n) || reach <= held) continue;
     const excuse = reach <= worth ? 'best-successor/second-master' : whyPassedOver({ site, host, calmSinceMs }, other);

@@ -41,12 +41,14 @@ const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'not-opened'>>({
   silent: 1,
   loading: 1,
   'role-mismatch': 1,
+  'crash-loop': 1,
 });
 const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   'no-lease': { cause: 'no-lease' },
   loading: { cause: 'loading' },
   fenced: { cause: 'fenced' },
   rights: { cause: 'rights', reason: 'NOPERM' },
+  'not-opened': { cause: 'not-opened', reason: 'ENOSPC' },
   'cannot-save': { cause: 'cannot-save' },
   'memory-full': { cause: 'memory-full' },
   locked: { cause: 'locked' },

@@ -59,6 +59,9 @@ describe('the status of a server', () => {
     ['down (silent)', 5, () => told({ isDown: true, evidence: 'silent' })],
     ['down (loading)', 5, () => told({ isDown: true, evidence: 'loading' })],
     ['down (role-mismatch)', 5, () => told({ isDown: true, evidence: 'role-mismatch' })],
+    ['down (crash-loop)', 5, () => told({ isDown: true, evidence: 'crash-loop' })],
+    ['suspect (crash-loop)', 5, () => Lab.well().meet({ givenUp: 'crash-loop' })],
+    ['refuses writes (not opened)', 5, () => Lab.well({ settings: { lease } }).meet({ openFailure: 'ENOSPC' })],
     ['refuses writes (fenced)', 5, () => told({ role: 'master', evidence: 'fenced' })],
     ['refuses writes (no lease)', 5, () => Lab.well({ settings: { lease } })],
     [

@@ -1,0 +1,32 @@
+import type { Evidence } from '../model/message.js';
+
+/** How the present master has fared, as this monitor saw it. It begins anew with each master. Times are monotonic ms. */
+export interface Reign {
+  /** Since when it takes writes without an interruption; null while it does not, or while that does not matter. */
+  wellSinceMs: number | null;
+  /** Since when all other servers follow it, too. */
+  wholeSinceMs: number | null;
+  /** Whether the failover to it has helped. */
+  hasServedWell: boolean;
+  /** Its crashes since it was last well for `STABLE_MS`; null without any. */
+  crashes: Streak | null;
+  /** Whether it has not come back from the last of them. */
+  isCrashed: boolean;
+  /** On its keeper: the attempts to open it that have failed in a row; null without any. */
+  openings: Streak | null;
+  /** On its keeper: why it was last given up, and when; null if it never was. */
+  givenUp: { readonly evidence: Evidence; readonly atMs: number } | null;
+}
+
+/** Failures of one kind that have followed each other. */
+export interface Streak {
+  readonly count: number;
+  readonly firstAtMs: number;
+  readonly lastAtMs: number;
+}
+
+/** Nothing is known of the master yet. */
+export function newReign(): Reign {
+  const well = { wellSinceMs: null, wholeSinceMs: null, hasServedWell: false };
+  return { ...well, crashes: null, isCrashed: false, openings: null, givenUp: null };
+}
