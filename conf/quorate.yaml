@@ -152,6 +152,9 @@ groups:
     # manual: after a failover the first server of the order stays failed, and becomes no replica, until ts init.
     rejoin: automatic
 
+    # Servers that never become the master, for example a replica for reports, or at a remote site.
+    #never_promote: [10.0.0.7]
+
     # Your own words in the table.
     #labels: { master: primary, replica: standby, ok: ACTIVE, inactive: INACTIVE, failed: FAILED, takeover: TAKEOVER }
 

@@ -1,3 +1,4 @@
+import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isOutOfUse } from '../lease/lease.js';
 import { canLead, isNewlyLinked, keeperOf, needed, serversOf } from '../members/members.js';
@@ -44,6 +45,7 @@ function hasNewLink(state: State): boolean {
 
 /** Any present monitor's view is enough: the keeper of a master that is cut off may not reach the other servers. */
 function mayReplace(state: State, server: ServerId): boolean {
+  if (isNeverPromoted(state.config, server)) return false;
   return viewsOf(state, server).some(({ view }) => view.role === 'replica' && !view.isSyncing && view.priority !== 0);
 }
 

@@ -19,6 +19,8 @@ export interface Candidate {
   readonly isGuarded: boolean;
   /** Whether an operator is about to restart its host. */
   readonly isDrained?: boolean;
+  /** Whether the configuration bars it from becoming the master. */
+  readonly isBarred?: boolean;
   /** Whether it has failed as the master lately, and will probably do so again. */
   readonly isTroubled?: boolean;
 }
@@ -62,6 +64,7 @@ export function exclusion(candidate: Candidate, rules: Rules): Exclusion | null 
 /** Why a server cannot be the successor; null when it can. */
 export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
   const { report, isReachable, isActedOn } = candidate;
+  if (candidate.isBarred === true) return 'never-promote';
   if (!isReachable || report === null) return 'unreachable';
   if (!isActedOn) return 'no-monitor';
   if (candidate.server === rules.failed) return 'failed';

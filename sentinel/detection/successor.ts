@@ -1,3 +1,4 @@
+import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { JudgedReplica, Unfit } from '../model/outcome.js';
 import { furthest, sharedHistory } from '../model/position.js';
@@ -215,8 +216,14 @@ export function soleMaster(state: State): ServerId | null {
   const reachable = servers.filter((server) => isReachable(state, server));
   const masters = reachable.filter((server) => healthOf(state, server).report?.role === 'master');
   const [master] = masters;
-  if (state.config.picksFirstMaster === true) return master ?? null;
+  if (state.config.picksFirstMaster === true)
+    return firstCandidates(state).find((each) => masters.includes(each)) ?? null;
   return masters.length === 1 && reachable.length * 2 > servers.length ? (master ?? null) : null;
+}
+
+/** The servers without data that may become the first master. */
+export function firstCandidates(state: State): readonly ServerId[] {
+  return serversOf(state).filter((server) => !isNeverPromoted(state.config, server));
 }
 
 function candidatesOf(state: State): readonly Candidate[] {
@@ -238,6 +245,7 @@ function candidatesOf(state: State): readonly Candidate[] {
       isActedOn: canActOn(state, server) && !isFaultyAtHome(state, server),
       isGuarded: state.config.lease === null || (keeper !== null && hearsEnough(state, keeper)),
       isDrained: keeper !== null && isDrained(state, keeper),
+      isBarred: isNeverPromoted(state.config, server),
       isTroubled: troubleOf(state, server) !== null,
     });
   }

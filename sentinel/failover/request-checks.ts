@@ -3,6 +3,7 @@ import { impossibleMembers, isNewcomerAwaited, mistakenMembers, settledMembers }
 import { askReset, resetAnswer } from './reset.js';
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
+import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isOutOfUse, leaseForbids } from '../lease/lease.js';
 import {
@@ -276,6 +277,9 @@ function impossibleOrder(state: State, order: readonly ServerId[]): Outcome | nu
   if (first === undefined) return { kind: 'serversMissing', servers: [] };
   if (table !== null && state.isOdown && isOutOfUse(healthOf(state, table.master)))
     return masterDown(state, table.master);
+  if (table?.master !== first && isNeverPromoted(state.config, first)) {
+    return { kind: 'serverUnfit', server: first, unfit: 'never-promote' };
+  }
   if (table === null || table.master === first) {
     return isReachable(state, first) ? null : { kind: 'serverSilent', server: first };
   }

@@ -38,6 +38,8 @@ export interface CoreConfig {
   readonly confirmDelayMs?: number;
   /** `manual`: the first server of the order stays out after a failover, until the order is changed. */
   readonly rejoin?: 'automatic' | 'manual';
+  /** Servers that the operator has barred from becoming the master. */
+  readonly neverPromoted?: readonly ServerId[];
   /** The servers hold no data, so the first one that answers may become the first master. */
   readonly picksFirstMaster?: boolean;
   /** Each opening of the master carries a fencing token. */
@@ -156,6 +158,11 @@ export function periodsOf(config: CoreConfig): Periods {
     calmTickMs: clamp(ownProbeMs + slackMs, tickMs, Math.min(500, tiltTriggerMs / 2)),
     floorMs: 1000,
   };
+}
+
+/** Whether the operator has barred the server from becoming the master. */
+export function isNeverPromoted({ neverPromoted }: CoreConfig, server: ServerId): boolean {
+  return neverPromoted?.includes(server) === true;
 }
 
 function clamp(value: number, low: number, high: number): number {

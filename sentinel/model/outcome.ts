@@ -156,6 +156,8 @@ export type Unfit =
   /** Only the monitor on its host could promote it, and that monitor is absent. */
   | 'no-monitor'
   | 'priority-0'
+  /** The configuration bars it. */
+  | 'never-promote'
   /** It has failed as the master, and only an operator may bring it back. */
   | 'failed'
   /** Its engine has found that a promotion would fail. */

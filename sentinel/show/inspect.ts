@@ -1,3 +1,4 @@
+import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { hasQuorum, isLive, isPresent, keeperOf, needed, quorumOf, serversOf, votersOf } from '../members/members.js';
 import { notesOf } from './notes.js';
@@ -63,7 +64,9 @@ function serverPicture(state: State, server: ServerId): ServerPicture {
     sdownForMs: health.downSinceMs === null ? null : state.now - health.downSinceMs,
     answeredAgoMs: own.answeredAgoMs,
     instance: health.report?.instance ?? null,
-    details: health.report?.details,
+    details: isNeverPromoted(state.config, server)
+      ? { ...health.report?.details, promotion: 'never' }
+      : health.report?.details,
     views,
   };
 }

@@ -13,7 +13,7 @@ import { witnessesNeeded } from '../model/quorum.js';
 import { MOST_MEMBERS } from '../model/table.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
-import { betterOff, isAnswering, isReachable, soleMaster, successors, whyUnfit } from '../detection/successor.js';
+import { betterOff, firstCandidates, isAnswering, isReachable, soleMaster, successors, whyUnfit } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 import type { FirstStart, Note } from './note.js';
 import { voterCounts } from './voter-count.js';
@@ -144,7 +144,7 @@ function discoveryNotes({ config, record }: State): readonly Note[] {
 /** Why there is no first table yet. Empty without a quorum: then the missing quorum is the reason. */
 function startNotes(state: State): readonly Note[] {
   if (state.record.table !== null || !hasQuorum(state)) return [];
-  const servers = serversOf(state);
+  const servers = state.config.picksFirstMaster === true ? firstCandidates(state) : serversOf(state);
   const masters = servers.filter(
     (server) => isReachable(state, server) && healthOf(state, server).report?.role === 'master',
   );

@@ -87,7 +87,7 @@ function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; t
     engine: group.engine,
     isWatched,
     engineKeys,
-    servers: group.servers.map(({ host, port }) => serverId(joinAddress(host, port ?? kind.defaultPort))),
+    servers: serverIdsOf(group.servers, kind.defaultPort),
     actsFrom: led?.actsFrom ?? 'anywhere',
     voters,
     quorum: group.quorum ?? null,
@@ -118,9 +118,14 @@ function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; t
   };
 }
 
+function serverIdsOf(listed: GroupTree['servers'], defaultPort: number): GroupConfig['servers'] {
+  return listed.map(({ host, port }) => serverId(joinAddress(host, port ?? defaultPort)));
+}
+
 /** What most groups do not have. */
 function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Partial<GroupConfig> {
   const kind = engineOf(group.engine);
+  const neverPromoted = serverIdsOf(group.never_promote, kind.defaultPort);
   const { confirm_delay, rejoin, depends_on, labels, servers } = group;
   return {
     ...(kind.elects === 'servers'
@@ -129,6 +134,7 @@ function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Pa
     ...(kind.elects === 'monitors' && kind.hasTokens?.(engineKeys) === true ? { hasTokens: true } : {}),
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
     ...(rejoin === 'manual' ? { rejoin } : {}),
+    ...(neverPromoted.length === 0 ? {} : { neverPromoted }),
     ...(depends_on === undefined ? {} : { dependsOn: depends_on }),
     ...(labels === undefined ? {} : { labels }),
   };

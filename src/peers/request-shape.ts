@@ -50,6 +50,7 @@ const unfit = z.enum([
   'unreachable',
   'no-monitor',
   'priority-0',
+  'never-promote',
   'failed',
   'unpromotable',
   'never-synced',

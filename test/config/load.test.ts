@@ -163,6 +163,12 @@ describe('loadConfig', () => {
       '7:19  groups[0].reboot_after: is shorter than down_after (found "1s"); at least as long; 10 times is usual',
     ],
     [
+      'a never_promote that names no server',
+      groupWith('never_promote: [10.0.0.9]'),
+      '7:21  groups[0].never_promote[0]: is not in servers (found "10.0.0.9"); one of: 10.0.0.5:6379, 10.0.0.6:6380',
+    ],
+    ['a never_promote with all servers', groupWith('never_promote: [10.0.0.5, 10.0.0.6, 10.0.0.7]'), 'X2'],
+    [
       'an unknown failback',
       groupWith('failback: auto'),
       '7:15  groups[0].failback: is not known (found "auto"); one of: manual',

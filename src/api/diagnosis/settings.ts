@@ -25,6 +25,7 @@ export function sharedSettings(group: GroupConfig): Settings {
     address_mode: group.addressMode,
     address_conflict: group.virtualAddressConflict,
     ...(group.confirmDelayMs === undefined ? {} : { confirm_delay: toSeconds(group.confirmDelayMs) }),
+    ...(group.neverPromoted === undefined ? {} : { never_promote: group.neverPromoted.toSorted() }),
     ...(group.rejoin === undefined ? {} : { rejoin: group.rejoin }),
     ...(group.dependsOn === undefined ? {} : { depends_on: group.dependsOn }),
     ...(group.tls === null ? {} : { 'tls.verify': group.tls.isVerified }),

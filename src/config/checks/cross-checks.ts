@@ -131,6 +131,7 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
   return [
     ...issues,
     ...replicaIssues(data, group),
+    ...neverPromoteIssues(data, group),
     ...foreignKeys(data, group),
     ...missingKeys(data, group),
     ...watchedIssues(data, group),
@@ -149,6 +150,19 @@ function replicaIssues(data: unknown, group: Path): Issue[] {
       ? [{ path, problem, hint: `0 to ${replicas}` }]
       : [];
   });
+}
+
+/** A misspelt address would leave its server free to become the master. */
+function neverPromoteIssues(data: unknown, group: Path): Issue[] {
+  const path = [...group, 'never_promote'];
+  const barred = endpointPlaces(data, path, likelyEngine(valueAt(data, [...group, 'engine'])).defaultPort);
+  const servers = serverPlaces(data, group).map(({ identity }) => identity);
+  if (servers.length > 0 && servers.every((server) => barred.some(({ identity }) => identity === server))) {
+    return [{ path, problem: 'lists all servers, so none could be the master', hint: 'remove at least one' }];
+  }
+  return barred
+    .filter(({ identity }) => !servers.includes(identity))
+    .map((place) => ({ path: place.path, problem: 'is not in servers', hint: `one of: ${servers.join(', ')}` }));
 }
 
 /** Keys that only another engine has. */

@@ -208,6 +208,11 @@ const group = z.strictObject({
     'automatic',
     '`manual`: after a failover the first server of the order stays `failed`, and becomes no replica, until `ts init`.',
   ),
+  never_promote: optionalList(
+    endpoint,
+    'Servers that never become the master, written as in `servers`; for example a replica for reports, or at a remote site. The same on every monitor.',
+    MOST_MEMBERS,
+  ),
   depends_on: optional(
     plainName,
     'none',

@@ -2,6 +2,7 @@ import type { CoreConfig } from '../../../sentinel/model/config.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import { serverId } from '../../../sentinel/model/ids.js';
 import { World } from '../../../src/simulator/world/world.js';
+import { S } from './lab.js';
 import { WATCH } from './random-faults.js';
 import { VERBS } from './scenario-verbs.js';
 
@@ -65,6 +66,7 @@ function prepareLine(setup: Setup, line: string): boolean {
   else if (word === 'seed') setup.seed = Number(first);
   else if (word === 'setting') setup.settings = { ...setup.settings, [first]: rest[0] === 'null' ? null : numbers[0] };
   else if (word === 'discovers') setup.settings = { ...setup.settings, discovers: true };
+  else if (word === 'never') setup.settings = { ...setup.settings, neverPromoted: numbers.map(S) };
   else if (word === 'own') setup.settings = { ...setup.settings, actsFrom: 'own-host' };
   else if (word === 'leases') setup.settings = { ...setup.settings, lease: LEASE };
   else if (word === 'first' && first === 'masters') setup.prepare.push((world) => beMasters(world, numbers));
