@@ -8,5 +8,6 @@ groups:
     engine: app
     servers: [10.0.0.5:443, 10.0.0.6:443]
     confirm_delay: 60s
+    lease: 60s # a master that is cut off goes on working while nobody could take its place
     rejoin: manual
     labels: { master: master, replica: slave, ok: ACTIVE, inactive: INACTIVE, failed: FAILED, takeover: TAKEOVER }

@@ -57,6 +57,7 @@ export function nextTable(state: State, epoch: Epoch, change: TableChange): Tabl
     next: change.next === undefined ? (table?.next ?? null) : change.next,
     ...(forced === undefined ? {} : { forced }),
     ...shortLivedAfter(state, change),
+    ...failedAfter(state, change, order),
     sinceUnixMs: isSame ? table.sinceUnixMs : Math.round(state.now + state.unixOffsetMs),
   };
 }
@@ -66,6 +67,17 @@ function shortLivedAfter(state: State, change: TableChange): Pick<Table, 'shortL
   const isShort = isLoss(state, change) && !state.reign.hasServedWell;
   const shortLived = [...recentLosses(state), ...(isShort ? [change.master] : [])].slice(-MOST_SHORT_LIVED);
   return shortLived.length === 0 ? {} : { shortLived };
+}
+
+/** The preferred master has failed from its loss on, until it has the role again or an operator changes the order. */
+function failedAfter(state: State, change: TableChange, [first]: readonly ServerId[]): Pick<Table, 'failed'> {
+  const { config, record, now, unixOffsetMs } = state;
+  if (config.rejoin === 'manual' && isLoss(state, change) && change.master === first) {
+    return { failed: { server: first, by: config.self, atUnixMs: Math.round(now + unixOffsetMs) } };
+  }
+  const failed = record.table?.failed;
+  const isBack = change.phase === 'stable' && change.master === first;
+  return failed === undefined || failed.server !== first || isBack ? {} : { failed };
 }
 
 /** Whether the change begins a failover. A planned move may end as one, too, but its master has not failed. */

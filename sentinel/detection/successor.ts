@@ -221,9 +221,10 @@ export function soleMaster(state: State): ServerId | null {
   return masters.length === 1 && reachable.length * 2 > servers.length ? (master ?? null) : null;
 }
 
-/** The servers without data that may become the first master. */
+/** The servers without data that may become the first master. With `rejoin: manual` the preferred one is awaited. */
 export function firstCandidates(state: State): readonly ServerId[] {
-  return serversOf(state).filter((server) => !isNeverPromoted(state.config, server));
+  const allowed = serversOf(state).filter((server) => !isNeverPromoted(state.config, server));
+  return state.config.rejoin === 'manual' ? allowed.slice(0, 1) : allowed;
 }
 
 function candidatesOf(state: State): readonly Candidate[] {

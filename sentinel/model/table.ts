@@ -40,6 +40,8 @@ export interface Table {
    * `MOST_SHORT_LIVED`; absent without any. It does not count once the present master has served well.
    */
   readonly shortLived?: readonly ServerId[] | undefined;
+  /** With `rejoin: manual`: the first server of the order, if it was lost as the master; absent if it was not. */
+  readonly failed?: Failure | undefined;
   /** When the master or the order last changed: Unix time in ms, by the clock of the leader that wrote it. */
   readonly sinceUnixMs: number;
 }
@@ -56,6 +58,15 @@ export interface Pause {
 
 /** A pause as people are told of it. */
 export type PauseNotice = Omit<Pause, 'forMs'>;
+
+/** The record of a server that waits for an operator. */
+export interface Failure {
+  readonly server: ServerId;
+  /** The leader that replaced it. */
+  readonly by: MonitorId;
+  /** Unix time in ms, by the clock of that leader. */
+  readonly atUnixMs: number;
+}
 
 /** Who belongs to a group: what an operator adds to and removes from. */
 export interface Membership {

@@ -5,7 +5,7 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
 import type { JudgedReplica, MuteCause } from '../model/outcome.js';
 import type { VoterCount } from '../model/quorum.js';
-import type { PauseNotice } from '../model/table.js';
+import type { Failure, PauseNotice } from '../model/table.js';
 
 /** One thing that the operator should know, as data: `src/texts/notes.ts` writes the sentence. */
 export type Note =
@@ -54,7 +54,7 @@ export type Note =
   /** The last failovers have not helped, so the next one waits. */
   | ({ readonly kind: 'backoff' } & Backoff)
   /** The preferred master was replaced, and waits for an operator. */
-  | { readonly kind: 'serverFailed'; readonly server: ServerId; readonly master: ServerId }
+  | ({ readonly kind: 'serverFailed'; readonly master: ServerId } & Failure)
   /** An operator is about to restart the host of the monitor. */
   | { readonly kind: 'hostDrained'; readonly monitor: MonitorId }
   /** The engine has found a problem. */

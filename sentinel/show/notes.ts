@@ -2,7 +2,7 @@ import { isImpossible } from '../consensus/epoch-check.js';
 import type { MonitorId } from '../model/ids.js';
 import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
 import { currentBackoff, isLossUnconfirmed } from '../detection/confirmation.js';
-import { failedServer, isDrained, pauseNotice } from '../state/pause.js';
+import { currentFailure, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop } from '../fencing/write-stop.js';
 import { mostLengthMs } from '../lease/lease-length.js';
 import { hasQuorum, isMember, liveVoters, mutedReason, ownRemoval, serversOf, votersOf } from '../members/members.js';
@@ -60,9 +60,9 @@ function pauseNotes(state: State): readonly Note[] {
 function waitingNotes(state: State): readonly Note[] {
   const drained = votersOf(state).filter((voter) => isDrained(state, voter));
   const notes = drained.toSorted().map((monitor): Note => ({ kind: 'hostDrained', monitor }));
-  const [master, server] = [state.record.table?.master, failedServer(state)];
+  const [master, failure] = [state.record.table?.master, currentFailure(state)];
   if (master === undefined) return notes;
-  if (server !== null) notes.push({ kind: 'serverFailed', server, master });
+  if (failure !== null) notes.push({ kind: 'serverFailed', ...failure, master });
   const backoff = currentBackoff(state);
   if (backoff !== null) notes.push({ kind: 'backoff', ...backoff });
   const delayMs = state.config.confirmDelayMs ?? 0;

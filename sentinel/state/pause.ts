@@ -1,5 +1,5 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
-import type { Pause, PauseNotice, Table } from '../model/table.js';
+import type { Failure, Pause, PauseNotice, Table } from '../model/table.js';
 import { save } from './state.js';
 import type { State } from './state.js';
 
@@ -58,16 +58,15 @@ export function pauseNotice(state: State): PauseNotice | null {
   return { untilUnixMs: isAsPlanned ? pause.untilUnixMs : endUnixMs, reason: pause.reason };
 }
 
-/**
- * The preferred master if it was replaced and waits for an operator; otherwise null. After a planned move it is a
- * replica, and has not failed.
- */
-export function failedServer({ config, record: { table }, serverHealth }: State): ServerId | null {
-  const first = table?.order[0];
-  if (config.rejoin !== 'manual' || table?.phase !== 'stable' || first === undefined) return null;
-  const health = serverHealth.get(first);
-  const isFollowing = health?.isMadeReplica === true || health?.report?.role === 'replica';
-  return first === table.master || isFollowing ? null : first;
+/** The record of the preferred master if it was replaced and waits for an operator; otherwise null. */
+export function currentFailure({ config, record: { table } }: State): Failure | null {
+  if (config.rejoin !== 'manual' || table?.failed === undefined) return null;
+  return [table.master, table.target].includes(table.failed.server) ? null : table.failed;
+}
+
+/** The server of that record. */
+export function failedServer(state: State): ServerId | null {
+  return currentFailure(state)?.server ?? null;
 }
 
 /** Whether an operator is about to restart the host of the monitor, as far as it has said. */

@@ -55,6 +55,7 @@ const table: z.ZodMiniType<Table> = z.object({
   pause: z.nullable(pause),
   next: z.nullable(z.object({ order: list(server), voters: list(monitor), former })),
   forced: z.optional(server),
+  failed: z.optional(z.object({ server, by: monitor, atUnixMs: timeMs })),
   shortLived: z.optional(list(server)),
   sinceUnixMs: timeMs,
 });

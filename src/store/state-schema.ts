@@ -41,6 +41,7 @@ const table = z.strictObject({
   pause: z._default(z.nullable(pause), null),
   next: z._default(z.nullable(membership), null),
   forced: z.optional(SERVER),
+  failed: z.optional(z.strictObject({ server: SERVER, by: MONITOR, atUnixMs: TIME_MS })),
   shortLived: z.optional(z.array(SERVER)),
   sinceUnixMs: TIME_MS,
 });

@@ -7,6 +7,7 @@ import { acceptLossText, forceText, replicasText } from './exclusion-text.js';
 import { muteText } from './vote-refusal-text.js';
 import { voterCountText } from './voter-count-text.js';
 import { writeStopText } from './write-stop-text.js';
+import { zonedTime } from '../values/times.js';
 import { durationText } from '../values/measure-text.js';
 
 type NoteOf<K extends Note['kind']> = Extract<Note, { readonly kind: K }>;
@@ -154,7 +155,7 @@ function serverText(note: ServerNote): string {
     case 'lossUnconfirmed':
       return `The master ${note.master} is down. It is replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay), or keeps crashing for that long. To replace it now: ts failover.`;
     case 'serverFailed':
-      return `${note.server} has failed, and ${note.master} works in its place. Repair it, start it, and then run: ts init.`;
+      return `${note.server} has failed, and ${note.master} works in its place (decided by ${note.by} at ${zonedTime(note.atUnixMs)}). Repair it, start it, and then run: ts init.`;
     case 'onlyServerDown':
       return `The server ${note.server} is down and there is no other: start it again.`;
     case 'syncLost':

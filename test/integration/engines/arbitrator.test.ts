@@ -17,12 +17,16 @@ describe('the profile of a master, a slave and an arbitrator', () => {
 
   async function start(hosts: readonly number[], delayMs = DELAY_MS) {
     await fleet.startMonitors(
-      fleet.profile('arbitrator').map((group) => ({ ...group, down_after: '1s', confirm_delay: `${delayMs}ms` })),
+      fleet
+        .profile('arbitrator')
+        .map((group) => ({ ...group, down_after: '1s', lease: '1s', confirm_delay: `${delayMs}ms` })),
       hosts,
     );
-    const master = await fleet.run(1, GROUP, '--', ...work.command(1));
-    await work.after(0);
+    // The first of the servers is awaited.
     const slave = await fleet.run(2, GROUP, '--', ...work.command(2));
+    await fleet.shows(2, GROUP, /\.6 .*claims master[^]*Waiting for/);
+    const master = await fleet.run(1, GROUP, '--', ...work.command(1));
+    expect((await work.after(0)).host).to.equal(fleet.address(1));
     await fleet.settle(GROUP);
     return { master, slave };
   }

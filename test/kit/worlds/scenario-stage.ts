@@ -67,6 +67,8 @@ function prepareLine(setup: Setup, line: string): boolean {
   else if (word === 'setting') setup.settings = { ...setup.settings, [first]: rest[0] === 'null' ? null : numbers[0] };
   else if (word === 'discovers') setup.settings = { ...setup.settings, discovers: true };
   else if (word === 'never') setup.settings = { ...setup.settings, neverPromoted: numbers.map(S) };
+  else if (word === 'rejoin') setup.settings = { ...setup.settings, rejoin: 'manual' };
+  else if (word === 'stateless') setup.settings = { ...setup.settings, picksFirstMaster: true };
   else if (word === 'own') setup.settings = { ...setup.settings, actsFrom: 'own-host' };
   else if (word === 'leases') setup.settings = { ...setup.settings, lease: LEASE };
   else if (word === 'first' && first === 'masters') setup.prepare.push((world) => beMasters(world, numbers));

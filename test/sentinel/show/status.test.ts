@@ -39,7 +39,11 @@ function fewReplicas(): Lab {
 
 /** Server 6 has taken the place of server 5, which still says that it is a master. */
 function replaced(): Lab {
-  const lab = new Lab({ record: recordOf({ table: tableOf({ master: S(6) }) }), settings: { rejoin: 'manual' } });
+  const failed = { server: S(5), by: M(6), atUnixMs: 0 };
+  const lab = new Lab({
+    record: recordOf({ table: tableOf({ master: S(6), failed }) }),
+    settings: { rejoin: 'manual' },
+  });
   return lab
     .meet({ views: [], master: S(6) }, { views: [], master: S(6) })
     .see(5, reportOf('master'))
