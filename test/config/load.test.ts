@@ -167,7 +167,11 @@ describe('loadConfig', () => {
       groupWith('never_promote: [10.0.0.9]'),
       '7:21  groups[0].never_promote[0]: is not in servers (found "10.0.0.9"); one of: 10.0.0.5:6379, 10.0.0.6:6380',
     ],
-    ['a never_promote with all servers', groupWith('never_promote: [10.0.0.5, 10.0.0.6, 10.0.0.7]'), 'X2'],
+    [
+      'a never_promote with all servers',
+      groupWith('never_promote: [10.0.0.5, 10.0.0.6:6380]'),
+      '7:20  groups[0].never_promote: lists all servers, so none could be the master (found a list); remove at least one',
+    ],
     [
       'an unknown failback',
       groupWith('failback: auto'),
