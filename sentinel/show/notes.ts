@@ -13,7 +13,15 @@ import { witnessesNeeded } from '../model/quorum.js';
 import { MOST_MEMBERS } from '../model/table.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
-import { betterOff, firstCandidates, isAnswering, isReachable, soleMaster, successors, whyUnfit } from '../detection/successor.js';
+import {
+  betterOff,
+  firstCandidates,
+  isAnswering,
+  isReachable,
+  soleMaster,
+  successors,
+  whyUnfit,
+} from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 import type { FirstStart, Note } from './note.js';
 import { voterCounts } from './voter-count.js';
