@@ -1,11 +1,12 @@
 import { serversOf } from '../members/members.js';
 import { floorPeriodMs } from '../members/pace.js';
-import { borneOut, furthest, hasLeft, reachIn } from '../model/position.js';
+import type { ServerId } from '../model/ids.js';
+import { borneOut, furthest, hasLeft, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs } from '../state/detector.js';
 import type { ServerHealth } from '../state/detector.js';
 import { healthOf } from '../state/server-health.js';
-import { save } from '../state/state.js';
+import { announce, save } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { hasLostData, hasRestarted, isAlone } from './lost-data.js';
 import { lacksData } from './successor.js';
@@ -31,6 +32,7 @@ export function maybeRaiseFloor(state: State, health: ServerHealth, { before, re
   const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.floor;
   const position = isAlone(state) ? report.position : borneOut(known, report.position, state.config.maxLagBytes);
   if (position !== report.position) health.isReportWanted = true;
+  if (isBelowFloor(state, position)) maybeAnnounceLoss(state, health.server, [position]);
   remember(state, isAlone(state) ? position : nextFloor(state.record.floor, position));
 }
 
@@ -91,7 +93,25 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
   if (!isBest && waitedMs <= state.config.rebootAfterMs) return;
   health.isRestarted = false;
+  if (!isBest || health.report?.hasData === false || isBelowFloor(state, position)) {
+    maybeAnnounceLoss(state, health.server, [position]);
+  }
   save(state, { floor: position });
+}
+
+/** False if the histories cannot be compared, as after a restart from an append-only file: nothing may be lost then. */
+function isBelowFloor({ record: { floor } }: State, position: Position): boolean {
+  return floor !== null && hasLeft(position, floor) && lagBehind(floor, position) !== null;
+}
+
+/** Before the floor moves to a new master: announces what the best of its positions lacks of the old one. */
+export function maybeAnnounceLoss(state: State, server: ServerId, positions: readonly (Position | null)[]): void {
+  const floor = state.votedFloor?.floor ?? state.record.floor;
+  const known = positions.filter((position) => position !== null);
+  if (floor === null || floor.offset === 0 || known.length === 0) return;
+  const lags = known.flatMap((position) => lagBehind(floor, position) ?? []);
+  const bytes = lags.length === 0 ? null : Math.min(...lags);
+  if (bytes !== 0) announce(state, { kind: 'writesLost', server, bytes });
 }
 
 /**

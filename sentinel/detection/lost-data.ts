@@ -1,5 +1,6 @@
 import { serversOf } from '../members/members.js';
-import { hasLeft } from '../model/position.js';
+import type { ServerId } from '../model/ids.js';
+import { hasLeft, reachIn } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import type { ServerHealth } from '../state/detector.js';
 import { currentPause } from '../state/pause.js';
@@ -15,7 +16,7 @@ export function hasLostData(state: State, health: ServerHealth): boolean {
   const { report, server } = health;
   if (state.record.table?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
   if (lacksData(state, report)) return true;
-  return report.position !== null && hasRestarted(state, health) && isSuccessorFurther(state, report.position);
+  return report.position !== null && hasRestarted(state, health) && isAnotherFurther(state, report.position);
 }
 
 /** Whether the master has begun a new history by a restart, and the floor is still in the old one. */
@@ -30,9 +31,33 @@ export function isAlone(state: State): boolean {
   return serversOf(state).length === 1;
 }
 
-/** Whether a failover is possible, and would save more writes than the master has taken since its restart. */
-function isSuccessorFurther(state: State, master: Position): boolean {
+/** Whether another server has writes that the master has lost, and more than the master has taken since its restart. */
+function isAnotherFurther(state: State, master: Position): boolean {
+  const { floor } = state.record;
+  return rivalsOf(state).some((server) => {
+    const { isDown, report } = healthOf(state, server);
+    const position = isDown ? null : (report?.position ?? null);
+    if (floor === null || position === null || position.history === master.history) return false;
+    return (reachIn(floor, position) ?? 0) > master.offset;
+  });
+}
+
+/**
+ * The servers that a restarted master is compared with: its successor, since a failover must not lose more than it saves.
+ * While no failover is possible all count, but only where the master can be fenced meanwhile.
+ */
+function rivalsOf(state: State): readonly ServerId[] {
   const [successor] = currentPause(state) === null ? successors(state) : [];
-  const position = successor === undefined ? null : (healthOf(state, successor).report?.position ?? null);
-  return position !== null && position.history !== master.history && position.offset > master.offset;
+  if (successor !== undefined) return [successor];
+  return state.config.lease === null ? [] : serversOf(state);
+}
+
+/** Whether a restarted master cannot be judged yet, because another server has not reported since `sinceMs`. */
+export function isComparisonDue(state: State, master: ServerHealth, sinceMs: number): boolean {
+  if (!hasRestarted(state, master)) return false;
+  return serversOf(state).some((server) => {
+    const { isDown, fault, loadingSinceMs, reportedAtMs } = healthOf(state, server);
+    const canReport = server !== master.server && !isDown && fault === null && loadingSinceMs === null;
+    return canReport && (reportedAtMs ?? Number.NEGATIVE_INFINITY) < sinceMs;
+  });
 }

@@ -4,6 +4,7 @@ import { begin } from './after-election.js';
 import { noteSuccess, restAfterFailure } from '../members/pace.js';
 import { nextTable } from '../consensus/table-write.js';
 import type { Setback } from '../model/outcome.js';
+import { sharedHistory } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { endRequests, finishRequests } from './request-answers.js';
 import { announce, emit } from '../state/state.js';
@@ -11,6 +12,7 @@ import type { State } from '../state/state.js';
 import { chooseSuccessor, isSeenPromoted, presentMaster } from '../detection/successor.js';
 import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
+import { maybeAnnounceLoss } from '../detection/floor.js';
 import { probeNow } from '../detection/probe.js';
 import type { FailoverSummary } from '../model/announcement.js';
 import { neededWitnesses } from '../detection/witnesses.js';
@@ -40,6 +42,10 @@ export function onPromoted(state: State, leadership: Underway, event: { position
   const { task } = leadership;
   const target = masterAfter(task);
   announce(state, { kind: 'serverPromoted', server: target });
+  // PostgreSQL drops an incomplete record in its promotion, so the position before it counts, too.
+  const before = healthOf(state, target).report?.position ?? null;
+  const isSame = before !== null && event.position !== null && sharedHistory(before, event.position) !== null;
+  if (task.kind === 'failover') maybeAnnounceLoss(state, target, [event.position, isSame ? before : null]);
   announce(state, { kind: 'redirectionStarted', server: target });
   const order = 'order' in task && task.order !== null ? { order: task.order } : {};
   const table = nextTable(state, leadership.epoch, { phase: 'stable', master: target, target: null, ...order });

@@ -9,6 +9,7 @@ import { newGuard } from '../state/guard-state.js';
 import type { Guard, Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, leastReplicas, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
 import { mostLateMs } from '../members/pace.js';
+import { isComparisonDue } from '../detection/lost-data.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, emit } from '../state/state.js';
@@ -149,6 +150,8 @@ function maybeOpen(state: State, server: ServerId): void {
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
   if (isRepeated(state.reign.openings) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
+  // An open master gives its replicas a copy, which would replace newer data that they have not reported yet.
+  if (isComparisonDue(state, healthOf(state, server), state.guard.sinceMs)) return;
   become(state, 'opening');
   state.guard = { ...state.guard, leastReplicas: leastReplicas(state) };
   emit(state, { kind: 'unfence', server, ...takeToken(state) });

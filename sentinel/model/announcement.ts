@@ -66,6 +66,8 @@ type ServerEvent =
   /** The master has answered, but refused writes, for some time. */
   | { readonly kind: 'writesRefused'; readonly server: ServerId; readonly cause: WriteStopCause }
   | { readonly kind: 'writesResumed'; readonly server: ServerId }
+  /** The master goes on without so many bytes of the remembered position; null if its history cannot be compared. */
+  | { readonly kind: 'writesLost'; readonly server: ServerId; readonly bytes: number | null }
   /** The server has a new process. */
   | { readonly kind: 'serverRestarted'; readonly server: ServerId }
   /** The role of the server has changed. Now it agrees with the table (`roleMatches`), or differs from it. */

@@ -22,6 +22,8 @@ export function announcementText(event: Happening): string | undefined {
       return `its state is older than its promises: ${event.by} remembers epoch ${event.remembered}, and it only ${event.promised}`;
     case 'monitorPaused':
       return `this monitor was paused for ${event.pauseMs} ms`;
+    case 'writesLost':
+      return event.bytes === null ? 'the data of the former master are missing' : `${event.bytes} bytes are missing`;
     case 'leaseReleased':
       return 'released';
     default:

@@ -19,6 +19,7 @@ const NAMES: Readonly<Record<Happening['kind'], string>> = {
   masterUp: 'master-up',
   writesRefused: 'writes-refused',
   writesResumed: 'writes-resumed',
+  writesLost: 'writes-lost',
   pauseEnded: 'pause-ended',
   reliefStarted: 'relief-started',
   replicaFound: 'replica-found',

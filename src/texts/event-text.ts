@@ -37,6 +37,8 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   masterUp: ({ server }) => `the master ${server} is up again`,
   writesRefused: ({ server, cause }) => `the master ${server} refuses writes: ${causeText(cause)}`,
   writesResumed: ({ server }) => `the master ${server} takes writes again`,
+  writesLost: ({ server, bytes }) =>
+    `${server} is the master without ${bytes === null ? 'the data' : `the last ${bytes} bytes`} that the group had before: writes may be lost`,
   serverRestarted: ({ server }) => `${server} was restarted`,
   roleMatches: ({ server, role }) => `${server} is ${role} now, as the table says`,
   roleDiffers: ({ server, role }) => `${server} is ${role} now, but the table says otherwise`,

@@ -1,4 +1,4 @@
-import { chmodSync } from 'node:fs';
+import { chmodSync, copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { APP, PostgresHost, findPostgres } from '../../src/local-hosts/postgres/postgres-host.js';
@@ -38,7 +38,10 @@ describe('a host that leads groups of all kinds, from the profiles,', function (
     for (const n of HOSTS) {
       const follows = n === 1 ? [] : ['--replicaof', fleet.address(1), '6379'];
       const login = ['--requirepass', RABBIT_LOGIN.password, '--masterauth', RABBIT_LOGIN.password];
-      await fleet.start(n, 'redis', ['redis-server', join(ROOT, 'conf/redis-managed.conf'), ...login, ...follows]);
+      // Redis rewrites its file.
+      const file = join(fleet.home(n), 'redis.conf');
+      copyFileSync(join(ROOT, 'conf/redis-managed.conf'), file);
+      await fleet.start(n, 'redis', ['redis-server', file, ...login, ...follows]);
       chmodSync(fleet.home(n), 0o755);
     }
     databases = HOSTS.map((n) => new PostgresHost({ dir: fleet.home(n), binDir: findPostgres(), lines: [] }));

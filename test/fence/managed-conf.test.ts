@@ -10,8 +10,8 @@ describe('conf/redis-managed.conf', () => {
       .map((line) => line.split(' ') as [string, string]),
   );
 
-  it('sets a fence, lets replicas copy at once, and keeps the ID of a history', () => {
-    expect(directives.get('repl-diskless-sync-delay')).to.equal('0');
+  it('sets a fence, lets full copies be withheld, and keeps the ID of a history', () => {
+    expect(directives.get('repl-diskless-sync')).to.equal('yes');
     expect(directives.get('repl-backlog-ttl')).to.equal('0');
     expect([...directives.keys()]).to.have.length(4);
     const [replicas, lag] = ['min-replicas-to-write', 'min-replicas-max-lag'].map((name) =>

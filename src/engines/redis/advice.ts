@@ -13,7 +13,7 @@ export async function adviseOn({ link, identity }: RedisPeer): Promise<readonly 
 
 const ASKED = [
   'repl-diskless-sync',
-  'repl-diskless-sync-delay',
+  'repl-diskless-sync-max-replicas',
   'repl-backlog-ttl',
   'repl-timeout',
   'repl-ping-replica-period',
@@ -26,14 +26,13 @@ const OPEN: Advice = {
 
 /** Times are in seconds; `read` returns null for a setting that the server does not tell. */
 function adviceOnReplication(read: (name: (typeof ASKED)[number]) => string | null): readonly Advice[] {
-  const [delay, ttl] = [read('repl-diskless-sync-delay'), read('repl-backlog-ttl')];
+  const [enough, ttl] = [read('repl-diskless-sync-max-replicas'), read('repl-backlog-ttl')];
   const [timeout, period] = [read('repl-timeout'), read('repl-ping-replica-period')];
   const include = (line: string): string =>
     `put ${line} into its redis.conf, or include conf/redis-managed.conf, which has it`;
-  const slow: Advice = {
-    problem: `waits ${delay} s before it copies its data to a replica: after a second failure, writes may be refused for that time`,
-    hint: include('repl-diskless-sync-delay 0'),
-  };
+  const problem = 'cannot withhold a full copy: if it restarts with old data, its replicas lose their newer data';
+  const diskBased: Advice = { problem, hint: include('repl-diskless-sync yes') };
+  const eager: Advice = { problem, hint: 'remove repl-diskless-sync-max-replicas from its redis.conf' };
   const forgetful: Advice = {
     problem: `takes a new replication ID after ${ttl} s without replicas: a monitor that was not running then fences it for a while`,
     hint: include('repl-backlog-ttl 0'),
@@ -43,7 +42,8 @@ function adviceOnReplication(read: (name: (typeof ASKED)[number]) => string | nu
     hint: 'remove repl-timeout from its redis.conf; the default is 60 s',
   };
   return [
-    ...(read('repl-diskless-sync') === 'yes' && delay !== null && delay !== '0' ? [slow] : []),
+    ...(read('repl-diskless-sync') === 'no' ? [diskBased] : []),
+    ...(enough !== null && enough !== '0' ? [eager] : []),
     ...(ttl !== null && ttl !== '0' ? [forgetful] : []),
     ...(timeout !== null && period !== null && Number(timeout) <= Number(period) ? [impatient] : []),
   ];

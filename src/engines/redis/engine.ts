@@ -17,6 +17,8 @@ export interface RedisEngineOptions {
   readonly clientName: string;
   readonly localAddress?: string | undefined;
   readonly timers: Timers;
+  /** Whether the monitors fence and open the servers. Default: false. */
+  readonly hasLeases?: boolean;
 }
 
 /**
@@ -34,6 +36,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine {
         clientName: options.clientName,
         localAddress: options.localAddress,
         timers: options.timers,
+        hasLeases: options.hasLeases === true,
       }),
     limitsWith: (leastReplicas, own) =>
       stricter(own, { min_replicas_to_write: leastReplicas, min_replicas_max_lag: options.replicaTimeoutSeconds }),

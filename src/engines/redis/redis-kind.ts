@@ -24,11 +24,12 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   heldWrites: 'wait',
   keys,
   unguardedMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
-  open: ({ auth, tls, engineKeys }, caller) =>
+  open: ({ auth, tls, engineKeys, lease = null }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },
       tls: tls === null ? null : { ...tls, rejectUnauthorized: tls.isVerified },
       replicaTimeoutSeconds: engineKeys.replica_timeout / 1000,
+      hasLeases: caller.home !== undefined && lease !== null,
       ...caller,
     }),
 };

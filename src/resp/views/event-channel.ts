@@ -19,6 +19,7 @@ const CHANNELS: Readonly<Record<Happening['kind'], string>> = {
   masterUp: '-odown',
   writesRefused: '+writes-refused',
   writesResumed: '-writes-refused',
+  writesLost: '+writes-lost',
   pauseEnded: '-paused',
   reliefStarted: '+relief',
   replicaFound: '+slave',

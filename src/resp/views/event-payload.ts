@@ -30,6 +30,7 @@ export function eventPayload(group: string, event: Announcement, runIdOf: RunIdO
 
 /** Events that Redis Sentinel does not know, and that need an explanation. */
 const EXPLAINED: ReadonlySet<Announcement['kind']> = new Set<Announcement['kind']>([
+  'writesLost',
   'historyKept',
   'historyNotKept',
   'historyGivenUp',

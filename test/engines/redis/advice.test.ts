@@ -12,20 +12,20 @@ describe('advice on a Redis server', () => {
 
   const start = (...args: string[]) => startRedis({ host: freshHost(), port: 6379, args });
 
-  it('is given for a server with the default settings of its distribution', async () => {
-    const server = await start('repl-diskless-sync-delay 5');
+  it('is given for a server with the default settings of Redis 6.2', async () => {
+    const server = await start('repl-diskless-sync no');
     const advice = await attach(server.id).advise?.(LIMIT_MS);
     expect(advice?.map(({ problem }) => problem)).to.deep.equal([
       'asks for no password: everybody who reaches it may write',
-      'waits 5 s before it copies its data to a replica: after a second failure, writes may be refused for that time',
+      'cannot withhold a full copy: if it restarts with old data, its replicas lose their newer data',
       'takes a new replication ID after 3600 s without replicas: a monitor that was not running then fences it for a while',
     ]);
-    expect(advice?.[1]?.hint).to.include('put repl-diskless-sync-delay 0 into its redis.conf');
+    expect(advice?.[1]?.hint).to.include('put repl-diskless-sync yes into its redis.conf');
     expect(advice?.[2]?.hint).to.include('put repl-backlog-ttl 0 into its redis.conf');
   });
 
   it('is not given for a server that is set up as in the guide', async () => {
-    const server = await start('repl-diskless-sync-delay 0', 'repl-backlog-ttl 0');
+    const server = await start('repl-diskless-sync-delay 5', 'repl-backlog-ttl 0');
     await server.cli('CONFIG', 'SET', 'requirepass', 'secret');
     expect(await attach(server.id, { auth: { user: null, password: 'secret' } }).advise?.(LIMIT_MS)).to.deep.equal([]);
   });

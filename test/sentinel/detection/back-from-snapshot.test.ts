@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import type { Effect } from '../../../sentinel/index.js';
 import { isWell, writableServers } from '../../../src/simulator/model/group-health.js';
 import type { ModelServer } from '../../../src/simulator/model/model-server.js';
 import { World } from '../../../src/simulator/world/world.js';
@@ -9,8 +10,15 @@ const SAVED = 5000;
 const UNSAVED = 100;
 
 describe('a master that crashes and is back from its snapshot at once', () => {
+  let losses: (number | null)[] = [];
+
   function started(settings: { lease?: typeof lease }): World {
-    const world = new World({ settings });
+    losses = [];
+    const onEffect = (_host: unknown, effect: Effect): void => {
+      if (effect.kind === 'announce' && effect.announcement.kind === 'writesLost')
+        losses.push(effect.announcement.bytes);
+    };
+    const world = new World({ settings, watch: [() => ({ onEffect })] });
     world.runUntil('first table', () => isWell(world));
     world.write(world.server(5), SAVED);
     world.run(3000);
@@ -55,24 +63,46 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     }
   });
 
+  it('has the loss reported if its successor lacks writes that the monitors have seen', () => {
+    const world = started({ lease });
+    for (const n of [6, 7]) holdBackCopy(world.server(n));
+    world.write(world.server(5), UNSAVED);
+    world.run(2000);
+    world.killServer(5);
+    world.runUntil('a successor', () => world.server(6).isWritable, 3000);
+    expect(losses).to.deep.equal([UNSAVED]);
+  });
+
   it('stays the master if it lacks nothing', () => {
     const world = started({ lease });
     crash(world, world.server(5));
     expect(writableServers(world)).to.deep.equal([world.server(5).id]);
+    expect(losses).to.deep.equal([]);
   });
 
-  it('stays the master if no replica may be promoted', () => {
-    const world = started({ lease });
-    for (const n of [6, 7]) world.server(n).priority = 0;
-    world.write(world.server(5), UNSAVED);
-    world.run(3000);
-    crash(world, world.server(5));
-    expect(writableServers(world)).to.deep.equal([world.server(5).id]);
-  });
+  for (const [what, hinder] of [
+    ['no replica may be promoted', (world: World) => [6, 7].map((n) => (world.server(n).priority = 0))],
+    ['failovers are paused', pauseFailovers],
+    ['no replica has had a link for long', (world: World) => world.run(12_000)],
+  ] as const) {
+    it(`is opened only after reboot_after, and the loss is reported, if ${what}`, () => {
+      const world = started({ lease });
+      const master = world.server(5);
+      world.write(master, UNSAVED);
+      world.run(2000);
+      for (const n of [6, 7]) holdBackCopy(world.server(n));
+      hinder(world);
+      world.run(2000);
+      restart(world, master);
+      world.run(9000);
+      expect(writableServers(world)).to.deep.equal([]);
+      world.runUntil('writes', () => master.isWritable, 5000);
+      expect(new Set(losses)).to.deep.equal(new Set([UNSAVED]));
+    });
+  }
 
   for (const [what, settings, hinder] of [
-    ['failovers are paused', { lease }, pauseFailovers],
-    ['no replica has had a link for long', { lease }, (world: World) => world.run(12_000)],
+    ['failovers are paused, and nothing can fence it', {}, pauseFailovers],
     ['it has taken more writes before most monitors see it', {}, (world: World) => [6, 7].map((n) => world.pause(n))],
   ] as const) {
     it(`goes on taking writes if ${what}`, () => {
@@ -166,7 +196,8 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     for (const n of [5, 7]) world.server(n).priority = 0;
     world.run(3000);
     const master = world.server(6);
-    crash(world, master);
+    restart(world, master);
+    world.runUntil('all are well', () => master.isWritable && isWell(world), 15_000);
     world.write(master, 10);
     world.run(3000);
     expect(world.state(7).record.floor).to.include({ history: master.position.history, offset: SAVED + 10 });

@@ -2,6 +2,8 @@ import { randomUUID } from 'node:crypto';
 import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
 import type { FenceOptions, FenceResult, UnfenceOptions } from '../../contract/engine.js';
 import type { Failure } from '../connection/failure.js';
+import { transact } from '../connection/transaction.js';
+import { ALLOW_COPIES, WITHHOLD_COPIES } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText } from '../connection/reply.js';
 import type { RedisReply } from '../connection/reply.js';
@@ -24,11 +26,16 @@ export async function fence(peer: RedisPeer, { keepLimits }: Pick<FenceOptions, 
   return verdict({ settings, report, attempt });
 }
 
-/** Gives a server limits under which it takes writes, and reads them back. */
+/** Gives a server limits under which it takes writes, and reads them back. Its data are those of the group now. */
 export async function unfence(peer: RedisPeer, order: Omit<UnfenceOptions, 'limitMs'>): Promise<ActionResult> {
   const limits = await limitsFor(peer, order);
+  if (peer.fullSync?.takeFirstOpening() === true) await persistFence(peer);
   if (order.isWanted?.() === false) return { isDone: false, reason: 'stays fenced: opening it is no longer wanted' };
-  const [{ refusal, isForbidden, now }, report] = await Promise.all([changeLimits(peer, limits), readReport(peer)]);
+  const [{ refusal, isForbidden, now }, report] = await Promise.all([
+    changeLimits(peer, limits),
+    readReport(peer),
+    peer.fullSync === null ? null : peer.link.call(...ALLOW_COPIES),
+  ]);
   if (refusal !== null) return { isDone: false, reason: refusal, isForbidden };
   if (report.kind === 'failure') return { isDone: false, reason: report.why };
   const isSet =
@@ -36,6 +43,13 @@ export async function unfence(peer: RedisPeer, order: Omit<UnfenceOptions, 'limi
     now.min_replicas_max_lag === limits.min_replicas_max_lag;
   if (!isSet) return { isDone: false, reason: 'accepted CONFIG SET but shows other limits' };
   return { isDone: true, position: report.position };
+}
+
+/** A first master was never promoted, so nothing has written to its file that its next process must withhold copies. */
+async function persistFence({ link }: RedisPeer): Promise<void> {
+  const limits = limitsIn(await link.call(...READ_LIMITS));
+  if (limits === null || !isFence(limits)) return;
+  await transact(link, { essential: [WITHHOLD_COPIES], optional: [['CONFIG', 'REWRITE']] });
 }
 
 async function limitsFor(

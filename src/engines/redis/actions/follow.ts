@@ -3,6 +3,7 @@ import { splitAddress } from '../../../endpoint/host-port.js';
 import type { RedisAuth } from '../connection/auth.js';
 import { KILL_CLIENTS } from './clients.js';
 import type { Failure } from '../connection/failure.js';
+import { WITHHOLD_COPIES } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
 import { settingOf } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
@@ -23,9 +24,11 @@ export async function follow(peer: RedisPeer, { master, keepsClients, auth }: Fo
   if (isFollowing(before, master)) return { isDone: true, position: before.position };
   if (peer.identity.isAuthenticated) await lendPassword(peer, auth);
   const { host, port } = splitAddress(master);
+  // Replicas may be waiting for its old data. It gives copies again when it has those of the master.
+  const withholding = peer.fullSync === null ? [] : [WITHHOLD_COPIES];
   const refusal = await transact(peer.link, {
     essential: [['REPLICAOF', host, String(port)]],
-    optional: [['CONFIG', 'REWRITE'], ...(keepsClients ? [] : KILL_CLIENTS)],
+    optional: [...withholding, ['CONFIG', 'REWRITE'], ...(keepsClients ? [] : KILL_CLIENTS)],
   });
   const after = await readReport(peer);
   if (isFollowing(after, master)) return { isDone: true, position: after.position };

@@ -1,6 +1,7 @@
 import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
 import type { PromoteOptions } from '../../contract/engine.js';
 import { fence, unfence } from './fence.js';
+import { ALLOW_COPIES, WITHHOLD_COPIES } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText } from '../connection/reply.js';
 import type { ErrorReply } from '../connection/reply.js';
@@ -29,7 +30,7 @@ export async function promote(peer: RedisPeer, order: PromoteOrder): Promise<Act
     return { isDone: false, reason: refusalText('CONFIG GET', told), isForbidden: isForbidding(told) };
   const former = told === null ? null : limitsIn(told);
   if (former !== null && !isFence(former)) await order.keepLimits?.(former);
-  const refusal = await transact(peer.link, changeOf(order, former));
+  const refusal = await transact(peer.link, changeOf(peer, order, former));
   const after = await readReport(peer);
   const result = confirm(after, order, refusal);
   return !result.isDone && isForbidding(refusal) ? { ...result, isForbidden: true } : result;
@@ -48,15 +49,18 @@ async function settle(peer: RedisPeer, report: ServerReport, order: PromoteOrder
 
 /**
  * If Quorate manages the limits, the configuration file of the server always says "fenced", whatever applies at the
- * moment. So the server starts fenced after its process has ended.
+ * moment. So the server starts fenced after its process has ended, and withholds copies. Without limits it is not
+ * to be the master of the group, and goes on withholding them.
  */
-function changeOf({ opens, limits }: PromoteOrder, former: RedisLimits | null): Transaction {
+function changeOf({ fullSync }: RedisPeer, { opens, limits }: PromoteOrder, former: RedisLimits | null): Transaction {
   const becomeMaster: Words = ['REPLICAOF', 'NO', 'ONE'];
-  const keepRole: Words = ['CONFIG', 'REWRITE'];
+  const rewrite: Words = ['CONFIG', 'REWRITE'];
+  const keepRole =
+    fullSync === null ? [rewrite] : [WITHHOLD_COPIES, rewrite, ...(limits === null ? [] : [ALLOW_COPIES])];
   const fencing = wordsToSet(fenceOver(former));
-  if (!opens) return { essential: [...fencing, becomeMaster], optional: [keepRole] };
-  if (limits === null) return { essential: [becomeMaster], optional: [keepRole] };
-  return { essential: [becomeMaster], optional: [...fencing, keepRole, ...wordsToSet(redisLimits(limits))] };
+  if (!opens) return { essential: [...fencing, becomeMaster], optional: keepRole };
+  if (limits === null) return { essential: [becomeMaster], optional: keepRole };
+  return { essential: [becomeMaster], optional: [...fencing, ...keepRole, ...wordsToSet(redisLimits(limits))] };
 }
 
 function confirm(

@@ -23,6 +23,11 @@ export class LinkLost extends Error {
   }
 }
 
+/** For work that nobody waits for, and that the next connection takes up again. */
+export function ignoreLoss(error: unknown): void {
+  if (!(error instanceof LinkLost)) throw error;
+}
+
 /** One connection to one server, from its first packet to its end; it is never opened again. */
 export interface RedisLink {
   /** Null when the connection is open. Rejects with LinkLost when it ended before that. */

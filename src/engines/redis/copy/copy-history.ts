@@ -13,6 +13,8 @@ export interface CopyMeans extends ReplicationSocketOptions {
   readonly order: CopyOrder;
   /** Turns a replica that has lost its master into a fenced master: as a replica it sends its data to nobody. */
   readonly detach: () => Promise<ActionResult>;
+  /** Runs the request for a full copy, for which a server that withholds copies makes an exception. */
+  readonly allowingCopy: (request: () => Promise<string>) => Promise<string>;
   /** How far the server is with its copy, in percent; null when it does not say. */
   readonly askPercent: () => Promise<number | null>;
   /** Copies the end of the append-only file; resolves with a remark when that fails. */
@@ -102,11 +104,13 @@ async function request(means: CopyMeans, socket: ReplicationSocket, fork: Fork |
   // A server that does not know these words sends its data with their length, which works as well.
   await socket.ask('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
   const words = fork === null ? ['PSYNC', '?', '-1'] : ['PSYNC', fork.history, String(fork.offset + 1)];
-  let answer = await socket.ask(...words);
+  const ask = (): Promise<string> =>
+    fork === null ? means.allowingCopy(() => socket.ask(...words)) : socket.ask(...words);
+  let answer = await ask();
   if (answer.startsWith('-NOMASTERLINK')) {
     const detached = await means.detach();
     if (!detached.isDone) throw new CopyFailure(detached.reason);
-    answer = await socket.ask(...words);
+    answer = await ask();
   }
   if (!answer.startsWith(fork === null ? '+FULLRESYNC' : '+CONTINUE')) {
     throw new CopyFailure(`answered PSYNC with "${answer.slice(0, 200)}"`);

@@ -4,6 +4,7 @@ import type { CopyOrder } from '../../contract/history-copy.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
+import { ALLOW_COPIES, isWithholding, WITHHOLD_COPIES } from '../session/full-sync.js';
 import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
 import { copyAppendOnly } from './append-only.js';
 import type { CopyMeans } from './copy-history.js';
@@ -35,9 +36,24 @@ export function meansOf({ session, order, server, options: { auth, tls, timers }
         task: (peer) => promote(peer, { opens: false, limits: null }),
         otherwise: ({ why }) => ({ isDone: false, reason: why }),
       }),
+    allowingCopy: async (request) => {
+      const isException = await ask(makeException);
+      try {
+        return await request();
+      } finally {
+        if (isException === true) await ask(({ link }) => link.call(...WITHHOLD_COPIES));
+      }
+    },
     askPercent: () => ask(readSavedPercent),
     copyAppendOnly: async () => copyAppendOnly({ server, appendonly: await ask(readAppendOnly), order, timers }),
   };
+}
+
+/** Replicas that wait would get the same copy, so they are disconnected first. */
+async function makeException({ link }: RedisPeer): Promise<boolean> {
+  if (!(await isWithholding(link))) return false;
+  await Promise.all([link.call('CLIENT', 'KILL', 'TYPE', 'replica'), link.call(...ALLOW_COPIES)]);
+  return true;
 }
 
 async function readAppendOnly({ link }: RedisPeer): Promise<string | null> {

@@ -3,6 +3,7 @@ import { failureOfReply } from '../connection/failure.js';
 import type { Failure } from '../connection/failure.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import type { InfoFields } from '../connection/info.js';
+import { ignoreLoss } from '../connection/link.js';
 import type { RedisReply } from '../connection/reply.js';
 import { textOf } from '../connection/reply.js';
 import { reportOf } from './report.js';
@@ -19,6 +20,7 @@ export async function probe(peer: RedisPeer): Promise<ProbeResult> {
   const [ping, report] = await Promise.all([peer.link.call('PING'), readReport(peer)]);
   const result = resultOf(ping, report);
   peer.latestProbe.hasReported = result.kind === 'answered';
+  if (result.kind === 'answered') void peer.fullSync?.tend(peer.link, result).catch(ignoreLoss);
   // The next probe logs in again, because the fault may be fixed by then.
   if (result.kind === 'faulty') peer.link.drop();
   return result;

@@ -7,6 +7,8 @@ import type { Failure } from '../connection/failure.js';
 import { greet } from '../connection/greeting.js';
 import type { RedisIdentity } from '../connection/greeting.js';
 import { within } from '../../../platform/limit.js';
+import { createFullSyncGuard } from './full-sync.js';
+import type { FullSyncGuard } from './full-sync.js';
 import { createLineage } from './lineage.js';
 import type { Lineage } from './lineage.js';
 import { LinkLost, openRedisLink } from '../connection/link.js';
@@ -33,6 +35,8 @@ export interface RedisPeer {
   readonly latestProbe: { hasReported: boolean };
   /** Must be given every report. */
   readonly lineage: Lineage;
+  /** Null in a group without leases: nobody would allow copies again. */
+  readonly fullSync: FullSyncGuard | null;
 }
 
 /** Something to do with a server within a limit. */
@@ -66,6 +70,8 @@ export interface SessionOptions {
   readonly tls: PreparedTls | null;
   readonly clientName: string;
   readonly timers: Timers;
+  /** Whether the monitors fence and open this server. Default: false. */
+  readonly hasLeases?: boolean;
 }
 
 /** With more unanswered jobs than this the server counts as silent. */
@@ -85,6 +91,7 @@ interface State {
   readonly listeners: Set<() => void>;
   readonly metListeners: Set<(identity: RedisIdentity) => void>;
   readonly lineage: Lineage;
+  readonly fullSync: FullSyncGuard | null;
 }
 
 interface Connection {
@@ -101,6 +108,7 @@ export function createSession(options: SessionOptions): Session {
     listeners: new Set(),
     metListeners: new Set(),
     lineage: createLineage(),
+    fullSync: options.hasLeases === true ? createFullSyncGuard() : null,
   };
   return {
     run: (job) => runJob(state, options, job),
@@ -195,7 +203,15 @@ function connect(state: State, options: SessionOptions): Connection {
       const limitsReader = createLimitsReader(link);
       const latestProbe = { hasReported: false };
       const readers = { readPriority, readVitals, limitsReader };
-      return { kind: 'peer', link, identity, ...readers, latestProbe, lineage: state.lineage };
+      return {
+        kind: 'peer',
+        link,
+        identity,
+        ...readers,
+        latestProbe,
+        lineage: state.lineage,
+        fullSync: state.fullSync,
+      };
     }
     link.drop();
     return identity;
