@@ -3,8 +3,9 @@ import type { Concern } from '../model/report.js';
 import type { Note } from './note.js';
 
 /** The concerns of a server, if the monitor still gets answers from it. */
-export function concernsIn({ concerns = [], isDown, fault }: View): readonly Concern[] {
-  return isDown || fault !== null ? [] : concerns;
+export function concernsIn({ concerns = [], isDown, evidence, fault }: View): readonly Concern[] {
+  const isOnlyFenced = evidence === 'fenced' || evidence === 'not-opened';
+  return (isDown && !isOnlyFenced) || fault !== null ? [] : concerns;
 }
 
 /** One note for each problem, however many servers and monitors report it. */

@@ -9,6 +9,7 @@ import { lostSync, writeStop } from '../fencing/write-stop.js';
 import type { WriteStop } from '../fencing/write-stop.js';
 import { healthOf } from '../state/server-health.js';
 import { failedServer } from '../state/pause.js';
+import { concernsIn } from './concerns.js';
 
 /**
  * The status of one server, as data. Monitors that have heard the same show the same status. `src/texts/status-text.ts`
@@ -73,6 +74,8 @@ export function statusOf(state: State, server: ServerId): Status {
   if (view.fault !== null) return { kind: 'faulty', fault: view.fault };
   if (view.role === null) return { kind: 'unknown' };
   const kind = hasQuorum(state) ? statusInTable(state, server, view) : 'noQuorum';
+  const word = concernsIn(view).find((concern) => concern.word !== null)?.word ?? null;
+  if (word !== null && (kind === 'ok' || kind === 'degraded')) return { kind: 'concern', word };
   const copy = kind === 'syncing' ? healthOf(state, server).report?.upstream?.copy : undefined;
   return copy === undefined ? { kind } : { kind: 'copying', ...copy };
 }

@@ -1,3 +1,4 @@
+import { MOST_CONCERNS } from '../../sentinel/index.js';
 import type { ActionResult, ProbeResult, ServerId, ServerReport } from '../../sentinel/index.js';
 import type { EngineServer, KeepLimits, WriteLimits } from '../engines/contract/engine.js';
 import type { AskedProgram } from '../platform/processes/asked-program.js';
@@ -71,11 +72,12 @@ export function createFencer(given: FencerOptions): Fencer {
     limitsOf: (server) => limits.of(server),
     keepLimits: (server, limitMs) => limits.keeperFor(server, limitMs),
     completeProbe: (server, result) => {
-      if (result.kind !== 'answered') return result;
       const isBlocked = options.portBlock.isBlocked(server);
       const found = fences.get(server);
+      if (found !== undefined) void maybeRenewBlock(options, found);
+      if (result.kind !== 'answered') return result;
       if (found !== undefined) maybeReadmit(options, found, result);
-      return isBlocked ? { ...result, isFenced: true } : result;
+      return isBlocked ? blockedReport(server, result) : result;
     },
     isBlocked: (server) => options.portBlock.isBlocked(server),
     close: async () => {
@@ -93,6 +95,8 @@ interface ServerFence {
   readonly engineServer: EngineServer;
   readonly ladder: Ladder;
   readonly queue: ActionQueue;
+  /** When its block is set again; null while it has none. */
+  renewAtMs: number | null;
 }
 
 function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFence {
@@ -101,7 +105,7 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
   const serverProcess = createServerProcess(server, engineServer.stop === undefined ? openProcesses : null);
   engineServer.onProcess((processId) => serverProcess.learn(processId));
   const ladder = createLadder({ engineServer, serverProcess, portBlock, timers, log, onRung });
-  return { engineServer, ladder, queue: createActionQueue() };
+  return { engineServer, ladder, queue: createActionQueue(), renewAtMs: null };
 }
 
 function unknown(server: ServerId): Promise<ActionResult> {
@@ -130,6 +134,28 @@ function askToOpen(options: Means, { engineServer, queue }: ServerFence, limitMs
   // With other limits it is another request: the one that is under way does not fulfil it.
   const name = `unfence within ${JSON.stringify(options.limits.of(engineServer.server))}`;
   return queue.ask({ name, yields: true, begin, patience: null });
+}
+
+/** Other monitors only see a silent server, so this one says why. */
+function blockedReport(server: ServerId, report: ServerReport): ServerReport {
+  const text =
+    `Quorate has blocked ${server} with nftables (table inet quorate), because the server could not be made to refuse writes. ` +
+    'The block is lifted when its monitor has the lease again, or the server is a replica';
+  const concerns = [{ word: null, text }, ...(report.concerns ?? [])].slice(0, MOST_CONCERNS);
+  return { ...report, isFenced: true, concerns };
+}
+
+/** Time between two renewals of a block, in ms. A reload of the firewall removes all rules. */
+const RENEW_MS = 1000;
+
+async function maybeRenewBlock({ log, portBlock, timers }: Means, fence: ServerFence): Promise<void> {
+  const { server } = fence.engineServer;
+  fence.renewAtMs = portBlock.isBlocked(server) ? (fence.renewAtMs ?? timers.nowMs() + RENEW_MS) : null;
+  if (fence.renewAtMs === null || timers.nowMs() < fence.renewAtMs) return;
+  fence.renewAtMs = Number.POSITIVE_INFINITY;
+  const { result, detail } = await portBlock.renew(server, RENEW_MS);
+  fence.renewAtMs = null;
+  if (result !== 'done') log.warn({ server, port: detail }, 'the block cannot be renewed');
 }
 
 /** Limit for asking a blocked server to refuse writes, and for removing its block, in ms. */

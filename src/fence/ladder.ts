@@ -47,6 +47,8 @@ interface Step {
   readonly part: number;
 }
 
+const INTERRUPTION_PART = 0.3;
+const SECOND_REFUSAL_PART = 0.5;
 const DISMISSAL_PART = 0.9;
 const WAYS: Readonly<Record<'answers' | 'silent', readonly Step[]>> = {
   answers: [
@@ -64,7 +66,11 @@ async function climbAll(ladder: LadderOptions, climb: ClimbOptions): Promise<Act
   const { limitMs, keepsClients } = climb;
   const beganAtMs = ladder.timers.nowMs();
   const leftMs = (part: number): number => Math.max(1, beganAtMs + part * limitMs - ladder.timers.nowMs());
-  const refused = await refuse(ladder, climb, Math.min(climb.askMs, leftMs(1)));
+  let refused = await refuse(ladder, climb, Math.min(climb.askMs, leftMs(1)));
+  const mayInterrupt = !refused.isDone && refused.server === 'answers' && !keepsClients;
+  if (mayInterrupt && (await ladder.engineServer.interrupt?.(leftMs(INTERRUPTION_PART)).catch(() => false)) === true) {
+    refused = await refuse(ladder, climb, leftMs(SECOND_REFUSAL_PART));
+  }
   if (refused.isDone) {
     await take(ladder, 'disconnect', leftMs(DISMISSAL_PART), keepsClients);
     return { isDone: true, position: refused.position };

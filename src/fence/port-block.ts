@@ -10,6 +10,8 @@ import type { RungOutcome } from './rung.js';
 export interface PortBlock {
   /** Stops all packets, including answers that are on their way. */
   block(server: ServerId, limitMs: number): Promise<RungOutcome>;
+  /** Sets the rules of a blocked server again: another program may have flushed them. Leaves other servers alone. */
+  renew(server: ServerId, limitMs: number): Promise<RungOutcome>;
   /** Succeeds at once if nothing is blocked. */
   unblock(server: ServerId, limitMs: number): Promise<RungOutcome>;
   isBlocked(server: ServerId): boolean;
@@ -47,6 +49,8 @@ export function createPortBlock(open: () => AskedProgram): PortBlock {
         if (outcome.result === 'failed') doubtful.add(server);
         return outcome;
       }),
+    renew: (server, limitMs) =>
+      inOrder(async () => (blocked.has(server) ? await ask(`block ${server}`, limitMs) : done('is not cut off'))),
     unblock: (server, limitMs) => inOrder(() => unblock(server, limitMs)),
     isBlocked: (server) => blocked.has(server),
     mayBeBlocked: (server) => blocked.has(server) || doubtful.has(server),

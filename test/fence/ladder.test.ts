@@ -39,6 +39,7 @@ describe('the ladder', () => {
       serverProcess: { learn: () => undefined, stop: () => outcome(stop) },
       portBlock: {
         block: () => outcome(block),
+        renew: () => outcome(),
         unblock: () => outcome(),
         retain: () => outcome(),
         isBlocked: () => false,

@@ -110,6 +110,10 @@ export interface EngineServer extends WatchedServer {
   promote(options: PromoteOptions): Promise<ActionResult>;
   /** Makes the server refuse writes, and proves it by its settings and, on a master, by a trial write. Reads go on. */
   fence(options: FenceOptions): Promise<FenceResult>;
+  /** Ends work that keeps the server from being fenced, if that loses nothing. True if it has ended some. */
+  interrupt?(limitMs: number): Promise<boolean>;
+  /** Makes a removed server stop following the master; it stays fenced. Absent where the master would not count it. */
+  leave?(limitMs: number): Promise<ActionResult>;
   /** Disconnects the server's clients, including blocked ones; replicas stay. */
   dismiss(limitMs: number): Promise<ActionResult>;
   /** Sets limits under which the server takes writes, and confirms them. */

@@ -19,6 +19,8 @@ export interface RedisEngineOptions {
   readonly timers: Timers;
   /** Whether the monitors fence and open the servers. Default: false. */
   readonly hasLeases?: boolean;
+  /** Whether the servers are checked from time to time for what a failover needs. Default: false. */
+  readonly isAudited?: boolean;
 }
 
 /**
@@ -36,6 +38,7 @@ export function createRedisEngine(options: RedisEngineOptions): Engine {
         clientName: options.clientName,
         localAddress: options.localAddress,
         timers: options.timers,
+        isAudited: options.isAudited === true,
         hasLeases: options.hasLeases === true,
       }),
     limitsWith: (leastReplicas, own) =>

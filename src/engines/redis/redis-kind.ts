@@ -29,7 +29,8 @@ export const redisKind: LedKind<'redis', typeof keys> = {
       auth: auth ?? { user: null, password: null },
       tls: tls === null ? null : { ...tls, rejectUnauthorized: tls.isVerified },
       replicaTimeoutSeconds: engineKeys.replica_timeout / 1000,
-      hasLeases: caller.home !== undefined && lease !== null,
+      hasLeases: lease !== null,
+      isAudited: caller.home !== undefined,
       ...caller,
     }),
 };

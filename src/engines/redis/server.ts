@@ -1,8 +1,11 @@
-import type { ActionResult, ServerId } from '../../../sentinel/index.js';
-import type { EngineServer, FenceResult } from '../contract/engine.js';
+import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import type { Advice, EngineServer, FenceResult } from '../contract/engine.js';
 import { splitAddress } from '../../endpoint/host-port.js';
 import { adviceFor, adviseOn } from './advice.js';
 import { dismiss } from './actions/clients.js';
+import { endScript } from './actions/end-script.js';
+import { audit } from './audit/audit.js';
+import { createAuditor } from './audit/auditor.js';
 import { copyHistory } from './copy/copy-history.js';
 import { meansOf } from './copy/means.js';
 import { fence, unfence } from './actions/fence.js';
@@ -12,26 +15,33 @@ import { hold, resume } from './actions/handover.js';
 import { probe, pulse } from './session/probe.js';
 import { promote } from './actions/promote.js';
 import { createSession } from './session/session.js';
-import type { RedisPeer, SessionOptions } from './session/session.js';
+import type { RedisPeer, Session, SessionOptions } from './session/session.js';
 
 export interface RedisServerOptions extends Omit<SessionOptions, 'address'> {
   /** The address from which connections are made. Absent: the kernel chooses. */
   readonly localAddress?: string | undefined;
   readonly server: ServerId;
+  /** Whether its reports have the findings of audits. */
+  readonly isAudited: boolean;
 }
 
 /** One Redis server, seen through one connection. */
-export function createRedisServer({ server, ...options }: RedisServerOptions): EngineServer {
-  const address = { ...splitAddress(server), localAddress: options.localAddress };
-  const session = createSession({ ...options, address });
+export function createRedisServer({ server, isAudited, ...options }: RedisServerOptions): EngineServer {
+  const access = { ...options, address: { ...splitAddress(server), localAddress: options.localAddress } };
+  const session = createSession(access);
+  const withFindings = createAuditor({ server, timers: options.timers, audit: (order) => audit(access, order) });
+  const look = async (limitMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
+    const result = await session.run({ kind: 'question', limitMs, task, otherwise: (failure) => failure.result });
+    return isAudited ? withFindings(result) : result;
+  };
   const act = async (limitMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
     const result = await session.run({ kind: 'action', limitMs, task, otherwise: ({ why }) => notDone(why) });
     return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
   };
   return {
     server,
-    probe: (limitMs) => session.run({ kind: 'question', limitMs, task: probe, otherwise: (failure) => failure.result }),
-    pulse: (limitMs) => session.run({ kind: 'question', limitMs, task: pulse, otherwise: (failure) => failure.result }),
+    probe: (limitMs) => look(limitMs, probe),
+    pulse: (limitMs) => look(limitMs, pulse),
     promote: (order) => act(order.limitMs, (peer) => promote(peer, order)),
     fence: async (order) => {
       const task = (peer: RedisPeer): Promise<FenceResult> => fence(peer, order);
@@ -39,12 +49,14 @@ export function createRedisServer({ server, ...options }: RedisServerOptions): E
       const result = await session.run({ kind: 'action', limitMs, mayBeLate: true, task, otherwise: notFenced });
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
+    interrupt: (limitMs) => endScript(access, limitMs),
+    leave: (limitMs) => act(limitMs, (peer) => promote(peer, { opens: false, limits: null })),
     dismiss: (limitMs) => act(limitMs, dismiss),
     unfence: (order) => act(order.limitMs, (peer) => unfence(peer, order)),
     follow: (master, { keepsClients, limitMs }) =>
       act(limitMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth })),
     copyHistory: (order) => copyHistory(meansOf({ session, order, options, server })),
-    advise: (limitMs) => session.run({ kind: 'question', limitMs, task: adviseOn, otherwise: adviceFor }),
+    advise: (limitMs) => advise(session, access, limitMs),
     hold: (forMs, limitMs) => act(limitMs, (peer) => hold(peer, forMs)),
     resume: ({ dismissesClients, limitMs }) => act(limitMs, (peer) => resume(peer, dismissesClients)),
     onConnectionLost: (listener) => session.onLost(listener),
@@ -55,6 +67,18 @@ export function createRedisServer({ server, ...options }: RedisServerOptions): E
     },
     close: () => session.close(),
   };
+}
+
+async function advise(session: Session, access: SessionOptions, limitMs: number): Promise<readonly Advice[]> {
+  const [advice, { setup }] = await Promise.all([
+    session.run({ kind: 'question', limitMs, task: adviseOn, otherwise: adviceFor }),
+    audit(access, { triesWrite: false }),
+  ]);
+  const found = (setup ?? []).map(({ problem, hint, cause }) => ({
+    problem: cause === undefined ? problem : `${problem}: ${cause}`,
+    hint,
+  }));
+  return [...found, ...advice];
 }
 
 function notDone(reason: string): ActionResult {

@@ -161,10 +161,48 @@ describe('the fencer', () => {
     expect(await server.cli('EXISTS', 'key')).to.equal('0');
   });
 
-  it('kills a server that runs a long script', async () => {
+  for (const [what, words] of [
+    ['script', ['EVAL', 'while true do end', '0']],
+    ['function', ['FCALL', 'spin', '0']],
+  ] as const) {
+    it(`ends a long ${what} that has not written, and needs no harder rung`, async () => {
+      const server = await startServer('lua-time-limit 20');
+      await server.cli(
+        'FUNCTION',
+        'LOAD',
+        '#!lua name=a\nredis.register_function("spin", function() while true do end end)',
+      );
+      const { fencer } = await bed.start(server);
+      const script = server.cli(...words).catch(String);
+      await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
+      done(await fencer.fence(server.id, { askMs: LIMIT_MS, limitMs: LIMIT_MS }));
+      expect(bed.rungs()).to.deep.equal(['refuse failed', 'refuse done', 'disconnect done']);
+      expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
+      await script;
+    });
+  }
+
+  it('names and renews the block of a server without CONFIG, and lifts it when the server may be open', async () => {
+    const asked: string[] = [];
+    const ask = async (line: string) => {
+      asked.push(line.split(' ')[0] ?? '');
+      return { isAnswered: true, line: 'done as asked' } as const;
+    };
+    const server = await startServer('rename-command CONFIG ""');
+    const { fencer, toServer } = await bed.start(server, nodeFileSystem, { ask, close: async () => undefined });
+    const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(LIMIT_MS)));
+    done(await fencer.fence(server.id, { askMs: LIMIT_MS, limitMs: LIMIT_MS }));
+    expect((await look()).concerns?.[0]?.text).to.include(`Quorate has blocked ${server.id}`);
+    await waitFor('the block is set again', async () => (await look()).isFenced === true && asked.length > 1);
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect([...new Set(asked)]).to.deep.equal(['block', 'unblock']);
+    expect((await look()).concerns).to.equal(undefined);
+  });
+
+  it('kills a server that runs a long script which has written', async () => {
     const server = await startServer('lua-time-limit 20');
     const { fencer, toServer } = await bed.start(server);
-    const script = server.cli('EVAL', 'while true do end', '0').catch(String);
+    const script = server.cli('EVAL', 'redis.call("set", "other", "x") while true do end', '0').catch(String);
     await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
     done(await fencer.fence(server.id, FENCE));
     expect(bed.rungs()).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'stop done']);
@@ -204,13 +242,13 @@ describe('the fencer', () => {
       await server.cli('ACL', 'SETUSER', 'default', '-config');
       done(await fencer.fence(server.id, FENCE));
       expect(await look()).to.include({ role: 'master', isFenced: true });
-      expect(asked).to.deep.equal(['block']);
+      expect([...new Set(asked)]).to.deep.equal(['block']);
       await server.cli(...command);
       await waitFor('the block is removed', async () => {
         await look();
         return !fencer.isBlocked(server.id);
       });
-      expect(asked).to.deep.equal(['block', 'unblock']);
+      expect([...new Set(asked)]).to.deep.equal(['block', 'unblock']);
       expect(await server.cli('SET', 'key', 'x')).to.match(/^(NOREPLICAS|READONLY)/);
       await server.cli('REPLICAOF', 'NO', 'ONE');
       await server.cli('ACL', 'SETUSER', 'default', '+config');

@@ -137,7 +137,8 @@ describe('the block of a port', function () {
   });
 
   it('fences a server that answers but refuses the fence, as part of the whole ladder', async () => {
-    const busy = wire.start(wire.far, ['redis-cli', '-h', '10.99.0.1', 'EVAL', 'while true do end', '0']);
+    const script = 'redis.call("set", "other", "x") while true do end';
+    const busy = wire.start(wire.far, ['redis-cli', '-h', '10.99.0.1', 'EVAL', script, '0']);
     await waitFor('the script runs', async () => {
       return (await wire.start(wire.near, cli('10.99.0.1', 'GET', 'key')).ended).output.includes('BUSY');
     });

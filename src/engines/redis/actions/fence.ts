@@ -36,6 +36,8 @@ export async function unfence(peer: RedisPeer, order: Omit<UnfenceOptions, 'limi
     readReport(peer),
     peer.fullSync === null ? null : peer.link.call(...ALLOW_COPIES),
   ]);
+  // A server that forbids CONFIG may never have been fenced by it. It is open as it is, and an audit names the command.
+  if (isForbidden && (await tryWrite(peer)).kind === 'value') return { isDone: true, position: null };
   if (refusal !== null) return { isDone: false, reason: refusal, isForbidden };
   if (report.kind === 'failure') return { isDone: false, reason: report.why };
   const isSet =

@@ -1,0 +1,78 @@
+import { isOwnAddress, ownInterfaces } from '../../../endpoint/own-address.js';
+import type { Failure } from '../connection/failure.js';
+import { settingOf } from '../connection/reply.js';
+import { createSession } from '../session/session.js';
+import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
+import { checkCommands } from './commands.js';
+import { checkConfigFile } from './config-file.js';
+import type { Finding } from './finding.js';
+
+/** What a new connection has found. */
+export interface Audit {
+  /** Problems of its setup; null if the server could not be asked. */
+  readonly setup: readonly Finding[] | null;
+  /** Why a new client could not use the server. */
+  readonly access: readonly Finding[];
+}
+
+/** How long the login with the questions may take, and how long the write, in ms. */
+const LIMIT_MS = 2000;
+
+/**
+ * Tries with a connection of its own what a failover needs, and what a new client does. The connection of the probes is
+ * logged in already, so it notices neither a new password nor a full server. Changes nothing.
+ */
+export async function audit(options: SessionOptions, { triesWrite }: { triesWrite: boolean }): Promise<Audit> {
+  const session = createSession(options);
+  try {
+    const found = await session.run<Audit>({
+      kind: 'question',
+      limitMs: LIMIT_MS,
+      task: async (peer) => ({ setup: await checkSetup(peer, options), access: [] }),
+      otherwise: (failure) => ({ setup: null, access: [refusing(failure)] }),
+    });
+    return triesWrite && found.setup !== null ? { ...found, access: await checkWrite(session) } : found;
+  } finally {
+    await session.close();
+  }
+}
+
+async function checkSetup(
+  peer: RedisPeer,
+  { address, hasLeases = false }: SessionOptions,
+): Promise<readonly Finding[]> {
+  const [file, readOnly] = await Promise.all([
+    checkConfigFile(peer, isOwnAddress(address.host, ownInterfaces())),
+    peer.link.call('CONFIG', 'GET', 'replica-read-only'),
+  ]);
+  const commands = await checkCommands(peer.link, hasLeases);
+  return [...commands, ...file, ...(hasLeases && settingOf(readOnly) === 'no' ? [WRITABLE_REPLICA] : [])];
+}
+
+const WRITABLE_REPLICA: Finding = {
+  problem: 'takes writes as a replica, which no fence stops and no other server gets',
+  hint: 'set replica-read-only yes, with CONFIG SET and in its redis.conf',
+};
+
+function refusing({ result, why }: Failure): Finding {
+  if (result.kind === 'faulty' && result.fault === 'wrong-password') {
+    return { word: 'wrong password', problem: 'refuses new connections of Quorate', hint: `it ${why}` };
+  }
+  return {
+    word: 'no new connections',
+    problem: 'serves its old connections, but no new one',
+    hint: 'compare connected_clients with maxclients, and check packet filters and TLS certificates',
+  };
+}
+
+/** A paused server blocks a write even before it queues it. Any answer will do: the probes judge the refusals. */
+function checkWrite(session: Session): Promise<readonly Finding[]> {
+  const task = ({ link }: RedisPeer) => link.call('PERSIST', 'quorate:fence-probe:audit').then(() => []);
+  return session.run<readonly Finding[]>({ kind: 'question', limitMs: LIMIT_MS, task, otherwise: () => [PAUSED] });
+}
+
+const PAUSED: Finding = {
+  word: 'writes paused',
+  problem: 'answers reads, but no writes',
+  hint: 'if CLIENT PAUSE was sent to it, end that with CLIENT UNPAUSE',
+};

@@ -1,0 +1,94 @@
+import { readFile, realpath, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { parseInfo, parsePairs } from '../connection/info.js';
+import type { InfoFields } from '../connection/info.js';
+import { textOf } from '../connection/reply.js';
+import type { RedisPeer } from '../session/session.js';
+import type { Finding } from './finding.js';
+
+/**
+ * Finds out whether the server would come back in its present role. It never has the file rewritten for a test: that
+ * would undo changes which the operator has made and the server has not read yet. Every monitor sees from the statistics
+ * that rewrites have failed. On the server's own host the cause can be seen before the first of them.
+ */
+export async function checkConfigFile(
+  { link, identity }: RedisPeer,
+  isOnThisHost: boolean,
+): Promise<readonly Finding[]> {
+  const replies = await Promise.all(['server', 'commandstats', 'replication'].map((part) => link.call('INFO', part)));
+  const info = parseInfo(replies.map(textOf).join('\n'));
+  const file = info.get('config_file') ?? '';
+  const rewrites = parsePairs(info.get('cmdstat_config|rewrite') ?? '');
+  const hasFailed = Number(rewrites.get('calls')) > 0 && rewrites.get('calls') === rewrites.get('failed_calls');
+  if (file === '') return hasFailed ? [NO_FILE] : [];
+  const process = isOnThisHost ? await readProcess(identity.processId) : null;
+  const cause = process === null ? null : await whyUnwritable(file, process);
+  if (hasFailed || cause !== null) return [{ ...unwritable(file), ...(cause === null ? {} : { cause }) }];
+  const text = process === null ? null : await readFile(file, 'utf8').catch(unknown);
+  return text === null ? [] : checkRole(file, text, info);
+}
+
+const NO_FILE: Finding = {
+  problem: 'was started without a configuration file, so it forgets its role when it restarts',
+  hint: 'start it with a redis.conf that it may rewrite',
+};
+
+function unwritable(file: string): Finding {
+  return {
+    problem: `cannot rewrite ${file}, so it forgets a new role when it restarts`,
+    hint: 'put the file into a directory that the user of Redis may write, do not mount the file itself, and restart Redis',
+  };
+}
+
+/** What this user may not read is not known, and is not reported. */
+function unknown(): null {
+  return null;
+}
+
+interface ServerProcess {
+  readonly uid: number;
+  /** The text of /proc/PID/mountinfo. */
+  readonly mounts: string;
+}
+
+/** Null if the PID is not that of a server here, as with a container. */
+async function readProcess(pid: number | null): Promise<ServerProcess | null> {
+  const read = (name: string) => readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '');
+  const [status, mounts] = await Promise.all([read('status'), read('mountinfo')]);
+  const uid = /^Uid:\s+\d+\s+(\d+)/m.exec(status)?.[1];
+  return uid !== undefined && /^Name:\s+(redis|valkey)/.test(status) ? { uid: Number(uid), mounts } : null;
+}
+
+/** Redis writes a new file into the directory, and renames it. */
+async function whyUnwritable(file: string, { uid, mounts }: ServerProcess): Promise<string | null> {
+  const directory = await realpath(dirname(file)).catch(() => dirname(file));
+  const mounted = whyMountForbids(join(directory, basename(file)), mounts);
+  if (mounted !== null) return mounted;
+  const found = await stat(directory).catch(unknown);
+  if (found === null || uid === 0) return null;
+  const isWritable = (found.mode & (found.uid === uid ? 0o200 : 0o022)) !== 0;
+  return isWritable ? null : `its user may not write to ${directory}`;
+}
+
+/** Judges by the lines of a mountinfo file (proc(5)): the fifth field is the mount point, the sixth has its options. */
+export function whyMountForbids(file: string, mountinfo: string): string | null {
+  const mounts = mountinfo.split('\n').map((line) => line.split(' ').slice(4, 6));
+  const above = mounts.filter(([point]) => point !== undefined && `${file}/`.startsWith(join(point, '/')));
+  const [point, options = ''] = above.toSorted(([a = ''], [b = '']) => a.length - b.length).at(-1) ?? [];
+  if (point === file) return 'the file is a mount point';
+  return options.split(',').includes('ro') ? `${point} is mounted read-only for it` : null;
+}
+
+/** A tool such as Ansible may have written its template over the role that Redis had saved. */
+function checkRole(file: string, text: string, info: InfoFields): readonly Finding[] {
+  const [, host, port] = [...text.matchAll(/^\s*(?:replicaof|slaveof)\s+"?([^\s"]+)"?\s+(\d+)/gim)].at(-1) ?? [];
+  const master = info.get('role') === 'slave' ? `${info.get('master_host')} ${info.get('master_port')}` : null;
+  if (host === undefined || `${host} ${port}` === master) return [];
+  const change = master === null ? 'remove that line' : `change that line to "replicaof ${master}"`;
+  return [
+    {
+      problem: `would restart in an old role: ${file} says "replicaof ${host} ${port}"`,
+      hint: `${change}, and keep other tools from overwriting the file`,
+    },
+  ];
+}
