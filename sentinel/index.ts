@@ -51,6 +51,7 @@ export type { VoterCount } from './model/quorum.js';
 export type { Change } from './model/request.js';
 export type { Rule } from './model/switchable-rules.js';
 export { leastReplicas, serversOf, votersOf } from './members/members.js';
+export { isLeftBehind, requiredReplicas } from './members/strangers.js';
 export { MOST_MEMBERS } from './model/table.js';
 export type { Pause, PauseNotice, Phase, Table } from './model/table.js';
 export { holdsLease, leaseEndMs } from './lease/lease.js';

@@ -8,6 +8,8 @@ import { extended, isRepeated } from '../state/failures.js';
 import { newGuard } from '../state/guard-state.js';
 import type { Guard, Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, leastReplicas, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
+import { ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
+import { requiredReplicas, strangersOf } from '../members/strangers.js';
 import { mostLateMs } from '../members/pace.js';
 import { isComparisonDue } from '../detection/lost-data.js';
 import { isUseless } from '../detection/reach.js';
@@ -153,20 +155,20 @@ function maybeOpen(state: State, server: ServerId): void {
   // An open master gives its replicas a copy, which would replace newer data that they have not reported yet.
   if (isComparisonDue(state, healthOf(state, server), state.guard.sinceMs)) return;
   become(state, 'opening');
-  state.guard = { ...state.guard, leastReplicas: leastReplicas(state) };
+  state.guard = { ...state.guard, leastReplicas: requiredReplicas(state) };
   emit(state, { kind: 'unfence', server, ...takeToken(state) });
 }
 
 /**
  * Tells an open master how many replicas it must have now. It is never asked for more than it has: a new host that
- * still copies the data would stop all writes.
+ * still copies the data would stop all writes. A stranger raises the number in any case.
  */
 function maybeAdjust(state: State, server: ServerId): void {
   const { guard, now, record } = state;
-  const least = leastReplicas(state);
+  const least = requiredReplicas(state);
   if (guard.leastReplicas === least || now - guard.sinceMs < ADJUST_MS || record.table?.phase !== 'stable') return;
   const isMore = guard.leastReplicas !== null && least > guard.leastReplicas;
-  if (isMore && countLinked(state, server, Number.NEGATIVE_INFINITY) < least) return;
+  if (isMore && strangersOf(state).length === 0 && countLinked(state, server, Number.NEGATIVE_INFINITY) < least) return;
   state.guard = { ...guard, leastReplicas: least, sinceMs: now };
   emit(state, { kind: 'unfence', server });
 }
@@ -178,8 +180,10 @@ function maybeFence(state: State, server: ServerId): void {
   if (guard.state === 'open' && !isRuleOn(state.config, 'fence-before-lease-ends')) return;
   become(state, 'fencing');
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
+  const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.leastReplicas === null;
   // A server that has not answered for so long will hardly answer now: it is stopped rather than asked.
-  const { askMs, limitMs } = isDown && unansweredSinceMs !== null ? hungPatienceOf(guard) : patienceOf(state);
+  const { askMs, limitMs } =
+    isDown && unansweredSinceMs !== null ? hungPatienceOf(guard) : patienceOf(state, isHarmless);
   // A server that has not answered yet may only be busy. It is not stopped before it counts as down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
   emit(state, { kind: 'fence', server, askMs, limitMs, keepsClients });
@@ -195,11 +199,12 @@ const ASK_PART = 0.45;
 
 /**
  * How long a fence may take: what is left of the promises, and less if this monitor acts late. Before the first table
- * there are no promises, and a slow server must not be stopped: it gets as long to answer as every other server.
+ * there are no promises, and a slow server must not be stopped: it gets as long to answer as every other server. So does
+ * a harmless one, which started fenced and was never opened: a late monitor must not take it for one that hangs.
  */
-function patienceOf(state: State): { askMs: number; limitMs: number } {
+function patienceOf(state: State, isHarmless: boolean): { askMs: number; limitMs: number } {
   const { periods, lease, now, config } = state;
-  if (state.record.table === null) {
+  if (state.record.table === null || isHarmless) {
     return { askMs: config.downAfterMs, limitMs: 2 * config.downAfterMs };
   }
   const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - mostLateMs(state) : periods.fenceLeadMs;

@@ -1,6 +1,8 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { heldMs } from '../lease/lease.js';
 import { hasQuorum, isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
+import { isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
+import { strangersOf } from '../members/strangers.js';
 import type { View } from '../model/message.js';
 import { isLinkedTo } from '../model/report.js';
 import type { Shortage, WriteRefusal } from '../model/report.js';
@@ -69,7 +71,9 @@ export function obstacleHere({ guard: { obstacle } }: State): string | null {
 /** The master's own count of replicas; if that is unknown, the replicas that answer and report a link to it. */
 function shortageOf(state: State, master: ServerId): Shortage {
   const told = healthOf(state, master).report?.shortage ?? null;
-  if (told !== null) return told;
+  const strangers = strangersOf(state).length;
+  if (told !== null)
+    return { ...told, linked: Math.max(0, told.linked - strangers), needed: Math.max(1, told.needed - strangers) };
   // The master has said that it has too few. The reports of the replicas may be newer.
   const needed = leastReplicas(state);
   return { linked: Math.min(linkedReplicas(state, master).length, Math.max(0, needed - 1)), needed };

@@ -82,6 +82,8 @@ export interface ServerReport {
   readonly upstream: Upstream | null;
   /** The replicas that a master reports; empty on a replica. */
   readonly replicas: readonly ServerId[];
+  /** Those of them that count for its write limits. Absent: none, or the engine counts only members. */
+  readonly countedReplicas?: readonly ServerId[];
   /** The server knows that no monitor has ever opened it. So no other server can have replaced it. */
   readonly isNeverOpened?: true;
   /** Its commits wait for replicas, and will never go on without them. */

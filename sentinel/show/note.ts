@@ -28,6 +28,8 @@ export type Note =
     }
   /** The master acknowledges writes although it lacks replicas for synchronous replication. */
   | { readonly kind: 'syncLost'; readonly master: ServerId; readonly linked: number; readonly needed: number }
+  /** Servers that are no members follow the master. */
+  | { readonly kind: 'strangers'; readonly master: ServerId; readonly replicas: readonly ServerId[] }
   | { readonly kind: 'monitorAbsent'; readonly monitor: MonitorId }
   /** The monitor claims an impossible epoch, so its messages are ignored. */
   | { readonly kind: 'monitorIgnored'; readonly monitor: MonitorId; readonly epoch: Epoch }

@@ -7,6 +7,7 @@ import { lostSync, writeStop } from '../fencing/write-stop.js';
 import { mostLengthMs } from '../lease/lease-length.js';
 import { hasQuorum, isMember, liveVoters, mutedReason, ownRemoval, serversOf, votersOf } from '../members/members.js';
 import { removalOf } from '../members/membership.js';
+import { strangersOf } from '../members/strangers.js';
 import { isTooLate, lateMs } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
 import { witnessesNeeded } from '../model/quorum.js';
@@ -37,6 +38,7 @@ export function notesOf(state: State): readonly Note[] {
     ...quorumNotes(state),
     ...writeNotes(state),
     ...syncNotes(state),
+    ...strangerNotes(state),
     ...monitorNotes(state),
     ...disputeNotes(state),
     ...discoveryNotes(state),
@@ -105,6 +107,12 @@ function syncNotes(state: State): readonly Note[] {
   return master === undefined || lost === null
     ? []
     : [{ kind: 'syncLost', master, linked: lost.linked, needed: lost.needed }];
+}
+
+function strangerNotes(state: State): readonly Note[] {
+  const [master, replicas] = [state.record.table?.master, strangersOf(state)];
+  const isKnown = master !== undefined && isReachable(state, master);
+  return isKnown && replicas.length > 0 ? [{ kind: 'strangers', master, replicas }] : [];
 }
 
 function monitorNotes(state: State): readonly Note[] {

@@ -5,10 +5,11 @@ import {
   endWrite,
   forecast,
   inspect,
-  leastReplicas,
+  isLeftBehind,
   newPipeline,
   previewOf,
   pushEffects,
+  requiredReplicas,
   step,
   takeEffects,
   tick,
@@ -239,6 +240,7 @@ class RunningGroup implements Group {
     const result = await (depth === 'pulse' ? reached.pulse(limitMs) : reached.probe(limitMs));
     if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - beganAtMs);
     if (result.kind === 'answered' && result.position !== null) lostAndFound?.note(server, result.position);
+    if (result.kind === 'answered' && isLeftBehind(this.#state, server, result)) void reached.leave?.(limitMs);
     const seen = this.#options.fencer?.completeProbe(server, result);
     this.feed({ kind: 'probed', server, result: seen ?? result });
   }
@@ -267,7 +269,7 @@ class RunningGroup implements Group {
 
   #carryOut(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
     const { config, fencer, lostAndFound, timers } = this.#options;
-    fencer?.require(leastReplicas(this.#state));
+    fencer?.require(requiredReplicas(this.#state));
     const acting = actOnServer(effect, {
       server: this.#reach(effect.server),
       others: () => [...this.#servers.values()].filter(({ server }) => server !== effect.server),

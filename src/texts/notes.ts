@@ -42,6 +42,11 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
         `The group has ${note.most} servers or monitors, the most that are possible: others are ignored. ` +
         `SENTINEL RESET ${note.group} forgets those that do not answer.`
       );
+    case 'strangers':
+      return (
+        `The master ${note.master} has replicas that are no members, and do not count for min_healthy_replicas: ${note.replicas.join(', ')}. ` +
+        'Stop them, let them follow a replica instead, or add them with ts add host.'
+      );
     case 'concern':
       return `${note.problem}.`;
     case 'mastersElected':

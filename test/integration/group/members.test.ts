@@ -41,8 +41,13 @@ describe('the members of a group', () => {
         return told.split('\n')[1] === String(least);
       });
     await waitForLeast(1);
+    await site.startServer(4, { follows: 1 });
+    await waitForLeast(2);
+    await site.waitFor('the stranger', 2, ({ notes }) =>
+      notes.some(({ text }) => text.includes(`: ${site.server(4).id}.`)),
+    );
+    await site.startServer(5);
     for (const n of [4, 5]) {
-      await site.startServer(n);
       await start(n, n === 4 ? [1, 2, 3, 4] : [1, 2, 3, 4, 5]);
       const added = await site.ts(1, 'add', 'host', site.address(n));
       expect(added.code, added.stderr).to.equal(0);
@@ -50,6 +55,10 @@ describe('the members of a group', () => {
     await waitForLeast(2);
     for (const n of [5, 4]) expect(await site.ts(1, 'remove', 'host', site.address(n))).to.include({ code: 0 });
     await waitForLeast(1);
+    await waitFor('the removed server follows nobody', async () =>
+      (await site.server(4).cli('ROLE')).startsWith('master'),
+    );
+    expect(await site.server(4).cli('SET', 'a', 'b')).to.include('NOREPLICAS');
     expect(await site.ts(1, 'remove', 'host', site.address(3))).to.include({ code: 0 });
     await waitForLeast(0);
   });

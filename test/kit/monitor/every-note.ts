@@ -23,6 +23,7 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   noQuorum: { counts: [{ voters: 3, needed: 2, usable: 1, missing: [monitor] }], firstStart: null },
   writesRefused: { master: server, stop: { cause: 'no-lease' }, successor: null },
   syncLost: { master: server, linked: 0, needed: 1 },
+  strangers: { master: server, replicas: [server] },
   monitorAbsent: { monitor },
   monitorIgnored: { monitor, epoch: epoch(900_000_000) },
   monitorMuted: { monitor, cause: { kind: 'diskStuck' } },

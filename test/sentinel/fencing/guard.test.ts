@@ -50,6 +50,17 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('unfence')).to.have.length(1);
   });
 
+  it('gives a master that started fenced as long to answer as any server, but not one that it has opened', () => {
+    const lab = open();
+    lonely(lab, 800);
+    expect(lab.wanted('fence')[0]?.askMs).to.equal(90);
+    done(lab, 'fence');
+    lab.take();
+    const restarted = reportOf('master', { instance: 'next', isFenced: true });
+    lab.see(5, restarted).pass(60).see(5, restarted);
+    expect(lab.wanted('fence').map(({ askMs }) => askMs)).to.deep.equal([lab.state.config.downAfterMs]);
+  });
+
   it('allows twice the time for each further attempt to stop a server that hangs', () => {
     const lab = open().see(5, { kind: 'silent' }).pass(1100);
     for (let n = 0; n < 6; n++) {

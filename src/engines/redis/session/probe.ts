@@ -6,7 +6,7 @@ import type { InfoFields } from '../connection/info.js';
 import { ignoreLoss } from '../connection/link.js';
 import type { RedisReply } from '../connection/reply.js';
 import { textOf } from '../connection/reply.js';
-import { reportOf } from './report.js';
+import { countedReplicasOf, reportOf } from './report.js';
 import type { RedisPeer } from './session.js';
 import type { Vitals } from './vitals.js';
 import { isFence } from './write-limits.js';
@@ -49,7 +49,9 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const isFenced = limits === null ? null : isFence(limits);
   const shortage = shortageOf(fields, limits);
   const refusal = ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas');
-  return peer.lineage({ ...report, isFenced, refusal, shortage, hasData: vitals.hasData });
+  const countedReplicas = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);
+  const counted = countedReplicas.length === 0 ? {} : { countedReplicas };
+  return peer.lineage({ ...report, ...counted, isFenced, refusal, shortage, hasData: vitals.hasData });
 }
 
 /** PING shows whether a master can save its data at present. In Redis 6.2 it does not show this for a replica. */

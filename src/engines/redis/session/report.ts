@@ -108,14 +108,19 @@ function downMsOf(fields: InfoFields): number | null {
   return seconds === null || seconds < 0 ? null : seconds * 1000;
 }
 
+/** The replicas that a master counts for `min-replicas-to-write`. */
+export function countedReplicasOf(fields: InfoFields, maxLagSeconds: number): readonly ServerId[] {
+  return replicasOf(fields, (pairs) => pairs.get('state') === 'online' && Number(pairs.get('lag')) <= maxLagSeconds);
+}
+
 /** A replica that has not told its port yet reports 0 and cannot be reached. */
-function replicasOf(fields: InfoFields): readonly ServerId[] {
+function replicasOf(fields: InfoFields, isWanted: (pairs: InfoFields) => boolean = () => true): readonly ServerId[] {
   const replicas = new Set<ServerId>();
   for (const [name, value] of fields) {
     if (!/^slave\d+$/.test(name)) continue;
     const pairs = parsePairs(value);
     const replica = serverOf(pairs.get('ip'), pairs.get('port'));
-    if (replica !== null && replicas.size < MOST_MEMBERS) replicas.add(replica);
+    if (replica !== null && isWanted(pairs) && replicas.size < MOST_MEMBERS) replicas.add(replica);
   }
   return [...replicas];
 }

@@ -1,0 +1,36 @@
+import type { ServerId } from '../model/ids.js';
+import { isLinkedTo } from '../model/report.js';
+import type { ServerReport } from '../model/report.js';
+import { healthOf } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+import { leastReplicas, ownRemoval, serversOf } from './members.js';
+
+/**
+ * The replicas that the master counts as healthy, but that are no members. A member that announces another address looks
+ * the same. So for each linked member that the master does not name, one unknown address is left out.
+ */
+export function strangersOf(state: State): readonly ServerId[] {
+  const master = state.record.table?.master;
+  if (master === undefined || state.config.lease === null) return [];
+  const servers = serversOf(state);
+  const { countedReplicas = [], replicas = [] } = healthOf(state, master).report ?? {};
+  const unknown = countedReplicas.filter((replica) => !servers.includes(replica));
+  if (unknown.length === 0) return unknown;
+  const unnamed = servers.filter((server) => {
+    const { isDown, report } = healthOf(state, server);
+    return !isDown && isLinkedTo(report, master) && !replicas.includes(server);
+  });
+  return unknown.toSorted().slice(unnamed.length);
+}
+
+/** How many healthy replicas the master must require, so that `leastReplicas` of them are members. */
+export function requiredReplicas(state: State): number {
+  const least = leastReplicas(state);
+  return least === 0 ? 0 : least + strangersOf(state).length;
+}
+
+/** Whether this is the server of this removed host, and still follows a member. */
+export function isLeftBehind(state: State, server: ServerId, { upstream }: ServerReport): boolean {
+  if (upstream === null || state.config.lease === null || ownRemoval(state)?.server !== server) return false;
+  return serversOf(state).includes(upstream.master);
+}
