@@ -46,6 +46,7 @@ function hasNewLink(state: State): boolean {
 /** Any present monitor's view is enough: the keeper of a master that is cut off may not reach the other servers. */
 function mayReplace(state: State, server: ServerId): boolean {
   if (isNeverPromoted(state.config, server)) return false;
+  if (healthOf(state, server).report?.isUnpromotable === true) return false;
   return viewsOf(state, server).some(({ view }) => view.role === 'replica' && !view.isSyncing && view.priority !== 0);
 }
 

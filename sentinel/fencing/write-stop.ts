@@ -1,7 +1,6 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { heldMs } from '../lease/lease.js';
 import { hasQuorum, isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
-import { isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
 import { strangersOf } from '../members/strangers.js';
 import type { View } from '../model/message.js';
 import { isLinkedTo } from '../model/report.js';

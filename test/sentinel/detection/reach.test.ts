@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { isGivenUp, loneWitness } from '../../../sentinel/detection/reach.js';
-import { Lab, M, S, beatOf, viewOf } from '../../kit/worlds/lab.js';
+import { Lab, M, S, beatOf, reportOf, viewOf } from '../../kit/worlds/lab.js';
 
 const OUT_OF_REACH = { isDown: true, evidence: 'silent' } as const;
 const master = viewOf(S(5), { role: 'master', follows: null, ...OUT_OF_REACH });
@@ -30,6 +30,12 @@ describe('a master that a majority cannot reach', () => {
     const only = (n: number) => [master, ...[6, 7].map((each) => viewOf(S(each), each === n ? {} : OUT_OF_REACH))];
     const lab = lonely().see(6, { kind: 'refused' }).see(7, { kind: 'refused' });
     expect(isGivenUp(lab.meet({ views: only(6) }, { views: only(7) }).state, S(5))).to.equal(false);
+  });
+
+  it('stays if no replica could be promoted: its own keeper may have blocked it, and must open it again', () => {
+    const lab = lonely();
+    for (const n of [6, 7]) lab.see(n, reportOf('replica', { isUnpromotable: true }));
+    expect(isGivenUp(lab.state, S(5))).to.equal(false);
   });
 
   it('may be found again by a monitor whose link has just come back', () => {

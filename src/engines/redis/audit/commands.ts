@@ -28,7 +28,7 @@ export async function checkCommands(link: RedisLink, hasLeases: boolean): Promis
   // Without the answer to MULTI the commands behind it might be executed.
   const [begun, executed, begunAgain] = await Promise.all([link.call('MULTI'), link.call('EXEC'), link.call('MULTI')]);
   if (isForbidding(begun)) return [lacking(['MULTI'], CONSEQUENCES.promotion, true)];
-  if (isForbidding(executed)) return [lacking(['EXEC'], CONSEQUENCES.promotion, true)];
+  if (executed.kind === 'error') return [lacking(['EXEC'], CONSEQUENCES.promotion, true)];
   if (begunAgain.kind === 'error') return [];
   const needs = NEEDS.filter(({ purpose }) => hasLeases || purpose !== 'fence');
   const replies = await Promise.all(needs.map(({ words }) => link.call(...words)));

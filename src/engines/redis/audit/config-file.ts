@@ -36,7 +36,9 @@ const NO_FILE: Finding = {
 function unwritable(file: string): Finding {
   return {
     problem: `cannot rewrite ${file}, so it forgets a new role when it restarts`,
-    hint: 'put the file into a directory that the user of Redis may write, do not mount the file itself, and restart Redis',
+    hint:
+      'put the file into a directory that the user of Redis may write, do not mount the file itself, and restart Redis. ' +
+      'Until then add repl-diskless-sync-delay 2147483647 to the file on every host, or a restart of all hosts can lose data',
   };
 }
 

@@ -119,7 +119,9 @@ describe('access to Redis', () => {
         const command = rule.slice(1).replace('|', ' ').toUpperCase();
         expect(notDone(await quorate.fence({ limitMs: LIMIT_MS }))).to.include(`${command} with "NOPERM`);
         const limits = { min_replicas_to_write: 0, min_replicas_max_lag: 10 };
-        const closed = await quorate.unfence({ limitMs: LIMIT_MS, limits });
+        expect(await quorate.unfence({ limitMs: LIMIT_MS, limits })).to.include({ isDone: true });
+        await server.cli('CONFIG', 'SET', 'min-replicas-to-write', '1000000');
+        const closed = await quorate.unfence({ limitMs: LIMIT_MS, limits: { ...limits, min_replicas_to_write: 1 } });
         expect(closed).to.include({ isForbidden: true });
         expect(notDone(closed)).to.match(/NOPERM.*docs\/reference\/redis-acl\.md$/);
         await server.cli('REPLICAOF', '127.0.0.1', '1');
