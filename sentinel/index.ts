@@ -5,6 +5,8 @@ export type { CoreConfig, LeaseLength } from './model/config.js';
 export type { Backoff } from './detection/confirmation.js';
 export type { Effect } from './model/effect.js';
 export type { Exclusion } from './detection/selection.js';
+export { detachmentHere, isFenceConfirmed } from './detection/witnesses.js';
+export type { Detachment } from './detection/witnesses.js';
 export { forkOf } from './repair/fork.js';
 export type { Fork } from './repair/fork.js';
 export { smallGroup } from './model/config.js';

@@ -19,6 +19,7 @@ import { isGivenUp, isUseless } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
 import { keepersVerdict } from '../detection/trouble.js';
 import { openFailureHere } from '../state/failures.js';
+import { hasFencedMaster } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, emit, send } from '../state/state.js';
 import type { Peer, State } from '../state/state.js';
@@ -66,6 +67,7 @@ function heartbeat(state: State): Heartbeat {
     heldMs: heldMs(state),
     obstacle: obstacleHere(state),
     ...failuresHere(state),
+    ...(hasFencedMaster(state) ? { hasFencedMaster: true } : {}),
     muted: promiseLack(state),
     virtualAddressNotes: virtualAddressNotes(state),
     ...(table === null || table.pause === null ? {} : { pausedMs: pausedMs(state) }),

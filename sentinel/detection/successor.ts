@@ -295,5 +295,14 @@ function lacksWitnesses(state: State): boolean {
   const needed = neededWitnesses(state);
   if (needed === 0 || (presentMaster(state) !== null && !state.isOdown)) return false;
   const hasData = (server: ServerId): boolean => (healthOf(state, server).report?.position ?? null) !== null;
-  return serversOf(state).filter((server) => isAnswering(state, server) && hasData(server)).length <= needed;
+  const counts = (server: ServerId): boolean =>
+    isAnswering(state, server) && hasData(server) && canBeFinal(state, server);
+  return serversOf(state).filter(counts).length <= needed;
+}
+
+/** Whether the server can be kept from acknowledging more writes: by its own keeper, or by that of the master. */
+function canBeFinal(state: State, server: ServerId): boolean {
+  const master = state.record.table?.master ?? server;
+  if (server === master || canActOn(state, master)) return true;
+  return canActOn(state, server) && !isFaultyAtHome(state, server);
 }

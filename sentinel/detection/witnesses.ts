@@ -1,4 +1,5 @@
-import { serversOf } from '../members/members.js';
+import { isKeptHere, keeperOf, serversOf } from '../members/members.js';
+import type { Epoch, ServerId } from '../model/ids.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -9,6 +10,44 @@ import type { State } from '../state/state.js';
 export function neededWitnesses(state: State): number {
   const { acknowledgements = 0 } = state.config;
   return acknowledgements === 0 ? 0 : Math.max(0, serversOf(state).length - acknowledgements - 1);
+}
+
+/** A failover for which a replica must stop acknowledging the writes of the lost master. */
+export interface Detachment {
+  readonly master: ServerId;
+  readonly epoch: Epoch;
+}
+
+/**
+ * What the server on this host must do as a witness; null if nothing. The plan must be on this monitor's disk: after a
+ * restart with an older table it would tell the server to follow the lost master again. The successor is detached by its
+ * promotion, and may have to fetch writes from the lost master before.
+ */
+export function detachmentHere(state: State): Detachment | null {
+  const { table } = state.record;
+  if (table?.phase !== 'promoting' || table.target === null || neededWitnesses(state) === 0) return null;
+  const stored = state.durable.table;
+  if (stored?.phase !== 'promoting' || stored.epoch !== table.epoch) return null;
+  const { master, epoch } = table;
+  return isKeptHere(state, master) || isKeptHere(state, table.target) ? null : { master, epoch };
+}
+
+/** Whether the table replaces the master on this host, and that server is fenced. */
+export function hasFencedMaster(state: State): boolean {
+  const { table } = state.record;
+  return table?.phase === 'promoting' && state.guard.state === 'fenced' && isKeptHere(state, table.master);
+}
+
+/**
+ * Whether the keeper of the lost master has confirmed its fence under the plan of this epoch. Then no write is
+ * acknowledged any more, and a witness counts without being detached.
+ */
+export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
+  const { table } = state.record;
+  if (table?.epoch !== epoch) return false;
+  const keeper = keeperOf(state, table.master);
+  const beat = keeper === null ? null : state.peers.get(keeper)?.heartbeat;
+  return hasFencedMaster(state) || (beat?.hasFencedMaster === true && beat.version?.epoch === epoch);
 }
 
 /**

@@ -6,7 +6,7 @@ export type ServerAction =
   /**
    * Make the server a master, and confirm that it is one; idempotent. With `opens` (where there are no leases) it takes
    * writes at once, otherwise only after `unfence`. `isReturn`: the server is the master of the table already. It stays
-   * fenced or open, as it was. `witnesses`: first it must get all writes of so many other servers.
+   * fenced or open, as it was. `witnesses`: first it must get all writes of so many other servers that acknowledge no more.
    */
   | {
       readonly kind: 'promote';

@@ -88,6 +88,8 @@ export interface ServerReport {
   readonly isNeverOpened?: true;
   /** Its commits wait for replicas, and will never go on without them. */
   readonly isSyncAssured?: true;
+  /** It acknowledges nothing to the master that the failover of this epoch replaces. So its position counts as a witness's. */
+  readonly detachedInEpoch?: number;
   /** It has received much more than it has applied. As a master it would take no write until it has caught up. */
   readonly hasBacklog?: true;
   /** The engine has verified that a promotion would fail: a command, right or file is missing. A concern says which. */
@@ -108,6 +110,8 @@ export interface Upstream {
   readonly isLinked: boolean;
   /** For how long the link has been down, in ms; 0 while it is up, null when it has never been up. */
   readonly downMs: number | null;
+  /** A failover has ended the link. It stays down until the replica is told to follow, also if the master is the same. */
+  readonly isDetached?: true;
   /** Whether a first copy of the data is on its way at this moment. */
   readonly isSyncing: boolean;
   /** How far that copy is; absent where the engine cannot say. */

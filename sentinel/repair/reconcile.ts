@@ -95,7 +95,7 @@ function knowsItsTable(state: State, voter: MonitorId): boolean {
 
 function isAsInTable(state: State, server: ServerId, table: Table): boolean {
   const { report } = healthOf(state, server);
-  return report?.upstream?.master === table.master;
+  return report?.upstream?.master === table.master && report.upstream.isDetached !== true;
 }
 
 function noteAgreement(state: State, server: ServerId): void {

@@ -6,6 +6,8 @@ import {
   forecast,
   inspect,
   isLeftBehind,
+  isFenceConfirmed,
+  leastReplicas,
   newPipeline,
   previewOf,
   pushEffects,
@@ -270,11 +272,15 @@ class RunningGroup implements Group {
   #carryOut(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
     const { config, fencer, lostAndFound, timers } = this.#options;
     fencer?.require(requiredReplicas(this.#state));
+    fencer?.require(leastReplicas(this.#state));
+    const epoch = this.#state.record.promised;
     const acting = actOnServer(effect, {
       server: this.#reach(effect.server),
       others: () => [...this.#servers.values()].filter(({ server }) => server !== effect.server),
       master: this.#state.record.table?.master ?? null,
       floor: this.#state.record.floor,
+      epoch,
+      isFenceConfirmed: () => isFenceConfirmed(this.#state, epoch),
       timers,
       limitMs: actionLimitMs(this.#state, effect.server),
       fencer,

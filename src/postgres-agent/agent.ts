@@ -8,7 +8,7 @@ import { otherCluster } from '../engines/postgres/host/strangers.js';
 import { reasonOf } from '../engines/postgres/sql/session.js';
 import { oneByOne } from '../platform/one-by-one.js';
 import { pause } from '../platform/timers.js';
-import { OtherCluster, copy, follow, promote } from './orders.js';
+import { OtherCluster, copy, detach, follow, promote } from './orders.js';
 import type { Call } from './orders.js';
 import { isAdopted } from './rejoin/copy-data.js';
 import { Rejoin } from './rejoin/rejoin.js';
@@ -46,6 +46,7 @@ export class Agent {
   #fenceSentAtMs = 0;
   /** The master that has another database. */
   #stranger: GroupNote['master'] = null;
+  #isDetaching = false;
   #isClosed = false;
 
   constructor(options: AgentOptions) {
@@ -159,7 +160,23 @@ export class Agent {
   #hear(group: GroupNote | null): AgentStatus {
     this.#heardAtMs = this.#parts.site.timers.nowMs();
     this.#group = group ?? this.#group;
+    void this.#detach();
     return this.#status('runs');
+  }
+
+  /** This is done again with each status, for as long as the failover lasts. */
+  async #detach(): Promise<void> {
+    const { site, log, sessions, rejoin } = this.#parts;
+    if (this.#group.detachment === undefined || this.#isDetaching || rejoin.lacksData() || !isAdopted(site)) return;
+    this.#isDetaching = true;
+    await this.#inTurn(async () => {
+      const { detachment } = this.#group;
+      if (detachment === undefined || this.#watch.facts === null) return;
+      const session = sessions.quick();
+      await detach(this.#parts, detachment.master);
+      await this.#watch.tellDetached(session, detachment.epoch);
+    }).catch((error: unknown) => log.warn({ reason: reasonOf(error) }, 'the server cannot be detached'));
+    this.#isDetaching = false;
   }
 
   /** After the postmaster was killed, its children go on, and still commit. */

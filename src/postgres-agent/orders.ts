@@ -1,6 +1,6 @@
 import type { ServerId } from '../../sentinel/index.js';
 import type { Answer } from '../engines/postgres/agent-link/messages.js';
-import { followedBy, hasReadOwnWal, isReplaying } from '../engines/postgres/sql/facts.js';
+import { DETACHED, followedBy, hasReadOwnWal, isReplaying } from '../engines/postgres/sql/facts.js';
 import type { Facts } from '../engines/postgres/sql/facts.js';
 import { firstValue } from '../engines/postgres/sql/session.js';
 import { within } from '../platform/limit.js';
@@ -9,7 +9,7 @@ import { copyLostRows } from './lost-rows/copy-lost-rows.js';
 import { compareWith } from './rejoin/compare.js';
 import type { Comparison } from './rejoin/compare.js';
 import { endCrashedTransactions } from './server/crash-recovery.js';
-import { linkTo } from './server/files.js';
+import { conninfoTo, linkTo } from './server/files.js';
 import { endsOnOwnTimeline } from './server/own-wal.js';
 import { endReaders, endReceiver } from './server/promotion.js';
 import type { LeftMs } from './server/writes.js';
@@ -46,6 +46,17 @@ export async function promote(parts: Parts, call: Call): Promise<void> {
   if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
 }
 
+/** A WAL receiver that does not end within this time is killed, in ms. */
+const RECEIVER_MS = 1000;
+
+/** Resolves when the server acknowledges nothing more to the lost master. Only `follow` and `promote` end that. */
+export async function detach(parts: Parts, lost: ServerId): Promise<void> {
+  const { site, sessions } = parts;
+  if (followedBy(await sessions.facts()) !== lost) return;
+  await sessions.set({ primary_conninfo: `${conninfoTo(site, lost)} ${DETACHED}` });
+  await endReceiver(parts, RECEIVER_MS);
+}
+
 /** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */
 export async function follow(
   parts: Parts,
@@ -54,6 +65,7 @@ export async function follow(
 ): Promise<void> {
   const { site, sessions, writes, rejoin, group } = parts;
   if (rejoin.lacksData()) return rejoin.follow(master);
+  if (master === group().detachment?.master) throw new Error(`is a witness of the failover that replaces ${master}`);
   const facts = await awaitFacts(parts, call);
   if (writes.isPrimary(facts)) {
     await writes.fence();

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Position, ServerId } from '../../sentinel/index.js';
+import type { Position, ServerId, ServerReport } from '../../sentinel/index.js';
 import { gatherWrites, standingOf } from '../../src/daemon/actions/gather-writes.js';
 import type { EngineServer } from '../../src/engines/contract/engine.js';
 import { createManualTimers } from '../kit/manual-timers.js';
@@ -28,6 +28,8 @@ describe('a successor beside a witness', () => {
   }
 });
 
+const FENCED = { epoch: 2, isFenceConfirmed: () => true };
+
 /** An offset; `silent` answers at the limit of a probe, `empty` at once but without data. */
 type Other = number | 'silent' | 'empty';
 
@@ -50,6 +52,7 @@ async function gather(offsets: readonly Other[], witnesses: number, isFed = true
     return { server: S(2 + place), probe } as unknown as EngineServer;
   });
   const work = gatherWrites({
+    ...FENCED,
     server,
     others: () => others,
     witnesses,
@@ -58,12 +61,50 @@ async function gather(offsets: readonly Other[], witnesses: number, isFed = true
     limitMs: 100,
     timers,
   });
+  const lack = await outcomeOf(work, timers);
+  return { lack, followed, own, tookMs: timers.nowMs() };
+}
+
+async function outcomeOf(work: Promise<string | null>, timers: ReturnType<typeof createManualTimers>) {
   for (;;) {
     const lack = await Promise.race([work, new Promise<undefined>((resolve) => void setImmediate(resolve, undefined))]);
-    if (lack !== undefined) return { lack, followed, own, tookMs: timers.nowMs() };
+    if (lack !== undefined) return lack;
     timers.advance(5);
   }
 }
+
+describe('while the lost master may still run', () => {
+  /** The successor is at offset 100 and gets nothing more. The other server gives these reports; the last one stays. */
+  function isCovered(n: number, reports: readonly Partial<ServerReport>[]): Promise<boolean> {
+    const [timers, left] = [createManualTimers(), [...reports]];
+    const reporting = (server: ServerId, next: () => Partial<ServerReport> | undefined) =>
+      ({
+        server,
+        probe: () => Promise.resolve(reportOf('replica', { position: at(100), ...next() })),
+        follow: () => Promise.resolve({ isDone: true, position: null }),
+      }) as unknown as EngineServer;
+    const other = reporting(S(n), () => (left.length > 1 ? left.shift() : left[0]));
+    const servers = { server: reporting(S(6), () => ({})), others: () => [other], master: S(5), floor: null };
+    const unfenced = { epoch: 2, isFenceConfirmed: () => false };
+    const work = gatherWrites({ ...servers, ...unfenced, witnesses: 1, limitMs: 100, timers });
+    return outcomeOf(work, timers).then((lack) => lack === null);
+  }
+
+  const master = { role: 'master', upstream: null } as const;
+  for (const [what, n, reports, counts] of [
+    ['a replica that still acknowledges', 7, [{}], false],
+    ['a replica that was detached for an earlier failover', 7, [{ detachedInEpoch: 1 }], false],
+    ['a replica that is detached a moment later', 7, [{}, { detachedInEpoch: 2 }], true],
+    ['a position from before the detachment', 7, [{}, { detachedInEpoch: 2, position: at(101) }], false],
+    ['the lost master while it is open', 5, [{ ...master, isFenced: false }], false],
+    ['the lost master while its fence is unknown', 5, [master], false],
+    ['the lost master when it is fenced', 5, [{ ...master, isFenced: true }], true],
+  ] as const) {
+    it(`${what} ${counts ? 'counts' : 'does not count'} as a witness`, async () => {
+      expect(await isCovered(n, reports)).to.equal(counts);
+    });
+  }
+});
 
 describe('a successor in a history that no monitor has seen on the lost master', () => {
   const fixed = (n: number, position: Position) =>
@@ -77,7 +118,7 @@ describe('a successor in a history that no monitor has seen on the lost master',
     ['needs the writes of another new history', 5, forked(900, 'h2'), forked(250, 'h2'), false],
   ] as const) {
     it(what, async () => {
-      const servers = { server: fixed(1, forked(300)), others: () => [fixed(2, other)], master: S(master) };
+      const servers = { ...FENCED, server: fixed(1, forked(300)), others: () => [fixed(2, other)], master: S(master) };
       const lack = await gatherWrites({ ...servers, witnesses: 1, floor, limitMs: 100, timers: createManualTimers() });
       expect(lack === null).to.equal(isCovered);
     });
@@ -103,7 +144,7 @@ describe('gathering writes', () => {
 
   it('counts neither a server that is silent nor one without data', async () => {
     const { lack } = await gather(['silent', 'empty', 90], 2);
-    expect(lack).to.equal(`${S(1)} may lack acknowledged writes: it has those of 1 other servers, not of 2`);
+    expect(lack).to.include(`${S(1)} may lack acknowledged writes: it has those of 1 other servers, not of 2`);
   });
 
   it('fails at its limit if the writes do not arrive', async () => {

@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { epoch } from '../../sentinel/index.js';
 import { identifier } from '../../src/engines/postgres/sql/session.js';
 import { APP, GROUP_PASSWORD } from '../../src/local-hosts/postgres/postgres-host.js';
 import { connectLines } from '../../src/postgres-agent/lost-rows/table-rows.js';
@@ -43,6 +44,23 @@ describe('the agent', () => {
     const pids = third.files.pids();
     expect(await follow()).to.deep.equal(DONE);
     expect(third.files.pids()[0]).to.equal(pids[0]);
+  });
+
+  it('keeps a witness from the lost master across restarts, until it is told to follow after the failover', async () => {
+    const [master, witness] = await groupOf().startPair();
+    const follow = () => witness.ask({ kind: 'follow', master: master.id, mayDiscard: false });
+    await witness.tell({ detachment: { master: master.id, epoch: epoch(4) } });
+    const { position } = await witness.reports('its detachment', ({ detachedInEpoch }) => detachedInEpoch === 4);
+    expect(await master.write('later')).to.equal(true);
+    expect(await follow()).to.include({ kind: 'failed' });
+    await witness.killAgent();
+    await witness.kill('SIGKILL');
+    await witness.tell({ detachment: undefined });
+    await witness.startAgent();
+    const after = await witness.reports('a try to connect', ({ upstream }) => (upstream?.downMs ?? 0) > 1200);
+    expect([after.position, after.upstream?.isDetached]).to.deep.equal([position, true]);
+    expect(await follow()).to.deep.equal(DONE);
+    await waitFor('the write', () => witness.has('later'));
   });
 
   it('undoes the writes of a former master only when it may, and shows the password nowhere', async () => {

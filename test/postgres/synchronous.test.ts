@@ -5,7 +5,7 @@ import { signal } from '../../src/postgres-agent/server/processes.js';
 import { waitFor } from '../kit/wait-for.js';
 import { sharedNowMs } from '../lab/clients/client-plan.js';
 import { between } from '../lab/hosts/cut.js';
-import { awaitFork, closePort } from '../lab/postgres/kit/faults.js';
+import { awaitFork, closePort, dropNewConnections } from '../lab/postgres/kit/faults.js';
 import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
 import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
@@ -35,6 +35,15 @@ describe('PostgreSQL with acknowledgements: 1', () => {
       expect((await expectSound(lab)).lost).to.deep.equal([]);
     });
   }
+
+  it('loses no acknowledged write when a master without its monitor takes no new connection, and old sessions go on', async () => {
+    master.monitor.kill('SIGKILL');
+    await lab.shows(lab.others(master)[0], /unguarded/);
+    const sinceMs = sharedNowMs();
+    dropNewConnections(lab, master);
+    await replaced(lab, master, sinceMs);
+    expect((await expectSound(lab)).lost).to.deep.equal([]);
+  });
 
   it('ends a client that cancels its commits before there is a new master, and keeps what it was told is written', async () => {
     await master.server.sql('create table public.cancelled (id int)', APP);

@@ -14,13 +14,17 @@ export interface Gathering {
   /** The lost master, and its highest known position. */
   readonly master: ServerId | null;
   readonly floor: Position | null;
+  /** The epoch of the failover. */
+  readonly epoch: number;
+  /** Whether the keeper of the lost master has fenced it. */
+  readonly isFenceConfirmed: () => boolean;
   readonly limitMs: number;
   readonly timers: Timers;
 }
 
 /**
  * Makes sure that a successor has all writes of enough other servers. If one of them is ahead, the successor follows it
- * for a moment. The lost master is fenced by now, so these positions are final.
+ * for a moment. The lost master may still run, so only a server that acknowledges nothing more to it counts.
  * @returns why that is not sure; null when it is
  */
 export function gatherWrites(gathering: Gathering): Promise<string | null> {
@@ -30,7 +34,7 @@ export function gatherWrites(gathering: Gathering): Promise<string | null> {
   let covered = 0;
   return new Promise((resolve) => {
     const asked = others().map(async (other) => {
-      const position = (await reportOf(other, limitMs))?.position ?? null;
+      const position = await finalPositionOf(gathering, other, () => (covered < witnesses ? untilMs : 0));
       await inTurn(async () => {
         if (position === null || covered >= witnesses) return;
         if (await cover(gathering, { other, position, untilMs })) covered += 1;
@@ -38,9 +42,28 @@ export function gatherWrites(gathering: Gathering): Promise<string | null> {
       });
     });
     const lack = () =>
-      `${server.server} may lack acknowledged writes: it has those of ${covered} other servers, not of ${witnesses}`;
+      `${server.server} may lack acknowledged writes: it has those of ${covered} other servers, not of ${witnesses}. Only servers whose monitor and agent run can be compared`;
     void Promise.all(asked).then(() => resolve(lack()));
   });
+}
+
+const LOOK_MS = 5;
+
+/** Waits until the server cannot acknowledge a write beyond its position. Null if it has none, or time is up. */
+async function finalPositionOf(
+  { master, epoch, isFenceConfirmed, timers }: Gathering,
+  other: EngineServer,
+  untilMs: () => number,
+): Promise<Position | null> {
+  while (timers.nowMs() < untilMs()) {
+    const wasFenced = isFenceConfirmed();
+    const report = await reportOf(other, Math.ceil(untilMs() - timers.nowMs()));
+    if (report === null || report.position === null) return null;
+    const isStopped = other.server === master && (report.role === 'replica' || report.isFenced === true);
+    if (wasFenced || isStopped || report.detachedInEpoch === epoch) return report.position;
+    await pause(timers, LOOK_MS);
+  }
+  return null;
 }
 
 interface Witness {
@@ -48,8 +71,6 @@ interface Witness {
   readonly position: Position;
   readonly untilMs: number;
 }
-
-const LOOK_MS = 5;
 
 /** Whether the successor has all writes of the witness, or gets them in time. */
 async function cover(gathering: Gathering, { other, position, untilMs }: Witness): Promise<boolean> {

@@ -1,17 +1,25 @@
-import { holdsLease, leaseEndMs, mayHaveOpened, serversOf, votersOf } from '../../../sentinel/index.js';
+import { detachmentHere, holdsLease, leaseEndMs, mayHaveOpened, serversOf, votersOf } from '../../../sentinel/index.js';
 import type { State, Table } from '../../../sentinel/index.js';
 import type { Engine } from '../../engines/contract/engine.js';
 
 /** The function to call after each step. It tells the engine of the group at first, and whenever the table or the lease has changed. */
 export function groupTeller(engine: Engine): (state: State) => void {
   let told: Table | null | undefined;
+  let wasWitness = false;
   return (state) => {
     const { table } = state.record;
     const untilMs = holdsLease(state) ? leaseEndMs(state) : 0;
     engine.noteLease?.({ untilMs, hasTable: table !== null, mayHaveOpened: mayHaveOpened(state) });
-    if (table === told) return;
+    const detachment = detachmentHere(state);
+    if (table === told && wasWitness === (detachment !== null)) return;
     told = table;
+    wasWitness = detachment !== null;
     const master = table?.phase === 'stable' ? table.master : null;
-    engine.noteGroup?.({ servers: serversOf(state), voters: votersOf(state), master });
+    engine.noteGroup?.({
+      servers: serversOf(state),
+      voters: votersOf(state),
+      master,
+      ...(detachment && { detachment }),
+    });
   };
 }

@@ -6,7 +6,7 @@ import { gatherWrites } from './gather-writes.js';
 import type { Gathering } from './gather-writes.js';
 
 /** With what a group acts on one of its servers. */
-export interface ActionTools extends Pick<Gathering, 'others' | 'master' | 'floor' | 'timers'> {
+export interface ActionTools extends Omit<Gathering, 'witnesses'> {
   readonly server: EngineServer;
   /** How long the action may take, in ms. */
   readonly limitMs: number;

@@ -1,4 +1,4 @@
-import type { ActionResult, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import type { ActionResult, Detachment, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { CopyOrder, CopyResult } from './history-copy.js';
 
 /** What a group that is only watched needs of its engine. The rules for the methods are those of `Engine`. */
@@ -96,6 +96,8 @@ export interface GroupNote {
   readonly voters: readonly MonitorId[];
   /** Null before the first table, and while the master is being changed. */
   readonly master: ServerId | null;
+  /** The server on this host is a witness of a failover. Its reports have `detachedInEpoch` when it has obeyed. */
+  readonly detachment?: Detachment | undefined;
 }
 
 /** One server of a group, seen through connections of its own. */

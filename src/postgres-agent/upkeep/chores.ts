@@ -134,7 +134,9 @@ export class Chores {
     const { site, log, sessions, watch, writes, group, leaseMs } = this.#options;
     const aloneMs =
       site.timers.nowMs() - watch.standbys.lastEnoughAtMs(group().servers, site.settings.acknowledgements);
-    const names = syncNamesNow(this.#options, facts, aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs));
+    // Without its monitor a master cannot know whether its standbys were detached for a failover.
+    const isLongAlone = aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs) && !watch.isMonitorSilent();
+    const names = syncNamesNow(this.#options, facts, isLongAlone);
     if (names === facts.sync_names || (names === '' && writes.fencedMs() !== null)) return;
     await change(() => sessions.set({ synchronous_standby_names: names }));
     log.info({ names }, 'synchronous standbys');

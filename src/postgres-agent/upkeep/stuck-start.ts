@@ -2,7 +2,7 @@ import type { ServerId } from '../../../sentinel/index.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { followedBy } from '../../engines/postgres/sql/facts.js';
+import { followedBy, isDetached } from '../../engines/postgres/sql/facts.js';
 import { lsnOf, offsetOf } from '../../engines/postgres/sql/timeline.js';
 import { read } from '../rejoin/compare.js';
 import { endCrashedTransactions } from '../server/crash-recovery.js';
@@ -38,7 +38,9 @@ export class StuckStart {
     if (sleptMs < Math.min(MOST_STUCK_MS, STUCK_MS.usual * 2 ** this.#recoveries)) return;
     if (sleptMs < STUCK_MS.restoring && (await readSetting(site, 'restore_command')) !== '') return;
     this.#sinceMs = null;
-    const followed = followedBy({ is_standby: true, conninfo: await readSetting(site, 'primary_conninfo') });
+    const conninfo = await readSetting(site, 'primary_conninfo');
+    if (isDetached({ conninfo })) return this.#followMaster(running);
+    const followed = followedBy({ is_standby: true, conninfo });
     if (followed !== null) {
       if (followed !== group().master && group().servers.includes(followed)) await this.#followMaster(running);
       return;

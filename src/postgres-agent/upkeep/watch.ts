@@ -40,6 +40,8 @@ export class Watch {
   #isAsking = false;
   /** The session with the run of the server that has replayed all its own WAL. */
   #replayed: Session | null = null;
+  /** The session with the run of the server that was detached, and the epoch of that failover. */
+  #detached: { readonly session: Session; readonly epoch: number } | null = null;
 
   constructor(options: WatchOptions) {
     this.#options = options;
@@ -66,15 +68,28 @@ export class Watch {
 
   /** Tells the monitors whether the server is open, through the name of the agent's session. */
   async tell(): Promise<void> {
-    const { site, sessions, writes } = this.#options;
+    const { site, sessions, writes, group } = this.#options;
     const session = sessions.quick();
     const words: AgentWord[] = [...writes.words()];
+    const epoch = group().detachment?.epoch;
+    if (this.#detached?.session === session && this.#detached.epoch === epoch) words.push(`detached-${epoch}`);
     if (isDiskFull(site)) words.push('disk-full');
     if (this.#replayed === session) words.push('replayed');
     const name = agentName(words);
     if (this.#told.get(session) === name) return;
     this.#told.set(session, name);
     await session.query(`set application_name = ${literal(name)}`);
+  }
+
+  /** Tells the successor's monitor that the position of this server is final. */
+  tellDetached(session: Session, epoch: number): Promise<void> {
+    this.#detached = { session, epoch };
+    return this.tell();
+  }
+
+  isMonitorSilent(): boolean {
+    const { site, heardAtMs } = this.#options;
+    return site.timers.nowMs() - heardAtMs() >= MONITOR_SILENCE_MS;
   }
 
   async #ask(): Promise<void> {
@@ -119,15 +134,11 @@ export class Watch {
 
   /** Without its monitor and without standbys a master may have been replaced. */
   async #guard(): Promise<void> {
-    const { site, log, postmaster, writes, group, heardAtMs, leastStandbys } = this.#options;
+    const { site, log, postmaster, writes, group, leastStandbys } = this.#options;
     const { servers } = group();
     const nowMs = site.timers.nowMs();
     const least = leastStandbys ?? Math.floor(servers.length / 2);
-    if (
-      nowMs - heardAtMs() < MONITOR_SILENCE_MS ||
-      nowMs - this.standbys.lastEnoughAtMs(servers, least) < STANDBY_SILENCE_MS
-    )
-      return;
+    if (!this.isMonitorSilent() || nowMs - this.standbys.lastEnoughAtMs(servers, least) < STANDBY_SILENCE_MS) return;
     if (this.facts !== null && !writes.isPrimary(this.facts)) return;
     if (
       writes.fencedMs() !== null ||

@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { serverId } from '../../../sentinel/index.js';
-import type { ServerId } from '../../../sentinel/index.js';
+import type { ServerId, ServerReport } from '../../../sentinel/index.js';
 import { readConfig } from '../../../src/config/read.js';
 import type { EngineServer, GroupNote } from '../../../src/engines/contract/engine.js';
 import { askAgent } from '../../../src/engines/postgres/agent-link/ask-agent.js';
@@ -48,7 +48,7 @@ export class AgentHost implements ContractServer {
   readonly id: ServerId;
   readonly files: PostgresHost;
   readonly #place: HostPlace;
-  readonly #note: GroupNote;
+  #note: GroupNote;
   #agent: ProcessHandle | null = null;
   #pulse: NodeJS.Timeout | undefined;
 
@@ -72,6 +72,24 @@ export class AgentHost implements ContractServer {
     const tell = () => this.ask({ kind: 'status', group: this.#note });
     this.#pulse = setInterval(() => void tell(), 500);
     await waitFor('the agent', async () => (await tell()).kind === 'status');
+  }
+
+  /** Tells the agent of another table. */
+  async tell(change: Partial<GroupNote>): Promise<void> {
+    this.#note = { ...this.#note, ...change };
+    await this.ask({ kind: 'status', group: this.#note });
+  }
+
+  /** Waits for a report that fulfils the condition. */
+  async reports(what: string, isWanted: (report: ServerReport) => boolean): Promise<ServerReport> {
+    const server = this.attach();
+    const seen: ServerReport[] = [];
+    await waitFor(`${this.id} to report ${what}`, async () => {
+      const result = await server.probe(1000);
+      if (result.kind === 'answered' && isWanted(result)) return seen.push(result) > 0;
+      throw new Error(JSON.stringify(result));
+    }).finally(() => void server.close());
+    return seen[0] as ServerReport;
   }
 
   /** With another configuration. */

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { successors, whyUnfit } from '../../../sentinel/detection/successor.js';
-import { neededWitnesses } from '../../../sentinel/detection/witnesses.js';
+import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../sentinel/detection/witnesses.js';
 import type { ProbeResult, ServerReport } from '../../../sentinel/model/report.js';
-import { Lab, M, S, beatOf, reportOf, viewOf } from '../../kit/worlds/lab.js';
+import { E, Lab, M, S, beatOf, recordOf, reportOf, tableOf, viewOf } from '../../kit/worlds/lab.js';
 import { failed, inMove, vote } from '../../kit/worlds/leadership-lab.js';
 
 const settings = { acknowledgements: 1 };
@@ -77,6 +77,38 @@ describe('a failover with acknowledgements: 1', () => {
     failed(lab, 'promote', 6);
     expect(lab.state.record.table).to.include({ phase: 'promoting', master: S(5) });
     expect(lab.wanted('promote')[0]).to.include({ witnesses: 1 });
+  });
+});
+
+describe('the detachment of witnesses', () => {
+  const table = tableOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
+  const during = (self: number, acknowledgements = 1) =>
+    new Lab({ self, record: recordOf({ promised: E(2), table }), settings: { acknowledgements } });
+
+  it('is for the servers that are neither master nor successor, and only if witnesses are needed', () => {
+    const labs = [during(5), during(6), during(7), during(7, 0), Lab.well({ self: 7, settings })];
+    const expected = [null, null, { master: S(5), epoch: 2 }, null, null];
+    expect(labs.map(({ state }) => detachmentHere(state))).to.deep.equal(expected);
+  });
+
+  it('begins only when the plan is on the disk of the keeper', () => {
+    const { state } = during(7);
+    state.durable = recordOf();
+    expect(detachmentHere(state)).to.equal(null);
+  });
+
+  it('is not needed when the keeper of the master has confirmed its fence under the same plan', () => {
+    const lab = during(6).meet();
+    const isConfirmed = (epoch: number, more: object) =>
+      isFenceConfirmed(lab.hear(5, beatOf({ version: { epoch: E(epoch), version: 2 }, ...more })).state, E(2));
+    const fenced = { hasFencedMaster: true };
+    expect([isConfirmed(2, {}), isConfirmed(1, fenced), isConfirmed(2, fenced)]).to.deep.equal([false, false, true]);
+  });
+
+  it('ends when the failover is abandoned: the replica is told to follow the same master again', () => {
+    const upstream = { master: S(5), isLinked: false, downMs: 0, isSyncing: false, isDetached: true } as const;
+    const lab = Lab.well({ self: 7, settings }).see(7, reportOf('replica', { upstream })).passWell(600);
+    expect(lab.wanted('follow')[0]).to.include({ server: S(7), master: S(5) });
   });
 });
 

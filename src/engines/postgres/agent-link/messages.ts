@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { MOST_MEMBERS, monitorId, serverId } from '../../../../sentinel/index.js';
+import { MOST_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../endpoint/host-port.js';
 import type { Home } from '../../contract/engine-kind.js';
 
@@ -21,6 +21,7 @@ const group = z.object({
   servers: z.readonly(z.array(server).check(z.maxLength(MOST_MEMBERS))),
   voters: z.readonly(z.array(monitor).check(z.maxLength(MOST_MEMBERS))),
   master: z.nullable(server),
+  detachment: z.optional(z.object({ master: server, epoch: z.pipe(z.int().check(z.gte(0)), z.transform(epoch)) })),
 });
 
 const orderShape = z.discriminatedUnion('kind', [

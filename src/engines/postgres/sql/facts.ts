@@ -10,7 +10,14 @@ import type { WalPlace } from './timeline.js';
 export const AGENT_NAME = 'quorate-postgres';
 
 /** What the agent says of its server. */
-export type AgentWord = 'open' | 'opening' | 'closed' | 'never-opened' | 'disk-full' | 'replayed';
+export type AgentWord =
+  | 'open'
+  | 'opening'
+  | 'closed'
+  | 'never-opened'
+  | 'disk-full'
+  | 'replayed'
+  | `detached-${number}`;
 
 /** The `application_name` of the agent's session. It needs no disk, and it ends with the agent. */
 export function agentName(words: readonly AgentWord[]): string {
@@ -20,6 +27,23 @@ export function agentName(words: readonly AgentWord[]): string {
 /** Whether the agent of the server says this word. */
 export function agentSays({ agent }: Facts, word: AgentWord): boolean {
   return agent?.split(' ').includes(word) === true;
+}
+
+/** The epoch of the failover for which the agent has detached its server; null if there is none. */
+export function detachedInEpoch({ agent }: Facts): number | null {
+  const epoch = / detached-(\d+)/.exec(agent ?? '')?.[1];
+  return epoch === undefined ? null : Number(epoch);
+}
+
+/**
+ * With this in `primary_conninfo` a standby cannot connect, because it is no address. It still names its master, so it
+ * stays a replica for the monitors, and the setting outlasts every restart.
+ */
+export const DETACHED = 'hostaddr=detached-for-a-failover';
+
+/** Whether a standby is kept from the server that it follows. */
+export function isDetached({ conninfo }: Pick<Facts, 'conninfo'>): boolean {
+  return conninfo.endsWith(DETACHED);
 }
 
 const text = z.nullable(z.string());

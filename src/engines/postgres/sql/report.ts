@@ -2,7 +2,7 @@ import { healthyReport, serverId } from '../../../../sentinel/index.js';
 import type { Details, ServerReport, Shortage } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../endpoint/host-port.js';
 import { sizeText } from '../../../values/measure-text.js';
-import { agentSays, followedBy, hasBacklog, isStreaming } from './facts.js';
+import { agentSays, detachedInEpoch, followedBy, hasBacklog, isDetached, isStreaming } from './facts.js';
 import type { AgentWord, Facts } from './facts.js';
 import { lsnOf, offsetOf, positionOf } from './timeline.js';
 import type { WalPlace } from './timeline.js';
@@ -29,6 +29,8 @@ export function reportOf(reading: Reading): ServerReport {
   const isLinked = isStreaming(facts);
   const replicas = facts.standbys.filter(({ name }) => readAddress(name) !== null);
   const isFenced = facts.is_standby || says('closed') ? true : says('open') ? false : null;
+  const detached = isDetached(facts) ? ({ isDetached: true } as const) : {};
+  const epoch = detachedInEpoch(facts);
   return {
     ...healthyReport(facts.started, master),
     position: positionOf(place),
@@ -36,11 +38,12 @@ export function reportOf(reading: Reading): ServerReport {
     refusal: says('disk-full') ? 'cannot-save' : isWaiting ? 'few-replicas' : null,
     shortage,
     hasData: true,
-    upstream: master && { master, isLinked, downMs: isLinked ? 0 : downMs, isSyncing: false },
+    upstream: master && { master, isLinked, downMs: isLinked ? 0 : downMs, isSyncing: false, ...detached },
     replicas: master === null ? replicas.map(({ name }) => serverId(name)) : [],
     details: detailsOf(reading),
     ...(says('never-opened') ? { isNeverOpened: true } : {}),
     ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
+    ...(epoch === null ? {} : { detachedInEpoch: epoch }),
     ...(hasBacklog(facts) ? { hasBacklog: true } : {}),
   };
 }

@@ -13,16 +13,21 @@ export function signalOne({ server }: Files, name: NodeJS.Signals, title?: RegEx
   if (pid !== undefined) process.kill(pid, name);
 }
 
-/** Makes a firewall drop all packets of other hosts to the server. Its monitor can still be reached. */
-export function closePort(lab: PostgresLab, { number }: Files): void {
+/** Makes a firewall drop all packets of other hosts to the server. Its monitor can still be reached. `match` narrows the rule. */
+export function closePort(lab: PostgresLab, { number }: Files, match = ''): void {
   const inHost = [...lab.network.inside(number), 'nft'];
-  const rule = `iifname "eth0" tcp dport ${POSTGRES_PORT} drop`;
+  const rule = `iifname "eth0" tcp dport ${POSTGRES_PORT} ${match} drop`;
   runTool(
     'ip',
     [...inHost, '-f', '-'],
     `table inet closed {\n chain input {\n type filter hook input priority 0;\n ${rule}\n }\n}\n`,
   );
   lab.untilMended(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
+}
+
+/** Drops only new connections, as a full table of connection tracking does. */
+export function dropNewConnections(lab: PostgresLab, host: Files): void {
+  closePort(lab, host, 'tcp flags & (syn | ack) == syn');
 }
 
 /** Makes each flush of the server slower, also in the processes that it starts later. */
