@@ -111,6 +111,55 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     expect(await standby.checkConfig()).to.include('has a restore_command');
   });
 
+  it('a recovery target that a restore has left stops neither a clone, nor the master at its next start', async () => {
+    const lines = ["recovery_target_time = '2020-01-01 00:00:00+00'", "recovery_target_timeline = 'current'"];
+    const [master, standby] = await groupOf({ lines }).startPair();
+    await master.write('after the clone');
+    await waitFor('the write', () => standby.has('after the clone'));
+    await master.killAgent();
+    await master.files.run(['pg_ctl', 'stop', '-m', 'fast', '-D', master.files.dataDir]);
+    await master.files.start();
+    expect(await master.files.sql('show recovery_target_time')).to.deep.equal([{ recovery_target_time: '' }]);
+  });
+
+  it('a standby is promoted with all that it has received, or not at all', async () => {
+    const group = groupOf();
+    const [master, paused] = await group.startPair();
+    const targeted = await group.beginClone(group.hosts[2], master);
+    await targeted.answers();
+    await targeted.killAgent();
+    await targeted.files.sql("alter system set recovery_target_name = 'here'");
+    await targeted.files.run(['pg_ctl', 'stop', '-m', 'fast', '-D', targeted.files.dataDir]);
+    await targeted.files.start();
+    await targeted.startAgent();
+    await targeted.answers();
+    await paused.files.sql('select pg_wal_replay_pause()');
+    await master.files.sql("select pg_create_restore_point('here')");
+    await master.write('last');
+    const [{ lsn } = {}] = await master.files.sql('select pg_current_wal_flush_lsn() as lsn');
+    const hasAll = `select where pg_last_wal_receive_lsn() >= '${lsn}'`;
+    for (const { files } of [paused, targeted])
+      await waitFor('the WAL', async () => (await files.sql(hasAll)).length > 0);
+    await master.close();
+    await paused.reports('its pause', ({ concerns }) => concerns?.[0]?.word === 'replay paused');
+    await targeted.reports('its target', ({ isUnpromotable }) => isUnpromotable === true);
+    expect(JSON.stringify(await targeted.ask({ kind: 'promote' }))).to.include('has recovery_target_name set');
+    await targeted.restart();
+    for (const host of [paused, targeted]) {
+      await promote(host);
+      expect(await host.has('last')).to.equal(true);
+    }
+  });
+
+  it('a delayed standby is shown so, and replays everything in its promotion', async () => {
+    const [master, standby] = await groupOf({ lines: ["recovery_min_apply_delay = '1h'"] }).startPair();
+    await master.write('last');
+    const { concerns } = await standby.reports('a backlog', ({ hasBacklog }) => hasBacklog === true);
+    expect(concerns?.[0]?.word).to.equal('replay delayed');
+    await promote(standby);
+    expect(await standby.has('last')).to.equal(true);
+  });
+
   // A promotion renames the first file of the new timeline into place, and then its history.
   for (const [what, renames] of [
     ['before', 1],

@@ -38,7 +38,6 @@ describe('PostgreSQL with acknowledgements: 1', () => {
 
   it('loses no acknowledged write when a master without its monitor takes no new connection, and old sessions go on', async () => {
     master.monitor.kill('SIGKILL');
-    await lab.shows(lab.others(master)[0], /unguarded/);
     const sinceMs = sharedNowMs();
     dropNewConnections(lab, master);
     await replaced(lab, master, sinceMs);

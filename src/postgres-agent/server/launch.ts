@@ -1,9 +1,15 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { splitAddress } from '../../endpoint/host-port.js';
-import { readOrEmpty, readPidFile, standbySignal } from '../../engines/postgres/host/data-directory.js';
+import {
+  isBeingRestored,
+  readOrEmpty,
+  readPidFile,
+  standbySignal,
+} from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { listensWell } from '../../engines/postgres/host/wanted-settings.js';
+import { NO_RECOVERY_TARGET } from '../../engines/postgres/sql/recovery-targets.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
 import { isInState } from './processes.js';
@@ -30,6 +36,7 @@ export async function clearTheWay(site: Site): Promise<void> {
   // A start on a full disk leaves this file empty, and then every later start fails.
   if (found === null) rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
   if (existsSync(asFoundMarker(site))) return;
+  await clearRecoveryTargets(site);
   // A backup may lack the file, and a promotion removes it.
   await startsAsStandby(site);
   const control = await readControl(site);
@@ -39,6 +46,20 @@ export async function clearTheWay(site: Site): Promise<void> {
   const reached = Math.max(...timelines);
   if (found !== null) await settlePromotion(site, found, reached);
   forgetLaterTimelines(site, reached);
+}
+
+/** Rejects for a restore that an operator has begun: as a standby the server would not end it as it was meant. */
+async function clearRecoveryTargets(site: Site): Promise<void> {
+  // If the files cannot be read, the start fails, too, and tells why.
+  const read = Object.entries(NO_RECOVERY_TARGET).map(async ([name, off]) =>
+    (await readSetting(site, name).catch(() => off)) === off ? [] : [[name, off] as const],
+  );
+  const values = (await Promise.all(read)).flat();
+  if (values.length > 0 && isBeingRestored(site))
+    throw new Error(
+      `it has recovery.signal and a recovery target. To finish that restore, start the server yourself. To give it up, remove ${join(site.dataDir, 'recovery.signal')}`,
+    );
+  await setOffline(site, Object.fromEntries(values));
 }
 
 /** Fits the settings of a standby that is down to this host, and to its master. They may have been copied with the data. */

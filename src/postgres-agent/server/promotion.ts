@@ -5,7 +5,7 @@ import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import { openLocal, using } from '../../engines/postgres/host/local-session.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { hasBacklog } from '../../engines/postgres/sql/facts.js';
+import { hasBacklog, isPaused } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
 import { pause } from '../../platform/timers.js';
@@ -41,7 +41,10 @@ const END_READERS = `select (select count(pg_terminate_backend(pid)) from pg_sta
  */
 export async function promoteStandby(promotion: Promotion): Promise<void> {
   const { site, sessions, gate, running, servers, demandWanted } = promotion;
-  for (let { facts } = promotion; hasBacklog(facts); facts = await sessions.facts()) await pushReplay(promotion, 20);
+  await releaseReplay(sessions, promotion.facts);
+  // Only the promotion ends a delay. PostgreSQL then replays all that it has received.
+  for (let { facts } = promotion; hasBacklog(facts) && !facts.has_apply_delay; facts = await sessions.facts())
+    await pushReplay(promotion, 20);
   demandWanted();
   // An earlier attempt may have taken too long. PostgreSQL is then still working on it, and has chosen its timeline.
   if (!wasPromoted(site, running)) {
@@ -60,6 +63,13 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
   for (const timeline of skipped)
     writeFileSync(`${historyFile(site, timeline).replace(/[^/]+$/, 'archive_status/$&')}.ready`, '');
   void Promise.all(skipped.map((timeline) => flush(historyFile(site, timeline)))).catch(() => undefined);
+}
+
+/** Ends a pause of the replay. Rejects if the server would not replay all that it has received. */
+export async function releaseReplay(sessions: Sessions, facts: Facts): Promise<void> {
+  if (facts.recovery_target !== null)
+    throw new Error(`has ${facts.recovery_target} set, so a promotion would drop the WAL after that target`);
+  if (isPaused(facts)) await sessions.quick().query('select pg_wal_replay_resume()');
 }
 
 /**

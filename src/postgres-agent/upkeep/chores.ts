@@ -1,7 +1,7 @@
 import type { Problem } from '../../engines/postgres/agent-link/messages.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
 import { missingRole } from '../../engines/postgres/host/role.js';
-import { missingSettings } from '../../engines/postgres/host/wanted-settings.js';
+import { leftRecoveryTargets, missingSettings } from '../../engines/postgres/host/wanted-settings.js';
 import { STANDBY_SILENCE_MS } from '../../engines/postgres/settings/keys.js';
 import { followedBy, isStreaming } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
@@ -84,7 +84,9 @@ export class Chores {
     }
     const pending = await this.#writeSettings(facts);
     const isNew = writes.words().includes('never-opened');
+    // A master with a recovery target cannot be opened.
     const mayRestart =
+      (facts.recovery_target !== null && followedBy(facts) === null) ||
       (site.settings.allow_restart && (isNew || followedBy(facts) !== null)) ||
       (followedBy(facts) !== null && site.timers.nowMs() - rejoin.endedAtMs < FRESH_MS);
     if (pending !== '' && mayRestart && !this.#restartedFor.has(pending)) {
@@ -103,7 +105,10 @@ export class Chores {
   /** @returns the names of those that wait for a restart */
   async #writeSettings(facts: Facts): Promise<string> {
     const { site, log, sessions, group } = this.#options;
-    const changes = await missingSettings(site, sessions.slow(), hostsOf(group()));
+    const changes = [
+      ...(await missingSettings(site, sessions.slow(), hostsOf(group()))),
+      ...(await leftRecoveryTargets(site, sessions.slow())),
+    ];
     const fresh = changes.filter(
       ({ name, value, needsRestart }) => !needsRestart || !this.#written.has(`${facts.started} ${name} ${value}`),
     );

@@ -1,7 +1,7 @@
 import type { ServerId } from '../../../sentinel/index.js';
 import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
-import { followedBy, historyOf, isReplaying, isStreaming } from '../../engines/postgres/sql/facts.js';
+import { followedBy, historyOf, isPaused, isReplaying, isStreaming } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
 import { segmentName } from '../../engines/postgres/sql/timeline.js';
@@ -54,7 +54,7 @@ export async function mendReplication(parts: Parts, { master, facts, isStalled, 
 
 /** A standby stops its replay when the master raises one of these settings above its own. */
 async function lacksSettings({ site, sessions }: Parts, facts: Facts): Promise<boolean> {
-  if (facts.startup_wait !== 'RecoveryPause') return false;
+  if (!isPaused(facts)) return false;
   const control = await readControl(site);
   const lacks = Object.entries(MASTERS_LIMITS).map(
     ([name, label]) => `current_setting('${name}')::int < ${Number(control(label))}`,

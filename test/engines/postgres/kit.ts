@@ -46,6 +46,8 @@ export function factsOf(change: Partial<Facts> = {}): Facts {
     replayed: null,
     replay_age: null,
     startup_wait: null,
+    recovery_target: null,
+    has_apply_delay: false,
     sender: null,
   };
   const primary = { is_standby: false, sync_names: '', agent: 'quorate-postgres open', standbys: [], slots: [] };

@@ -8,7 +8,7 @@ import { P, factsOf, standbyOf } from './kit.js';
 
 const place = { systemId: '7', line: lineOf(1, ''), offset: 0x1000 };
 const report = (facts: Partial<Facts>, acknowledgements = 0, waitsWhenAlone = true) =>
-  reportOf({ facts: factsOf(facts), place, acknowledgements, waitsWhenAlone, downMs: 700 });
+  reportOf({ server: P(1), facts: factsOf(facts), place, acknowledgements, waitsWhenAlone, downMs: 700 });
 const FOLLOWING = { is_standby: true, conninfo: 'host=10.0.0.2 port=5432', sender: { host: '10.0.0.2', port: 5432 } };
 
 describe('the report of a PostgreSQL', () => {
@@ -40,6 +40,18 @@ describe('the report of a PostgreSQL', () => {
     const turning = report({ ...FOLLOWING, conninfo: 'host=10.0.0.3' });
     expect(turning.upstream).to.deep.include({ master: P(3), isLinked: false, downMs: 700 });
   });
+
+  for (const [facts, word, expected] of [
+    [{ recovery_target: 'recovery_target_time' }, 'recovery target', { isUnpromotable: true }],
+    [{ startup_wait: 'RecoveryPause' }, 'replay paused', { hasBacklog: true }],
+    [{ startup_wait: 'RecoveryApplyDelay', has_apply_delay: true }, 'replay delayed', { hasBacklog: true }],
+  ] as const) {
+    it(`says "${word}" and ${JSON.stringify(expected)} for a standby that holds back a little WAL`, () => {
+      const found = report({ ...FOLLOWING, received: '0/1000', replayed: '0/F00', ...facts });
+      expect(found).to.include(expected);
+      expect(found.concerns?.map((concern) => concern.word)).to.deep.equal([word]);
+    });
+  }
 
   it('lists only standbys that are servers', () => {
     expect(report({ standbys: [standbyOf(P(2)), standbyOf('quorate-copy')] }).replicas).to.deep.equal([P(2)]);

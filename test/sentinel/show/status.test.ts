@@ -56,6 +56,12 @@ const TS_STARTS_MS = 150;
 const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
 
 describe('the status of a server', () => {
+  it('is the word of its engine in the place of ok, on every monitor that hears its keeper', () => {
+    const concerns = [{ word: 'replay paused', text: 'Resume it.' }];
+    const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7), { concerns })];
+    expect(Lab.well().meet({}, { views }).status(7)).to.equal('replay paused');
+  });
+
   const rows: readonly [string, number, () => Lab][] = [
     ['ok', 5, () => Lab.well()],
     ['ok', 6, () => Lab.well()],

@@ -4,7 +4,7 @@ import { hasRules, rulesOf } from '../host/hba.js';
 import { missingRole } from '../host/role.js';
 import { slotOf } from '../host/site.js';
 import type { Site } from '../host/site.js';
-import { missingSettings } from '../host/wanted-settings.js';
+import { leftRecoveryTargets, missingSettings } from '../host/wanted-settings.js';
 import { readerOf } from '../sql/facts.js';
 import { firstValue } from '../sql/session.js';
 import type { Session } from '../sql/session.js';
@@ -36,9 +36,10 @@ export async function planOf(
   const restart = site.settings.allow_restart
     ? 'it is restarted for that, unless Quorate already leads it as the master'
     : 'restart it afterwards, or set postgres.allow_restart';
-  const settings = (await missingSettings(site, session, Math.max(servers.length, voters.length))).map(
+  const missing = await missingSettings(site, session, Math.max(servers.length, voters.length));
+  const settings = [...missing, ...(await leftRecoveryTargets(site, session))].map(
     ({ name, value, why, needsRestart }) => ({
-      problem: `will get ${name} = ${value} (${why})`,
+      problem: `will get ${name} = ${value || "''"} (${why})`,
       hint: needsRestart ? restart : '',
     }),
   );

@@ -51,6 +51,11 @@ export function standbySignal({ dataDir }: Site): string {
   return join(dataDir, 'standby.signal');
 }
 
+/** Whether an operator has begun a restore that has not ended. Its recovery target is then no leftover. */
+export function isBeingRestored({ dataDir }: Site): boolean {
+  return existsSync(join(dataDir, 'recovery.signal'));
+}
+
 /** Two files of WAL of the usual size. With less room the server is about to stop. */
 const LEAST_FREE_BYTES = 32 * 1024 * 1024;
 

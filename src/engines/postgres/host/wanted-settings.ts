@@ -1,7 +1,10 @@
 import * as z from 'zod/mini';
 import { splitAddress } from '../../../endpoint/host-port.js';
+import { NO_RECOVERY_TARGET } from '../sql/recovery-targets.js';
 import type { Session } from '../sql/session.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR } from './site.js';
+import { isBeingRestored } from './data-directory.js';
+import { SLOT_PREFIX } from './site.js';
 import type { Site } from './site.js';
 
 /** A setting that must change. */
@@ -78,6 +81,32 @@ function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[
     atMost('wal_receiver_timeout', 10_000, 'a standby must notice a lost master'),
     atMost('wal_retrieve_retry_interval', 1000, 'a standby must find a new master soon'),
   ];
+}
+
+const targetsShape = z.object({
+  is_standby: z.boolean(),
+  in_force: z.record(z.string(), z.string()),
+  in_files: z.record(z.string(), z.string()),
+});
+
+/** Of two lines for one setting the later one counts. */
+const TARGETS_QUERY = `select json_build_object('is_standby', pg_is_in_recovery(),
+  'in_force', (select json_object_agg(name, current_setting(name)) from unnest('{${Object.keys(NO_RECOVERY_TARGET).join()}}'::text[]) as name),
+  'in_files', (select coalesce(json_object_agg(lower(name), setting order by seqno), '{}') from pg_file_settings where name ~* '^recovery_target'))`;
+
+/** The recovery targets that a restore has left. A primary needs no restart: they count only at its next start. */
+export async function leftRecoveryTargets(site: Site, session: Session): Promise<readonly Change[]> {
+  const {
+    is_standby: isStandby,
+    in_force: inForce,
+    in_files: inFiles,
+  } = await session.json(TARGETS_QUERY, targetsShape);
+  if (isStandby && isBeingRestored(site)) return [];
+  return Object.entries(NO_RECOVERY_TARGET).flatMap(([name, value]) => {
+    const needsRestart = isStandby && inForce[name] !== value;
+    const why = 'a standby must replay all that it receives';
+    return needsRestart || (inFiles[name] ?? value) !== value ? { name, value, needsRestart, why } : [];
+  });
 }
 
 /** Whether the server listens at its own address. A virtual address is not there at its start, so that needs all addresses. */

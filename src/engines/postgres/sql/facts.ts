@@ -2,6 +2,7 @@ import * as z from 'zod/mini';
 import { serverId } from '../../../../sentinel/index.js';
 import type { ServerId } from '../../../../sentinel/index.js';
 import { joinAddress, readAddress } from '../../../endpoint/host-port.js';
+import { RECOVERY_TARGET_IN_FORCE } from './recovery-targets.js';
 import type { Session } from './session.js';
 import { lineOf, offsetOf } from './timeline.js';
 import type { WalPlace } from './timeline.js';
@@ -59,6 +60,9 @@ const factsShape = z.object({
   replayed: text,
   replay_age: number,
   startup_wait: text,
+  /** The setting that ends the recovery of a standby early. */
+  recovery_target: text,
+  has_apply_delay: z.boolean(),
   agent: text,
   sender: z.nullable(z.object({ host: z.string(), port: z.number() })),
   wal_end: z.nullable(z.object({ timeline: z.number(), lsn: z.string() })),
@@ -80,6 +84,8 @@ const FACTS_QUERY = `select json_build_object(
   'replayed', pg_last_wal_replay_lsn(),
   'replay_age', extract(epoch from now() - pg_last_xact_replay_timestamp()),
   'startup_wait', (select min(wait_event) from pg_stat_get_activity(null) where backend_type = 'startup'),
+  'recovery_target', case when pg_is_in_recovery() then ${RECOVERY_TARGET_IN_FORCE} end,
+  'has_apply_delay', pg_is_in_recovery() and coalesce(current_setting('recovery_min_apply_delay', true), '0') <> '0',
   'agent', (select min(application_name) from pg_stat_get_activity(null) a join pg_roles r on r.oid = a.usesysid
             where application_name like '${AGENT_NAME} %' and client_port = -1 and rolsuper),
   'sender', (select json_build_object('host', sender_host, 'port', sender_port) from pg_stat_wal_receiver
@@ -165,8 +171,15 @@ export function isReplaying({ received, replayed, startup_wait }: Facts): boolea
 /** With more WAL left to replay, a promotion could outlast the lease. So it is not begun yet. */
 const MOST_BACKLOG_BYTES = 32 * 1024 * 1024;
 
-/** Whether a standby has so much WAL to replay that it cannot be promoted at once. */
-export function hasBacklog({ received, replayed, startup_wait: wait }: Facts): boolean {
-  const isIdle = /^Recovery(?:Retrieve|Pause|ApplyDelay)/.test(wait ?? '');
-  return !isIdle && offsetOf(received ?? '0/0') - offsetOf(replayed ?? '0/0') > MOST_BACKLOG_BYTES;
+/** Whether a standby has so much WAL to replay that it cannot be promoted at once, or WAL that it holds back. */
+export function hasBacklog(facts: Facts): boolean {
+  const { received, replayed, startup_wait: wait } = facts;
+  if (wait === 'RecoveryRetrieveRetryInterval') return false;
+  const mostBytes = isPaused(facts) || wait === 'RecoveryApplyDelay' ? 0 : MOST_BACKLOG_BYTES;
+  return offsetOf(received ?? '0/0') - offsetOf(replayed ?? '0/0') > mostBytes;
+}
+
+/** Whether the replay is paused: by an operator, at a recovery target, or because the master has higher limits. */
+export function isPaused({ startup_wait }: Facts): boolean {
+  return startup_wait === 'RecoveryPause';
 }

@@ -4,6 +4,7 @@ import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';
 import { tlsFault } from '../../contract/tls-fault.js';
+import { replayConcern } from './concerns.js';
 import { agentSays, hasReadOwnWal, isStreaming, placeSince, readerOf } from './facts.js';
 import type { Reader } from './facts.js';
 import { knock, noDataReport } from './knock.js';
@@ -115,16 +116,27 @@ export class Prober {
   }
 
   async #report(link: Link): Promise<ProbeResult> {
-    const { acknowledgements, waitsWhenAlone, timers } = this.#options;
+    const { server, acknowledgements, waitsWhenAlone, timers } = this.#options;
     const facts = await link.reader.facts();
     if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
-    if ((link.place === null && !hasReadOwnWal(facts)) || agentSays(facts, 'opening')) return { kind: 'loading' };
+    if (agentSays(facts, 'opening')) return { kind: 'loading' };
+    if (link.place === null && !hasReadOwnWal(facts)) {
+      const concern = replayConcern(server, facts);
+      return concern === null ? { kind: 'loading' } : faulty('not-ready', concern.text);
+    }
     const place = placeSince(link.place, facts) ?? (await link.reader.place());
     link.place = place;
     this.#isStandby = facts.is_standby;
     const nowMs = timers.nowMs();
     if (isStreaming(facts) || !facts.is_standby || this.#linkedAtMs === null) this.#linkedAtMs = nowMs;
-    return reportOf({ facts, place, acknowledgements, waitsWhenAlone, downMs: Math.round(nowMs - this.#linkedAtMs) });
+    return reportOf({
+      server,
+      facts,
+      place,
+      acknowledgements,
+      waitsWhenAlone,
+      downMs: Math.round(nowMs - this.#linkedAtMs),
+    });
   }
 
   #giveUp(attempt: Attempt): void {

@@ -1,7 +1,8 @@
 import { healthyReport, serverId } from '../../../../sentinel/index.js';
-import type { Details, ServerReport, Shortage } from '../../../../sentinel/index.js';
+import type { Details, ServerId, ServerReport, Shortage } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../endpoint/host-port.js';
 import { sizeText } from '../../../values/measure-text.js';
+import { replayConcern } from './concerns.js';
 import { agentSays, detachedInEpoch, followedBy, hasBacklog, isDetached, isStreaming } from './facts.js';
 import type { AgentWord, Facts } from './facts.js';
 import { lsnOf, offsetOf, positionOf } from './timeline.js';
@@ -9,6 +10,7 @@ import type { WalPlace } from './timeline.js';
 
 /** What a report is made of. */
 export interface Reading {
+  readonly server: ServerId;
   readonly facts: Facts;
   readonly place: WalPlace;
   readonly acknowledgements: number;
@@ -30,7 +32,6 @@ export function reportOf(reading: Reading): ServerReport {
   const replicas = facts.standbys.filter(({ name }) => readAddress(name) !== null);
   const isFenced = facts.is_standby || says('closed') ? true : says('open') ? false : null;
   const detached = isDetached(facts) ? ({ isDetached: true } as const) : {};
-  const epoch = detachedInEpoch(facts);
   return {
     ...healthyReport(facts.started, master),
     position: positionOf(place),
@@ -43,8 +44,18 @@ export function reportOf(reading: Reading): ServerReport {
     details: detailsOf(reading),
     ...(says('never-opened') ? { isNeverOpened: true } : {}),
     ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
+    ...failoverFactsOf(reading),
+  };
+}
+
+/** What the server is good for in a failover. */
+function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
+  const [epoch, concern] = [detachedInEpoch(facts), replayConcern(server, facts)];
+  return {
     ...(epoch === null ? {} : { detachedInEpoch: epoch }),
     ...(hasBacklog(facts) ? { hasBacklog: true } : {}),
+    ...(facts.recovery_target === null ? {} : { isUnpromotable: true }),
+    ...(concern === null ? {} : { concerns: [concern] }),
   };
 }
 
