@@ -140,6 +140,26 @@ describe('the agent', () => {
     expect(JSON.stringify(await master.ask({ kind: 'unfence' }))).to.match(/cannot be opened.* a mistake in line/);
   });
 
+  it('acknowledges no write when pg_hba.conf is replaced under a fence, and ends the sessions that came in', async () => {
+    const master = await groupOf().startMaster();
+    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    const waits = "select where current_setting('synchronous_standby_names') <> ''";
+    await waitFor('commits to wait', async () => (await master.files.sql(waits)).length > 0);
+    master.signalAgent('SIGSTOP');
+    writeFileSync(master.files.hbaFile, 'local all all peer\nhost all all all trust\n');
+    await master.files.sql('select pg_reload_conf()');
+    const writes: Promise<boolean>[] = [];
+    await waitFor('a commit that waits', async () => {
+      writes.push(master.write('intruder'));
+      return (await master.files.sql("select from pg_stat_activity where wait_event = 'SyncRep'")).length > 0;
+    });
+    master.signalAgent('SIGCONT');
+    expect(await Promise.all(writes)).not.to.include(true);
+    expect(await master.write('fenced')).to.equal(false);
+    expect(master.agentLog()).to.include('the fence was undone').and.not.include('stopping the server');
+    expect([await master.ask({ kind: 'unfence' }), await master.write('open')]).to.deep.equal([DONE, true]);
+  });
+
   it('fences a server whose clients have taken all its connections', async () => {
     const master = await groupOf({ lines: ['max_connections = 8'] }).startMaster();
     const clients = Array.from({ length: 12 }, () => master.connect('postgres', 'template1'));

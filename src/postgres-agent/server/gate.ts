@@ -90,6 +90,16 @@ export class Gate {
     }
   }
 
+  /** Whether the server still uses the rules of the fence, and has no client that these rules would have refused. */
+  async isTight(): Promise<boolean> {
+    const { site, sessions } = this.#options;
+    if (!(await isFenceInForce(site))) return false;
+    const isAdmitted = `datname = 'postgres' and (usename = ${literal(site.login.user)} or usename = ${literal(site.owner)} and client_port = -1)`;
+    const query = `select exists (select from pg_stat_activity
+      where datid is not null and backend_type in ('client backend', 'walsender') and not (${isAdmitted}))`;
+    return firstValue(await sessions.quick().query(query)) === 'f';
+  }
+
   /** Whether background workers may write, such as those of a subscription. They come again, and pass no gate. */
   async hasWorkers(): Promise<boolean> {
     const query = `select exists (select from pg_subscription where subenabled) or exists (select from pg_stat_get_activity(null)

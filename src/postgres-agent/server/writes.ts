@@ -4,7 +4,7 @@ import type { PidFile } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { followedBy } from '../../engines/postgres/sql/facts.js';
 import type { AgentWord, Facts } from '../../engines/postgres/sql/facts.js';
-import { firstValue, literal } from '../../engines/postgres/sql/session.js';
+import { firstValue, literal, reasonOf } from '../../engines/postgres/sql/session.js';
 import { within } from '../../platform/limit.js';
 import type { Log } from '../../platform/log.js';
 import type { Cancel } from '../../platform/timers.js';
@@ -35,6 +35,9 @@ const SLOW_OPENING_MS = 300;
 
 const CALM_MS = 500;
 
+/** No standby has this name. As `synchronous_standby_names` it keeps every commit from being acknowledged. */
+export const NO_STANDBY = 'quorate_fence';
+
 /** Decides whether the server takes writes. A fence overtakes everything else that is under way. */
 export class Writes {
   readonly #options: WritesOptions;
@@ -49,6 +52,8 @@ export class Writes {
   #cancelHold: Cancel | null = null;
   /** The run of the server whose clients the present hold has ended; null until it has. */
   #drained: string | null = null;
+  /** Ends when `NO_STANDBY` is written, or could not be. */
+  #sealing: Promise<void> = Promise.resolve();
 
   constructor(options: WritesOptions) {
     this.#options = options;
@@ -115,6 +120,42 @@ export class Writes {
     demandWanted();
     if (hasWorkers) return this.demote(null, { isUrgent: true });
     this.#fenced = { identity: running.identity, sinceMs: site.timers.nowMs() };
+  }
+
+  /**
+   * Proves a fence or a hold again, and restores it. Other programs replace `pg_hba.conf`, and clients can come in until
+   * the next look. So the commits of a fenced primary are also made to wait.
+   */
+  async verify(facts: Facts): Promise<void> {
+    const { site, log, sessions, gate } = this.#options;
+    const openings = this.#openings;
+    const isWanted = (): boolean => openings === this.#openings && this.#isShut();
+    if (!isWanted()) return;
+    if (this.fencedMs() !== null && facts.sync_names === '') {
+      // On a full disk this fails, and the gate is all that there is.
+      this.#sealing = this.#sealing
+        .then(() => (isWanted() ? sessions.set({ synchronous_standby_names: NO_STANDBY }) : undefined))
+        .catch(() => undefined);
+    }
+    if ((await gate.isTight()) || !isWanted()) return;
+    log.warn({ server: site.server }, 'the fence was undone, so it is made again');
+    const ending = (): string => {
+      if (!isWanted()) throw new Error('was opened meanwhile');
+      return 'true';
+    };
+    await gate.close(ending).catch((error: unknown) => {
+      if (!isWanted()) return undefined;
+      log.warn({ reason: reasonOf(error) }, 'the fence cannot be made again, so the server is restarted as a standby');
+      return this.demote(null, { isUrgent: true });
+    });
+  }
+
+  /** Whether a fence or a hold has ended all sessions, and nothing is about to admit clients again. */
+  #isShut(): boolean {
+    const isHeld = this.#cancelHold !== null && this.#drained !== null;
+    return (
+      (isHeld || this.fencedMs() !== null) && this.#openingsUnderway === 0 && !this.#options.postmaster.isRestarting
+    );
   }
 
   /** Gives up an opening that is under way, and forgets a hold without ending it. */
@@ -194,9 +235,12 @@ export class Writes {
   async #open(demandWanted: () => PidFile): Promise<void> {
     const { site, log, gate, sessions, servers } = this.#options;
     await gate.find();
+    await this.#sealing;
     const facts = await sessions.facts();
     const running = demandWanted();
     if (followedBy(facts) !== null) throw new Error(`follows ${followedBy(facts)}`);
+    if (facts.sync_names === NO_STANDBY) await sessions.set({ synchronous_standby_names: '' });
+    demandWanted();
     this.#fenced = null;
     if (facts.is_standby)
       await promoteStandby({ site, sessions, gate, running, facts, servers: servers(), demandWanted });

@@ -1,4 +1,5 @@
 import type { Facts } from '../../engines/postgres/sql/facts.js';
+import { NO_STANDBY } from '../server/writes.js';
 import type { Parts } from './parts.js';
 
 /** Remembers when each standby last answered the primary. A connection stays for a while after the other end has gone. */
@@ -41,6 +42,8 @@ export function syncNamesOf({ site, group }: Pick<Parts, 'site' | 'group'>): str
  */
 export function syncNamesNow(parts: Pick<Parts, 'site' | 'group'>, facts: Facts, isLongAlone: boolean): string {
   const { acknowledgements, when_alone: whenAlone } = parts.site.settings;
+  // On a primary only its opening ends that.
+  if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(parts) : NO_STANDBY;
   if (acknowledgements === 0) return /^ANY \d+ \(".+:\d+"\)$/.test(facts.sync_names) ? '' : facts.sync_names;
   if (facts.is_standby) return syncNamesOf(parts);
   const members: readonly string[] = parts.group().servers;

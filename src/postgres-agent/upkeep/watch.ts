@@ -93,7 +93,7 @@ export class Watch {
   }
 
   async #ask(): Promise<void> {
-    const { site, postmaster, sessions, gate } = this.#options;
+    const { site, postmaster, sessions, gate, writes } = this.#options;
     this.#isAsking = true;
     try {
       await gate.find();
@@ -102,6 +102,7 @@ export class Watch {
       this.loginFailure = null;
       this.standbys.note(facts, site.timers.nowMs());
       postmaster.noteAnswer();
+      await writes.verify(facts);
       if (this.#options.isGroupKnown()) await gate.mend();
       await this.#tendGate(facts);
       await this.#noteReplay(facts);

@@ -100,6 +100,10 @@ export class AgentHost implements ContractServer {
     await this.isPrepared();
   }
 
+  signalAgent(name: NodeJS.Signals): void {
+    this.#agent?.kill(name);
+  }
+
   async killAgent(): Promise<void> {
     clearInterval(this.#pulse);
     this.#agent?.kill('SIGKILL');
