@@ -17,6 +17,8 @@ import { Postmaster } from './server/postmaster.js';
 import type { PostmasterOptions } from './server/postmaster.js';
 import { Sessions } from './server/sessions.js';
 import { Writes } from './server/writes.js';
+import { demandTrusted, trustedPart, unlistedConcern } from './trust.js';
+import type { Listed } from './trust.js';
 import { loginAdvice } from './upkeep/adoption.js';
 import { Chores, PREPARING } from './upkeep/chores.js';
 import type { Parts } from './upkeep/parts.js';
@@ -39,6 +41,9 @@ export class Agent {
   readonly #watch: Watch;
   readonly #chores: Chores;
   readonly #inTurn = oneByOne();
+  readonly #listed: Listed;
+  /** As the monitor has told it, and the part of that which is trusted. */
+  #told: GroupNote;
   #group: GroupNote;
   #heardAtMs: number | null = null;
   /** How many orders have changed whom the server follows. */
@@ -53,10 +58,12 @@ export class Agent {
     const { site, log, config } = options;
     const startedAtMs = site.timers.nowMs();
     this.#group = { servers: config.servers, voters: config.voters, master: null };
+    this.#told = this.#group;
+    this.#listed = config;
     const group = (): GroupNote => this.#group;
     const [postmaster, sessions] = [new Postmaster(options), new Sessions(site)];
     const gate = new Gate({ site, sessions, members: () => [...group().servers, ...group().voters] });
-    const writes = new Writes({ site, log, postmaster, sessions, gate, servers: () => group().servers });
+    const writes = new Writes({ site, log, postmaster, sessions, gate, servers: () => this.#told.servers });
     const parts = {
       site,
       log,
@@ -113,6 +120,7 @@ export class Agent {
     const { site, rejoin, postmaster } = this.#parts;
     if (order.kind === 'status') return this.#hear(order.group);
     if (order.kind === 'ended') return this.#proveEnd();
+    if ('master' in order) demandTrusted(order.master, site.server, this.#listed);
     if (rejoin.lacksData() && order.kind === 'follow') return rejoin.follow(order.master);
     // A server whose files were removed goes on, and its sessions still commit.
     if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(order.kind)) return postmaster.kill();
@@ -159,7 +167,8 @@ export class Agent {
 
   #hear(group: GroupNote | null): AgentStatus {
     this.#heardAtMs = this.#parts.site.timers.nowMs();
-    this.#group = group ?? this.#group;
+    this.#told = group ?? this.#told;
+    this.#group = trustedPart(this.#told, this.#listed);
     void this.#detach();
     return this.#status('runs');
   }
@@ -191,7 +200,8 @@ export class Agent {
   }
 
   #status(process: AgentStatus['process']): AgentStatus {
-    return { kind: 'status', process, problem: this.#problem() };
+    const unlisted = unlistedConcern(this.#told, this.#parts.site.server, this.#listed);
+    return { kind: 'status', process, problem: this.#problem(), concerns: unlisted === null ? [] : [unlisted] };
   }
 
   #problem(): Problem | null {

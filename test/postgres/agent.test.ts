@@ -12,7 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { epoch } from '../../sentinel/index.js';
+import { epoch, monitorId, serverId } from '../../sentinel/index.js';
 import { identifier } from '../../src/engines/postgres/sql/session.js';
 import { APP, GROUP_PASSWORD } from '../../src/local-hosts/postgres/postgres-host.js';
 import { connectLines } from '../../src/postgres-agent/lost-rows/table-rows.js';
@@ -61,6 +61,26 @@ describe('the agent', () => {
     expect([after.position, after.upstream?.isDetached]).to.deep.equal([position, true]);
     expect(await follow()).to.deep.equal(DONE);
     await waitFor('the write', () => witness.has('later'));
+  });
+
+  it('takes no server and no member from its monitor that its configuration does not list', async () => {
+    const group = groupOf();
+    const master = await group.startMaster();
+    const empty = group.hosts[1];
+    await empty.startAgent();
+    const otherPort = serverId(master.id.replace(/:\d+$/, ':6543'));
+    const servers = [...group.hosts.map(({ id }) => id), otherPort];
+    for (const host of [master, empty]) await host.tell({ servers, voters: [monitorId('192.0.2.7:26379')] });
+    for (const order of [{ kind: 'follow', mayDiscard: true }, { kind: 'copy' }] as const) {
+      for (const host of [master, empty]) {
+        expect(JSON.stringify(await host.ask({ ...order, master: otherPort }))).to.match(/does not accept.*As root/);
+        expect(await host.ask({ ...order, master: host.id })).to.include({ reason: 'cannot follow itself' });
+      }
+    }
+    const { concerns } = await master.reports('the members', (report) => report.concerns !== undefined);
+    expect(concerns?.[0]?.text).to.match(/192\.0\.2\.7.*systemctl restart quorate-postgres/);
+    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    expect(readFileSync(master.files.hbaFile, 'utf8')).not.to.include('192.0.2.7');
   });
 
   it('undoes the writes of a former master only when it may, and shows the password nowhere', async () => {

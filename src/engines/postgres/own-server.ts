@@ -1,4 +1,5 @@
-import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import { MOST_CONCERNS } from '../../../sentinel/index.js';
+import type { ActionResult, Concern, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type {
   EngineServer,
   FenceOptions,
@@ -36,6 +37,7 @@ export class OwnServer implements EngineServer {
   readonly #options: OwnServerOptions;
   /** What the agent said last, if that makes the server unfit. */
   #fault: ProbeResult | null = null;
+  #concerns: readonly Concern[] = [];
   /** A new connection for each status would cost more than the question. */
   readonly #statusLink: AgentLink;
   #isAsking = false;
@@ -61,6 +63,7 @@ export class OwnServer implements EngineServer {
     void this.#statusLink.ask({ kind: 'status', group: group() }, STATUS_LIMIT_MS).then((answer) => {
       this.#isAsking = false;
       this.#fault = faultIn(answer);
+      this.#concerns = answer.kind === 'status' ? answer.concerns : [];
       if (this.#isNoteOwed) this.tellAgent();
     });
   }
@@ -136,7 +139,7 @@ export class OwnServer implements EngineServer {
     const untilMs = agent.timers.nowMs() + limitMs;
     const problem = this.#fault?.kind === 'faulty' && this.#fault.fault !== 'no-agent' ? this.#fault : null;
     // Silence would count against a server that is not prepared yet, and could get it killed.
-    const result = await prober.probe(depth, problem === null ? limitMs : limitMs / 2);
+    const result = this.#withConcerns(await prober.probe(depth, problem === null ? limitMs : limitMs / 2));
     this.#hasAnswered ||= result.kind === 'answered';
     if (result.kind === 'answered' && result.isNeverOpened === true && problem?.fault !== 'other-cluster')
       return result;
@@ -145,6 +148,13 @@ export class OwnServer implements EngineServer {
     if (result.kind === 'answered' && this.#isAboutToRestart(result)) return { kind: 'loading' };
     // A server that hangs must count as down, even if it has no agent.
     return result.kind === 'silent' ? result : (this.#fault ?? result);
+  }
+
+  /** Adds what only this host knows. */
+  #withConcerns(result: ProbeResult): ProbeResult {
+    if (result.kind !== 'answered') return result;
+    const concerns = [...(result.concerns ?? []), ...this.#concerns].slice(0, MOST_CONCERNS);
+    return concerns.length === 0 ? result : { ...result, concerns };
   }
 
   async #proveEnd(limitMs: number): Promise<ProbeResult> {

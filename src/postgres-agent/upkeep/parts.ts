@@ -16,7 +16,7 @@ export interface Parts {
   readonly gate: Gate;
   readonly writes: Writes;
   readonly rejoin: Rejoin;
-  /** As the monitor has told it last; before that, as in the configuration. */
+  /** As the monitor has told it last, without members that root has not listed; before that, as in the configuration. */
   readonly group: () => GroupNote;
 }
 

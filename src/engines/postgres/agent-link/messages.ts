@@ -46,6 +46,7 @@ const problem = z.object({ fault: z.enum(['not-ready', 'other-cluster']), detail
 /** Why the agent cannot look after its server, and what the operator must do. */
 export type Problem = z.output<typeof problem>;
 
+const concern = z.object({ word: z.nullable(z.string()), text: z.nullable(z.string()) });
 const count = z.number().check(z.gte(0));
 const name = z.string().check(z.regex(/^\w[\w.-]{0,200}$/));
 const position = z.object({
@@ -69,6 +70,12 @@ export const answerShape = z.discriminatedUnion('kind', [
   /** `process`: `none` only when no process of the server is left. `restarts`: the agent has stopped it for a moment. */
   z.object({ kind: z.literal('status'), process: z.enum(['runs', 'restarts', 'none']), problem: z.nullable(problem) }),
   z.object({ kind: z.literal('tables'), names: z.readonly(z.array(z.string())) }),
+  z.object({
+    kind: z.literal('status'),
+    process: z.enum(['runs', 'restarts', 'none']),
+    problem: z.nullable(problem),
+    concerns: z.readonly(z.array(concern)),
+  }),
   z.object({ kind: z.literal('copied'), found }),
   z.object({ kind: z.literal('nothing'), why: z.string(), position: z.nullable(position) }),
   z.object({ kind: z.literal('bytes'), file: name, base64: z.string() }),
