@@ -19,6 +19,7 @@ import { isGivenUp, isUseless } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
 import { keepersVerdict } from '../detection/trouble.js';
 import { openFailureHere } from '../state/failures.js';
+import { raiseTimeline } from '../detection/timeline.js';
 import { hasFencedMaster } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, emit, send } from '../state/state.js';
@@ -44,7 +45,7 @@ export function leadsEpoch(state: State): Epoch | null {
 }
 
 function heartbeat(state: State): Heartbeat {
-  const { table, promised } = state.record;
+  const { table, promised, highestTimeline } = state.record;
   const seq = nextSeq(state);
   return {
     kind: 'heartbeat',
@@ -67,6 +68,7 @@ function heartbeat(state: State): Heartbeat {
     heldMs: heldMs(state),
     obstacle: obstacleHere(state),
     ...failuresHere(state),
+    ...(highestTimeline === undefined ? {} : { highestTimeline }),
     ...(hasFencedMaster(state) ? { hasFencedMaster: true } : {}),
     muted: promiseLack(state),
     virtualAddressNotes: virtualAddressNotes(state),
@@ -105,6 +107,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   checkMemory(state, from, beat);
   noteProof(state, from, peer);
   noteLeader(state, beat);
+  raiseTimeline(state, beat.highestTimeline ?? 0);
   if (!wasLive) {
     announce(state, { kind: 'monitorHeard', monitor: from });
     peer.linkTurnedAtMs = state.now;

@@ -1,5 +1,6 @@
 import { withAncestors } from './ancestors.js';
 import { maybeAcceptLoss, maybeRaiseFloor } from './floor.js';
+import { noteTimeline } from './timeline.js';
 import { hasLostData } from './lost-data.js';
 import { missingBytes } from './selection.js';
 import { keepersVerdict } from './trouble.js';
@@ -172,6 +173,7 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   }
   health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseFloor(state, health, { before, report });
+  noteTimeline(state, health.server, report);
   maybeAdopt(state, health, report);
 }
 

@@ -97,6 +97,8 @@ export interface Heartbeat {
   readonly openFailure?: string | undefined;
   /** Why the sender has given up the master on its host; absent if it has not. */
   readonly givenUp?: Evidence | undefined;
+  /** As in the sender's record. */
+  readonly highestTimeline?: number | undefined;
   /** The sender's table replaces the master on its host, and that server is fenced. */
   readonly hasFencedMaster?: true | undefined;
   /** Why the sender cannot vote; null when it can. */

@@ -11,6 +11,8 @@ export interface DurableRecord {
   readonly table: Table | null;
   /** The highest position at which this monitor saw the present master; no successor may hold much less. */
   readonly floor: Position | null;
+  /** The highest timeline that any monitor has seen in the group; absent where histories have no numbers. */
+  readonly highestTimeline?: number | undefined;
   /** The longest lease that this voter may have promised and that may still run, in ms; 0 when there was none. */
   readonly longestLeaseMs: number;
   /** How much of the pause in the table is over at least, in ms. Absent: nothing. */

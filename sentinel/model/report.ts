@@ -88,6 +88,8 @@ export interface ServerReport {
   readonly isNeverOpened?: true;
   /** Its commits wait for replicas, and will never go on without them. */
   readonly isSyncAssured?: true;
+  /** The number of its history, where the engine numbers them. A promotion must take a higher one than all before. */
+  readonly timeline?: number;
   /** It acknowledges nothing to the master that the failover of this epoch replaces. So its position counts as a witness's. */
   readonly detachedInEpoch?: number;
   /** It has received much more than it has applied. As a master it would take no write until it has caught up. */

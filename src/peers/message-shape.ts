@@ -167,6 +167,7 @@ export const MESSAGE_SHAPES: { readonly [K in Message['kind']]: z.ZodMiniType<Ex
     virtualAddressNotes: list(addressNote),
     pausedMs: z.optional(count),
     isDrained: z.optional(z.literal(true)),
+    highestTimeline: z.optional(z.uint32()),
     hasFencedMaster: z.optional(z.literal(true)),
   }),
   table: z.object({ kind: z.literal('table'), table }),

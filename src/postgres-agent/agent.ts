@@ -142,7 +142,7 @@ export class Agent {
       case 'dismiss':
         return writes.fencedMs() === null ? gate.dismiss(() => 'true') : undefined;
       case 'unfence':
-        return this.#unfence(call);
+        return this.#unfence(call, order.highestTimeline);
       case 'hold':
         return writes.hold(order.forMs, call.leftMs);
       case 'unlogged': {
@@ -160,8 +160,8 @@ export class Agent {
     }
   }
 
-  async #unfence({ leftMs }: Call): Promise<void> {
-    await this.#parts.writes.unfence(leftMs);
+  async #unfence({ leftMs }: Call, highestTimeline = 0): Promise<void> {
+    await this.#parts.writes.unfence(leftMs, highestTimeline);
     await this.#watch.tell();
   }
 

@@ -52,6 +52,7 @@ const record = z.strictObject({
   votedFor: z.nullable(MONITOR),
   table: z.nullable(table),
   floor: z.nullable(position),
+  highestTimeline: z.optional(COUNT),
   longestLeaseMs: z._default(TIME_MS, 0),
   pausedMs: z.optional(COUNT),
   leasedAmong: z.optional(z.array(MONITOR)),

@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { epoch, monitorId, serverId } from '../../sentinel/index.js';
 import { identifier } from '../../src/engines/postgres/sql/session.js';
+import { historyName } from '../../src/engines/postgres/sql/timeline.js';
 import { APP, GROUP_PASSWORD } from '../../src/local-hosts/postgres/postgres-host.js';
 import { connectLines } from '../../src/postgres-agent/lost-rows/table-rows.js';
 import { prepareCommand } from '../../src/postgres-agent/own-command.js';
@@ -81,6 +82,20 @@ describe('the agent', () => {
     expect(concerns?.[0]?.text).to.match(/192\.0\.2\.7.*systemctl restart quorate-postgres/);
     expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
     expect(readFileSync(master.files.hbaFile, 'utf8')).not.to.include('192.0.2.7');
+  });
+
+  it('takes a timeline above the highest that the monitors have seen, and archives no history a second time', async () => {
+    const lines = ['archive_mode = on', "archive_command = 'test ! -f ../%f && cp %p ../%f'"];
+    const [, standby] = await groupOf({ lines }).startPair();
+    // The history of a master that this standby has never followed.
+    writeFileSync(join(standby.files.home, '00000007.history'), '1\t0/9000000\tno recovery target specified\n');
+    await standby.ask({ kind: 'promote' });
+    expect(await standby.ask({ kind: 'unfence', highestTimeline: 7 })).to.deep.equal(DONE);
+    const { timeline = 0 } = await standby.reports('its opening', ({ isFenced }) => isFenced === false);
+    expect(timeline).to.be.within(8, 10);
+    const histories = [8, 9, 10].filter((each) => each <= timeline).map(historyName);
+    await waitFor('the archive', () => histories.every((name) => existsSync(join(standby.files.home, name))));
+    expect(await standby.files.sql('select failed_count from pg_stat_archiver')).to.deep.equal([{ failed_count: '0' }]);
   });
 
   it('undoes the writes of a former master only when it may, and shows the password nowhere', async () => {

@@ -6,12 +6,14 @@ import type { Engine } from '../../engines/contract/engine.js';
 export function groupTeller(engine: Engine): (state: State) => void {
   let told: Table | null | undefined;
   let wasWitness = false;
+  let toldTimeline: number | undefined;
   return (state) => {
-    const { table } = state.record;
+    const { table, highestTimeline } = state.record;
     const untilMs = holdsLease(state) ? leaseEndMs(state) : 0;
     engine.noteLease?.({ untilMs, hasTable: table !== null, mayHaveOpened: mayHaveOpened(state) });
     const detachment = detachmentHere(state);
-    if (table === told && wasWitness === (detachment !== null)) return;
+    if (table === told && wasWitness === (detachment !== null) && highestTimeline === toldTimeline) return;
+    toldTimeline = highestTimeline;
     told = table;
     wasWitness = detachment !== null;
     const master = table?.phase === 'stable' ? table.master : null;
@@ -20,6 +22,7 @@ export function groupTeller(engine: Engine): (state: State) => void {
       voters: votersOf(state),
       master,
       ...(detachment && { detachment }),
+      ...(highestTimeline === undefined ? {} : { highestTimeline }),
     });
   };
 }

@@ -98,6 +98,8 @@ export interface GroupNote {
   readonly master: ServerId | null;
   /** The server on this host is a witness of a failover. Its reports have `detachedInEpoch` when it has obeyed. */
   readonly detachment?: Detachment | undefined;
+  /** The next promotion must take a higher timeline than this. */
+  readonly highestTimeline?: number | undefined;
 }
 
 /** One server of a group, seen through connections of its own. */

@@ -80,10 +80,7 @@ export class OwnServer implements EngineServer {
 
   async promote({ limitMs, opens }: PromoteOptions): Promise<ActionResult> {
     const promoted = await this.#act({ kind: 'promote' }, limitMs);
-    return this.#withPosition(
-      promoted.isDone && opens ? await this.#act({ kind: 'unfence' }, limitMs) : promoted,
-      limitMs,
-    );
+    return this.#withPosition(promoted.isDone && opens ? await this.#open(limitMs) : promoted, limitMs);
   }
 
   async fence({ limitMs }: FenceOptions): Promise<FenceResult> {
@@ -102,7 +99,11 @@ export class OwnServer implements EngineServer {
   async unfence({ limitMs, isWanted }: UnfenceOptions): Promise<ActionResult> {
     if (isWanted?.() === false)
       return { isDone: false, reason: `${this.server} stays fenced: opening it is no longer wanted` };
-    return this.#act({ kind: 'unfence' }, limitMs);
+    return this.#open(limitMs);
+  }
+
+  #open(limitMs: number): Promise<ActionResult> {
+    return this.#act({ kind: 'unfence', highestTimeline: this.#options.group()?.highestTimeline }, limitMs);
   }
 
   follow(master: ServerId, { limitMs, mayDiscard = false }: FollowOptions): Promise<ActionResult> {

@@ -131,15 +131,17 @@ export function historyFile({ dataDir }: Site, timeline: number): string {
 /**
  * Makes the next promotion take a timeline that no other server can take: each has its own remainder. Two standbys that
  * are promoted from the same master would otherwise get the same number, and PostgreSQL would mix their histories.
+ * It is also above `highestSeen`, because a recovery from the archive follows the highest number.
  * @returns that timeline, and the numbers that are skipped
  */
 export function reserveTimelines(
   site: Site,
   servers: readonly ServerId[],
+  highestSeen = 0,
 ): { readonly next: number; readonly skipped: readonly number[] } {
   const { withWal, withHistory } = timelinesIn(site);
   const place = Math.max(0, servers.toSorted().indexOf(site.server));
-  const highest = Math.max(...withWal, ...withHistory);
+  const highest = Math.max(highestSeen, ...withWal, ...withHistory);
   const skipped: number[] = [];
   let next = Math.max(1, ...withWal) + 1;
   for (; next <= highest || next % servers.length !== place; next += 1) {

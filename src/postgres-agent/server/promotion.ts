@@ -25,6 +25,8 @@ export interface Promotion {
   /** What the server has said a moment ago. */
   readonly facts: Facts;
   readonly servers: readonly ServerId[];
+  /** The highest one that the monitors have seen. */
+  readonly highestTimeline: number;
   /** Throws when the promotion is not wanted any more. */
   readonly demandWanted: () => void;
 }
@@ -40,7 +42,7 @@ const END_READERS = `select (select count(pg_terminate_backend(pid)) from pg_sta
  * back, a start would make an open primary: so the gate is closed on disk before.
  */
 export async function promoteStandby(promotion: Promotion): Promise<void> {
-  const { site, sessions, gate, running, servers, demandWanted } = promotion;
+  const { site, sessions, gate, running, servers, highestTimeline, demandWanted } = promotion;
   await releaseReplay(sessions, promotion.facts);
   // Only the promotion ends a delay. PostgreSQL then replays all that it has received.
   for (let { facts } = promotion; hasBacklog(facts) && !facts.has_apply_delay; facts = await sessions.facts())
@@ -49,7 +51,7 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
   // An earlier attempt may have taken too long. PostgreSQL is then still working on it, and has chosen its timeline.
   if (!wasPromoted(site, running)) {
     removeUnloggedContent(site);
-    const { next, skipped } = reserveTimelines(site, servers);
+    const { next, skipped } = reserveTimelines(site, servers, highestTimeline);
     writeFileSync(markerOf(site), [running.identity, next, ...skipped].join(' '));
   }
   await gate.closeOnDisk();
@@ -59,8 +61,9 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
     await (looks % 10 === 0 ? pushReplay(promotion, 0) : pause(site.timers, Math.min(50, 2 + looks / 10)));
   }
   const skipped = readOrEmpty(markerOf(site)).split(' ').slice(2).map(Number);
-  // Standbys ask for the history of every number, and so does a recovery from the archive.
-  for (const timeline of skipped)
+  // Standbys ask for the history of every number, and so does a recovery from the archive. An earlier master has archived
+  // those up to its own timeline, and a second file of the same name would stop the archiver.
+  for (const timeline of skipped.filter((each) => each > highestTimeline))
     writeFileSync(`${historyFile(site, timeline).replace(/[^/]+$/, 'archive_status/$&')}.ready`, '');
   void Promise.all(skipped.map((timeline) => flush(historyFile(site, timeline)))).catch(() => undefined);
 }

@@ -166,14 +166,14 @@ export class Writes {
     this.#cancelHold = null;
   }
 
-  /** Lets a master take writes. A hold goes on. */
-  async unfence(leftMs: LeftMs): Promise<void> {
+  /** Lets a master take writes. A hold goes on. A promotion takes a timeline above `highestTimeline`. */
+  async unfence(leftMs: LeftMs, highestTimeline: number): Promise<void> {
     if (this.#cancelHold !== null) return;
     this.#openings += 1;
     this.#openingsUnderway += 1;
     this.#openingSinceMs ??= this.#options.site.timers.nowMs();
     try {
-      await this.#open(this.#demanding(leftMs));
+      await this.#open(this.#demanding(leftMs), highestTimeline);
       this.#openingSinceMs = null;
     } finally {
       this.#openingsUnderway -= 1;
@@ -232,7 +232,7 @@ export class Writes {
     });
   }
 
-  async #open(demandWanted: () => PidFile): Promise<void> {
+  async #open(demandWanted: () => PidFile, highestTimeline: number): Promise<void> {
     const { site, log, gate, sessions, servers } = this.#options;
     await gate.find();
     await this.#sealing;
@@ -243,7 +243,7 @@ export class Writes {
     demandWanted();
     this.#fenced = null;
     if (facts.is_standby)
-      await promoteStandby({ site, sessions, gate, running, facts, servers: servers(), demandWanted });
+      await promoteStandby({ site, sessions, gate, running, facts, servers: servers(), highestTimeline, demandWanted });
     await startsAsStandby(site);
     demandWanted();
     if (!gate.isClosed) return;

@@ -26,7 +26,8 @@ const group = z.object({
 
 const orderShape = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('status'), group: z.nullable(group) }),
-  z.object({ kind: z.enum(['ended', 'promote', 'fence', 'dismiss', 'unfence', 'resume', 'stop']) }),
+  z.object({ kind: z.enum(['ended', 'promote', 'fence', 'dismiss', 'resume', 'stop']) }),
+  z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()) }),
   z.object({ kind: z.literal('follow'), master: server, mayDiscard: z.boolean() }),
   z.object({ kind: z.literal('unlogged') }),
   z.object({ kind: z.literal('hold'), forMs: z.number() }),

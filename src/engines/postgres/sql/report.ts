@@ -35,6 +35,7 @@ export function reportOf(reading: Reading): ServerReport {
   return {
     ...healthyReport(facts.started, master),
     position: positionOf(place),
+    timeline: place.line[0].number,
     isFenced: master === null ? isFenced : null,
     refusal: says('disk-full') ? 'cannot-save' : isWaiting ? 'few-replicas' : null,
     shortage,
