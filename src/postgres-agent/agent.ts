@@ -78,6 +78,7 @@ export class Agent {
       ...parts,
       isGroupKnown: () => this.#heardAtMs !== null,
       heardAtMs: () => this.#heardAtMs ?? startedAtMs,
+      isUnfit: () => this.#chores.readiness.isUnfit,
       leastStandbys: config.minHealthyReplicas,
     });
     this.#parts = parts;
@@ -201,7 +202,8 @@ export class Agent {
 
   #status(process: AgentStatus['process']): AgentStatus {
     const unlisted = unlistedConcern(this.#told, this.#parts.site.server, this.#listed);
-    return { kind: 'status', process, problem: this.#problem(), concerns: unlisted === null ? [] : [unlisted] };
+    const concerns = [...this.#chores.concerns(), ...(unlisted === null ? [] : [unlisted])];
+    return { kind: 'status', process, problem: this.#problem(), concerns };
   }
 
   #problem(): Problem | null {

@@ -1,5 +1,6 @@
 import {
   appendFileSync,
+  chmodSync,
   chownSync,
   closeSync,
   copyFileSync,
@@ -96,6 +97,29 @@ describe('the agent', () => {
     const histories = [8, 9, 10].filter((each) => each <= timeline).map(historyName);
     await waitFor('the archive', () => histories.every((name) => existsSync(join(standby.files.home, name))));
     expect(await standby.files.sql('select failed_count from pg_stat_archiver')).to.deep.equal([{ failed_count: '0' }]);
+  });
+
+  it('says beforehand that a standby cannot be promoted, also to other hosts, until that is repaired', async () => {
+    const [master, standby] = await groupOf().startPair();
+    chmodSync(standby.files.hbaFile, 0o400);
+    await standby.restartAgent({});
+    const { concerns } = await standby.reports('the file', (report) => report.concerns !== undefined);
+    expect(concerns?.[0]?.text).to.include(`cannot write ${standby.files.hbaFile}`);
+    const far = master.attach(standby.id);
+    const isUnpromotable = async () => answered(await far.probe(5000)).isUnpromotable === true;
+    await waitFor('the mark', isUnpromotable);
+    chmodSync(standby.files.hbaFile, 0o600);
+    await waitFor('its end', async () => !(await isUnpromotable())).finally(() => void far.close());
+  });
+
+  it('gives a server its former settings back if it does not start with the new ones', async () => {
+    const before = {
+      pg_ctl: 'test "$1" = start && grep -qs "^wal_log_hints = .on" "$5"/postgresql.auto.conf && exit 1',
+    };
+    const master = await groupOf({ lines: ['wal_log_hints = off'], before }).startMaster();
+    expect(await master.write('as before')).to.equal(true);
+    const { concerns } = await master.reports('the setting', (report) => report.concerns !== undefined);
+    expect(concerns?.[0]?.text).to.include('did not start with new values of wal_log_hints');
   });
 
   it('undoes the writes of a former master only when it may, and shows the password nowhere', async () => {

@@ -5,6 +5,7 @@ import type { Caller } from '../contract/engine-kind.js';
 import { agentSocket } from './agent-link/messages.js';
 import type { PostgresGroup } from './settings/keys.js';
 import { OwnServer } from './own-server.js';
+import { ClientCheck } from './sql/client-check.js';
 import { Prober } from './sql/prober.js';
 import { loginOf } from './sql/session.js';
 
@@ -36,7 +37,8 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
       return { ...farServer(server, prober, home !== undefined), onConnectionLost, advise };
     }
     const agent = { socket: agentSocket(home), timers };
-    return (own = new OwnServer({ server, prober, agent, group: () => group, onConnectionLost }));
+    const clientCheck = new ClientCheck({ server, login: loginOf(settings), timers });
+    return (own = new OwnServer({ server, prober, clientCheck, agent, group: () => group, onConnectionLost }));
   };
   return {
     attach,

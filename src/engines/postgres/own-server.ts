@@ -15,11 +15,13 @@ import { faulty } from '../contract/faulty.js';
 import { AgentLink, askAgent, copyThroughAgent } from './agent-link/ask-agent.js';
 import type { AgentPlace, NoAnswer } from './agent-link/ask-agent.js';
 import type { Answer, Order } from './agent-link/messages.js';
+import type { ClientCheck } from './sql/client-check.js';
 import type { Prober } from './sql/prober.js';
 
 export interface OwnServerOptions {
   readonly server: ServerId;
   readonly prober: Prober;
+  readonly clientCheck: ClientCheck;
   readonly agent: AgentPlace;
   readonly group: () => GroupNote | null;
   readonly onConnectionLost: (listener: () => void) => void;
@@ -153,8 +155,11 @@ export class OwnServer implements EngineServer {
 
   /** Adds what only this host knows. */
   #withConcerns(result: ProbeResult): ProbeResult {
+    const { clientCheck } = this.#options;
+    if (result.kind !== 'alive') clientCheck.note(result.kind === 'answered' && result.isFenced === false);
     if (result.kind !== 'answered') return result;
-    const concerns = [...(result.concerns ?? []), ...this.#concerns].slice(0, MOST_CONCERNS);
+    const ofClients = clientCheck.concern === null ? [] : [clientCheck.concern];
+    const concerns = [...ofClients, ...(result.concerns ?? []), ...this.#concerns].slice(0, MOST_CONCERNS);
     return concerns.length === 0 ? result : { ...result, concerns };
   }
 

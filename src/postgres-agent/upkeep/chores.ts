@@ -1,3 +1,4 @@
+import type { Concern } from '../../../sentinel/index.js';
 import type { Problem } from '../../engines/postgres/agent-link/messages.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
 import { missingRole } from '../../engines/postgres/host/role.js';
@@ -5,12 +6,15 @@ import { leftRecoveryTargets, missingSettings } from '../../engines/postgres/hos
 import { STANDBY_SILENCE_MS } from '../../engines/postgres/settings/keys.js';
 import { followedBy, isStreaming } from '../../engines/postgres/sql/facts.js';
 import type { Facts } from '../../engines/postgres/sql/facts.js';
-import { literal, reasonOf } from '../../engines/postgres/sql/session.js';
+import { firstValue, literal, reasonOf } from '../../engines/postgres/sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
+import { setOffline } from '../server/files.js';
 import { noteOwnTimeline } from '../server/own-wal.js';
 import { adopt } from './adoption.js';
 import { hostsOf } from './parts.js';
 import type { Parts } from './parts.js';
+import { readinessOf } from './readiness.js';
+import type { Readiness } from './readiness.js';
 import { mendReplication } from './replication.js';
 import type { Following } from './replication.js';
 import { keepSlots } from './slots.js';
@@ -37,7 +41,13 @@ const FRESH_MS = 60_000;
 export class Chores {
   /** Why the server is not part of the group yet; null when it is. */
   problem: Problem | null = null;
+  readiness: Readiness = { isUnfit: false, concerns: [] };
   readonly #options: ChoresOptions;
+  #verified = { started: '', atMs: 0 };
+  /** The values in force of the settings that wait for a restart. */
+  readonly #former = new Map<string, string>();
+  /** The settings with which the server did not start. */
+  readonly #undone = new Set<string>();
   /** The run of the server, and the members, for which it was last prepared. */
   #prepared = { key: '', atMs: 0 };
   #comparedAtMs = 0;
@@ -49,6 +59,13 @@ export class Chores {
     this.#options = options;
   }
 
+  /** What the operator must repair. */
+  concerns(): readonly Concern[] {
+    if (this.#undone.size === 0) return this.readiness.concerns;
+    const text = `${this.#options.site.server} did not start with new values of ${[...this.#undone].join(', ')}, so it has the former ones again. See the log of the server. To try again, restart quorate-postgres.`;
+    return [{ word: null, text }, ...this.readiness.concerns];
+  }
+
   async run(): Promise<void> {
     const { site, postmaster, sessions, rejoin, watch, changer } = this.#options;
     if (rejoin.lacksData()) return void (this.problem = null);
@@ -56,9 +73,11 @@ export class Chores {
       this.problem = (await adopt(this.#options)) ?? PREPARING;
       return;
     }
+    if (postmaster.failure !== null) await this.#undoSettings();
     if (watch.facts === null || postmaster.isRestarting || postmaster.running() === null) return;
     const change = changer();
     const facts = await sessions.facts();
+    await this.#verify(facts);
     const own = facts.is_standby ? null : facts.wal_end;
     // The first fails on a full disk, the second until the settings are right. The other chores go on then.
     const noteFailure = own === null ? null : await noteOwnTimeline(site, own.timeline).then(() => null, reasonOf);
@@ -70,6 +89,26 @@ export class Chores {
     await this.#keepSync(facts, change);
     await this.#keepFollowing(facts, change);
     if (failure !== null) throw new Error(failure);
+  }
+
+  /** What is wrong is looked at each time, so that a repair shows at once. */
+  async #verify({ started }: Facts): Promise<void> {
+    const { site, sessions } = this.#options;
+    const isFresh = started === this.#verified.started && site.timers.nowMs() - this.#verified.atMs < SELDOM_MS;
+    if (isFresh && this.readiness.concerns.length === 0) return;
+    this.readiness = await readinessOf(site, sessions.slow());
+    this.#verified = { started, atMs: site.timers.nowMs() };
+  }
+
+  /** The server has worked before the agent changed it. */
+  async #undoSettings(): Promise<void> {
+    const { site, log } = this.#options;
+    if (this.#former.size === 0) return;
+    const values = Object.fromEntries(this.#former);
+    await setOffline(site, values);
+    for (const name of this.#former.keys()) this.#undone.add(name);
+    this.#former.clear();
+    log.warn({ values }, 'the server does not start with its new settings, so they are undone');
   }
 
   async #prepare(facts: Facts, change: Following['change']): Promise<void> {
@@ -105,10 +144,12 @@ export class Chores {
   /** @returns the names of those that wait for a restart */
   async #writeSettings(facts: Facts): Promise<string> {
     const { site, log, sessions, group } = this.#options;
-    const changes = [
-      ...(await missingSettings(site, sessions.slow(), hostsOf(group()))),
-      ...(await leftRecoveryTargets(site, sessions.slow())),
-    ];
+    const missing = await missingSettings(site, sessions.slow(), hostsOf(group()));
+    const wanted = missing.filter(({ name }) => !this.#undone.has(name));
+    this.#former.clear();
+    for (const { name } of wanted.filter(({ needsRestart }) => needsRestart))
+      this.#former.set(name, firstValue(await sessions.slow().query(`show ${name}`)) ?? '');
+    const changes = [...wanted, ...(await leftRecoveryTargets(site, sessions.slow()))];
     const fresh = changes.filter(
       ({ name, value, needsRestart }) => !needsRestart || !this.#written.has(`${facts.started} ${name} ${value}`),
     );

@@ -16,6 +16,8 @@ export interface WatchOptions extends Parts {
   readonly heardAtMs: () => number;
   /** Whether the monitor has told the present members. */
   readonly isGroupKnown: () => boolean;
+  /** Whether a promotion would fail. */
+  readonly isUnfit: () => boolean;
   /** `min_healthy_replicas`; null for the default. */
   readonly leastStandbys: number | null;
 }
@@ -73,6 +75,7 @@ export class Watch {
     const words: AgentWord[] = [...writes.words()];
     const epoch = group().detachment?.epoch;
     if (this.#detached?.session === session && this.#detached.epoch === epoch) words.push(`detached-${epoch}`);
+    if (this.#options.isUnfit()) words.push('unfit');
     if (isDiskFull(site)) words.push('disk-full');
     if (this.#replayed === session) words.push('replayed');
     const name = agentName(words);

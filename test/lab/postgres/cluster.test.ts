@@ -78,6 +78,17 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
       .and.include('for: restore_command, work_mem')
       .and.include('postgresql.auto.conf, line');
     expect(preview + warnings).to.not.include('watchword');
+  it('are not ok while a new client cannot log in, or cannot write', async () => {
+    const [other] = lab.others(master);
+    const admin = master.server.connect({});
+    await admin.query('alter role quorate connection limit 0');
+    await lab.shows(other, /^degraded.* no new connections;.*all connections are in use/);
+    await admin.query('alter role quorate connection limit -1');
+    await admin.query('alter system set default_transaction_read_only = on');
+    await admin.query('select pg_reload_conf()');
+    await lab.shows(other, /^degraded.* read-only;.*default_transaction_read_only/);
+    await admin.query('alter system reset default_transaction_read_only');
+    await admin.query('select pg_reload_conf()').finally(() => admin.close());
   });
 
   it('lose nothing in a planned move, and need no rewind', async () => {

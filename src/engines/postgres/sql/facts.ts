@@ -18,6 +18,7 @@ export type AgentWord =
   | 'never-opened'
   | 'disk-full'
   | 'replayed'
+  | 'unfit'
   | `detached-${number}`;
 
 /** The `application_name` of the agent's session. It needs no disk, and it ends with the agent. */

@@ -55,7 +55,7 @@ function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
   return {
     ...(epoch === null ? {} : { detachedInEpoch: epoch }),
     ...(hasBacklog(facts) ? { hasBacklog: true } : {}),
-    ...(facts.recovery_target === null ? {} : { isUnpromotable: true }),
+    ...(facts.recovery_target !== null || agentSays(facts, 'unfit') ? { isUnpromotable: true } : {}),
     ...(concern === null ? {} : { concerns: [concern] }),
   };
 }

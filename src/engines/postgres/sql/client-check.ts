@@ -1,0 +1,97 @@
+import * as z from 'zod/mini';
+import type { Concern, ServerId } from '../../../../sentinel/index.js';
+import { splitAddress } from '../../../endpoint/host-port.js';
+import { within } from '../../../platform/limit.js';
+import type { Timers } from '../../../platform/timers.js';
+import { codeOf, openSession, reasonOf } from './session.js';
+import type { Login } from './session.js';
+
+export interface ClientCheckOptions {
+  readonly server: ServerId;
+  readonly login: Login;
+  readonly timers: Timers;
+}
+
+/** Time between two checks, and the limit of one, in ms. Each costs a login. */
+const PERIOD_MS = 5000;
+const TOO_MANY_CONNECTIONS = '53300';
+/** PostgreSQL gives out no transaction ID when only three million are left. */
+const MOST_XID_AGE = 2 ** 31 - 1 - 3_000_000;
+
+const shape = z.object({ is_read_only: z.boolean(), xid_age: z.number(), awaited_lsn: z.nullable(z.string()) });
+
+/** What a session sees that has just logged in to a primary. */
+export type ClientFacts = z.output<typeof shape>;
+
+/** A setting of the database `postgres` or of the role does not concern other clients. */
+const QUERY = `select pg_catalog.json_build_object(
+  'is_read_only', exists (select from pg_catalog.pg_settings where name = 'default_transaction_read_only'
+                          and setting = 'on' and source in ('configuration file', 'command line', 'global')),
+  'xid_age', (select pg_catalog.max(pg_catalog.age(datfrozenxid)) from pg_catalog.pg_database),
+  'awaited_lsn', (select pg_catalog.pg_current_wal_flush_lsn() from pg_catalog.pg_stat_get_activity(null)
+                  where wait_event ~* '^wal(write|sync|insert|bufmapping)$' limit 1))`;
+
+/**
+ * Logs in to an open primary from time to time, as a client does. Probes cannot tell whether that works: they keep their
+ * connection, and it is one for replication. Nothing is written, so an idle server stays idle.
+ */
+export class ClientCheck {
+  /** What the latest check has found. */
+  concern: Concern | null = null;
+  readonly #options: ClientCheckOptions;
+  #dueAtMs: number | null = null;
+  #before: ClientFacts | null = null;
+  /** Counts the interruptions: a check that began before one does not count. */
+  #round = 0;
+
+  constructor(options: ClientCheckOptions) {
+    this.#options = options;
+  }
+
+  /** Call it with each report. It never waits. The first check comes a period after the opening: clients come first. */
+  note(isOpenPrimary: boolean): void {
+    const nowMs = this.#options.timers.nowMs();
+    if (!isOpenPrimary) {
+      [this.concern, this.#dueAtMs, this.#before] = [null, null, null];
+      this.#round += 1;
+    } else if (nowMs >= (this.#dueAtMs ??= nowMs + PERIOD_MS)) {
+      this.#dueAtMs = nowMs + PERIOD_MS;
+      void this.#check();
+    }
+  }
+
+  async #check(): Promise<void> {
+    const { server, login, timers } = this.#options;
+    const round = this.#round;
+    const session = openSession({ ...splitAddress(server), ...login, name: 'quorate-check', settings: null });
+    const onLimit = (): Promise<ClientFacts> => Promise.reject(new Error(`no answer within ${PERIOD_MS / 1000} s`));
+    const [facts, concern] = await within({ timers, limitMs: PERIOD_MS, work: session.json(QUERY, shape), onLimit })
+      .then((found) => [found, writeConcern(server, found, this.#before)] as const)
+      .catch((error: unknown) => [null, loginConcern(server, error)] as const);
+    session.close();
+    if (round === this.#round) [this.#before, this.concern] = [facts, concern];
+  }
+}
+
+/** Why a client that has logged in could not write; null if nothing speaks against it. */
+export function writeConcern(server: ServerId, facts: ClientFacts, before: ClientFacts | null): Concern | null {
+  if (facts.is_read_only) {
+    const text = `${server} has default_transaction_read_only = on, so clients cannot write. Set it to off, and reload the server.`;
+    return { word: 'read-only', text };
+  }
+  if (facts.xid_age >= MOST_XID_AGE) {
+    const text = `${server} refuses writes to avoid a transaction ID wraparound. End old transactions, and run VACUUM in every database.`;
+    return { word: 'wraparound', text };
+  }
+  if (facts.awaited_lsn === null || facts.awaited_lsn !== before?.awaited_lsn) return null;
+  const text = `${server} has flushed no WAL for ${PERIOD_MS / 1000} s, although sessions wait for that. Check the disk of pg_wal.`;
+  return { word: 'writes stalled', text };
+}
+
+function loginConcern(server: ServerId, error: unknown): Concern {
+  const advice =
+    codeOf(error) === TOO_MANY_CONNECTIONS
+      ? 'all connections are in use. End idle sessions, or raise max_connections.'
+      : `${reasonOf(error).slice(0, 300)}. See the log of the server.`;
+  return { word: 'no new connections', text: `A new client cannot log in to ${server}: ${advice}` };
+}
