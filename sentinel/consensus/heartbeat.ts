@@ -20,7 +20,7 @@ import { onPeerPaused, pausedMs } from '../state/pause.js';
 import { keepersVerdict } from '../detection/trouble.js';
 import { openFailureHere } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
-import { hasFencedMaster } from '../detection/witnesses.js';
+import { masterFence } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, emit, send } from '../state/state.js';
 import type { Peer, State } from '../state/state.js';
@@ -47,6 +47,7 @@ export function leadsEpoch(state: State): Epoch | null {
 function heartbeat(state: State): Heartbeat {
   const { table, promised, highestTimeline } = state.record;
   const seq = nextSeq(state);
+  const fence = masterFence(state);
   return {
     kind: 'heartbeat',
     seq,
@@ -69,7 +70,7 @@ function heartbeat(state: State): Heartbeat {
     obstacle: obstacleHere(state),
     ...failuresHere(state),
     ...(highestTimeline === undefined ? {} : { highestTimeline }),
-    ...(hasFencedMaster(state) ? { hasFencedMaster: true } : {}),
+    ...(fence === null ? {} : { masterFence: fence }),
     muted: promiseLack(state),
     virtualAddressNotes: virtualAddressNotes(state),
     ...(table === null || table.pause === null ? {} : { pausedMs: pausedMs(state) }),

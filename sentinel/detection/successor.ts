@@ -11,7 +11,7 @@ import { isTooLate, positionWaitMs, probePeriodMs, usualMs } from '../members/pa
 import { isRuleOn } from '../model/switchable-rules.js';
 import { exclusion, isRefusing, missingBytes, rank, rulesAmong } from './selection.js';
 import type { Candidate, Exclusion, Rules } from './selection.js';
-import type { State } from '../state/state.js';
+import type { Peer, State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { troubleOf } from './trouble.js';
 import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
@@ -303,6 +303,11 @@ function lacksWitnesses(state: State): boolean {
 /** Whether the server can be kept from acknowledging more writes: by its own keeper, or by that of the master. */
 function canBeFinal(state: State, server: ServerId): boolean {
   const master = state.record.table?.master ?? server;
-  if (server === master || canActOn(state, master)) return true;
-  return canActOn(state, server) && !isFaultyAtHome(state, server);
+  if (server === master || (canActOn(state, server) && !isFaultyAtHome(state, server))) return true;
+  const keeper = keeperOf(state, master);
+  const hearsKeeper = ([voter, peer]: readonly [MonitorId, Peer]): boolean =>
+    isPresent(state, voter) &&
+    peer.heartbeat?.echoes.some(({ monitor, heldMs }) => monitor === keeper && heldMs < livenessMs(state, peer)) ===
+      true;
+  return canActOn(state, master) || [...state.peers].some(hearsKeeper);
 }

@@ -1,5 +1,6 @@
-import { isKeptHere, keeperOf, serversOf } from '../members/members.js';
+import { isKeptHere, serversOf } from '../members/members.js';
 import type { Epoch, ServerId } from '../model/ids.js';
+import type { Heartbeat } from '../model/message.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -32,22 +33,29 @@ export function detachmentHere(state: State): Detachment | null {
   return isKeptHere(state, master) || isKeptHere(state, table.target) ? null : { master, epoch };
 }
 
-/** Whether the table replaces the master on this host, and that server is fenced. */
-export function hasFencedMaster(state: State): boolean {
+/**
+ * How this monitor knows that the master which its table replaces is fenced: it is the keeper, or has heard the keeper say
+ * so under the same plan. Null if it does not know.
+ */
+export function masterFence(state: State): NonNullable<Heartbeat['masterFence']> | null {
   const { table } = state.record;
-  return table?.phase === 'promoting' && state.guard.state === 'fenced' && isKeptHere(state, table.master);
+  if (table?.phase !== 'promoting') return null;
+  if (isKeptHere(state, table.master)) return state.guard.state === 'fenced' ? 'own' : null;
+  return isSaid(state, 'own', table.epoch) ? 'heard' : null;
 }
 
 /**
- * Whether the keeper of the lost master has confirmed its fence under the plan of this epoch. Then no write is
- * acknowledged any more, and a witness counts without being detached.
+ * Whether the keeper of the lost master has confirmed its fence under the plan of this epoch, also through a third
+ * monitor. Then no write is acknowledged any more, and a witness counts without being detached.
  */
 export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
-  const { table } = state.record;
-  if (table?.epoch !== epoch) return false;
-  const keeper = keeperOf(state, table.master);
-  const beat = keeper === null ? null : state.peers.get(keeper)?.heartbeat;
-  return hasFencedMaster(state) || (beat?.hasFencedMaster === true && beat.version?.epoch === epoch);
+  return state.record.table?.epoch === epoch && (masterFence(state) !== null || isSaid(state, 'heard', epoch));
+}
+
+function isSaid({ peers }: State, fence: Heartbeat['masterFence'], epoch: Epoch): boolean {
+  return [...peers.values()].some(
+    ({ heartbeat }) => heartbeat?.version?.epoch === epoch && heartbeat.masterFence === fence,
+  );
 }
 
 /**

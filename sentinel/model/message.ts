@@ -99,8 +99,8 @@ export interface Heartbeat {
   readonly givenUp?: Evidence | undefined;
   /** As in the sender's record. */
   readonly highestTimeline?: number | undefined;
-  /** The sender's table replaces the master on its host, and that server is fenced. */
-  readonly hasFencedMaster?: true | undefined;
+  /** The master that the sender's table replaces is fenced. `own`: the sender is its keeper. `heard`: the keeper says so. */
+  readonly masterFence?: 'own' | 'heard' | undefined;
   /** Why the sender cannot vote; null when it can. */
   readonly muted: MuteCause | null;
   /** What is wrong with the virtual addresses on the sender's host. */

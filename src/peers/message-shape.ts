@@ -168,7 +168,7 @@ export const MESSAGE_SHAPES: { readonly [K in Message['kind']]: z.ZodMiniType<Ex
     pausedMs: z.optional(count),
     isDrained: z.optional(z.literal(true)),
     highestTimeline: z.optional(z.uint32()),
-    hasFencedMaster: z.optional(z.literal(true)),
+    masterFence: z.optional(z.enum(['own', 'heard'])),
   }),
   table: z.object({ kind: z.literal('table'), table }),
   leased: z.object({ kind: z.literal('leased'), seq: count }),

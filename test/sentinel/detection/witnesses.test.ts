@@ -101,8 +101,17 @@ describe('the detachment of witnesses', () => {
     const lab = during(6).meet();
     const isConfirmed = (epoch: number, more: object) =>
       isFenceConfirmed(lab.hear(5, beatOf({ version: { epoch: E(epoch), version: 2 }, ...more })).state, E(2));
-    const fenced = { hasFencedMaster: true };
+    const fenced = { masterFence: 'own' };
     expect([isConfirmed(2, {}), isConfirmed(1, fenced), isConfirmed(2, fenced)]).to.deep.equal([false, false, true]);
+  });
+
+  it('is not needed either when a third monitor has heard that, which is passed on no further', () => {
+    const version = { epoch: E(2), version: 2 };
+    const told = during(7).meet({ version, masterFence: 'own' }).pass(1000);
+    expect(told.sent('heartbeat').at(-1)).to.include({ masterFence: 'heard' });
+    const lab = during(6).meet({}, { version, masterFence: 'heard' }).pass(1000);
+    expect(isFenceConfirmed(lab.state, E(2))).to.equal(true);
+    expect(lab.sent('heartbeat').at(-1)).not.to.have.property('masterFence');
   });
 
   it('ends when the failover is abandoned: the replica is told to follow the same master again', () => {
