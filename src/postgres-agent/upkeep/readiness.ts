@@ -4,6 +4,7 @@ import * as z from 'zod/mini';
 import type { Concern } from '../../../sentinel/index.js';
 import { programOf } from '../../engines/postgres/host/site.js';
 import type { Site } from '../../engines/postgres/host/site.js';
+import { firstValue } from '../../engines/postgres/sql/session.js';
 import type { Session } from '../../engines/postgres/sql/session.js';
 
 /** What a failover would lack on this host. */
@@ -17,23 +18,25 @@ const PROGRAMS = ['postgres', 'pg_ctl', 'pg_controldata', 'pg_waldump', 'pg_rewi
 
 const shape = z.object({
   hba_file: z.string(),
-  hba_mistake: z.nullable(z.number()),
   may_alter: z.boolean(),
   has_hints: z.boolean(),
 });
 
 const QUERY = `select json_build_object('hba_file', current_setting('hba_file'),
-  'hba_mistake', (select min(line_number) from pg_hba_file_rules where type is null),
   'may_alter', coalesce(current_setting('allow_alter_system', true)::bool, true),
   'has_hints', current_setting('wal_log_hints')::bool or current_setting('data_checksums')::bool)`;
+
+const FIRST_MISTAKE = 'select min(line_number) from pg_hba_file_rules where type is null';
 
 /** Verifies what a promotion, a fence and a rewind need, long before they are due. It changes nothing. */
 export async function readinessOf(site: Site, session: Session): Promise<Readiness> {
   const { server, owner, dataDir, workDir, settings } = site;
   const found = await session.json(QUERY, shape);
   const unwritable = [found.hba_file, dataDir, join(dataDir, 'pg_wal'), workDir].filter((path) =>
-    lacks(path, constants.W_OK),
+    lacks(path, constants.R_OK | constants.W_OK),
   );
+  // This fails if the server cannot read the file.
+  const mistake = await session.query(FIRST_MISTAKE).then(firstValue, () => null);
   const missing = PROGRAMS.filter((name) => lacks(programOf(site, name), constants.X_OK));
   const rows: readonly (readonly [isFound: boolean, word: string | null, text: string])[] = [
     [
@@ -47,9 +50,9 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
       'cannot be promoted: it has allow_alter_system = off. Set it to on, and reload the server.',
     ],
     [
-      found.hba_mistake !== null,
+      mistake !== null,
       null,
-      `could be fenced only by force: line ${found.hba_mistake} of ${found.hba_file} has a mistake. Correct it.`,
+      `could be fenced only by force: line ${mistake} of ${found.hba_file} has a mistake. Correct it.`,
     ],
     [
       missing.length > 0,

@@ -24,11 +24,11 @@ const shape = z.object({ is_read_only: z.boolean(), xid_age: z.number(), awaited
 export type ClientFacts = z.output<typeof shape>;
 
 /** A setting of the database `postgres` or of the role does not concern other clients. */
-const QUERY = `select pg_catalog.json_build_object(
-  'is_read_only', exists (select from pg_catalog.pg_settings where name = 'default_transaction_read_only'
+const QUERY = `set search_path = pg_catalog; select json_build_object(
+  'is_read_only', exists (select from pg_settings where name = 'default_transaction_read_only'
                           and setting = 'on' and source in ('configuration file', 'command line', 'global')),
-  'xid_age', (select pg_catalog.max(pg_catalog.age(datfrozenxid)) from pg_catalog.pg_database),
-  'awaited_lsn', (select pg_catalog.pg_current_wal_flush_lsn() from pg_catalog.pg_stat_get_activity(null)
+  'xid_age', (select max(age(datfrozenxid)) from pg_database),
+  'awaited_lsn', (select pg_current_wal_flush_lsn() from pg_stat_get_activity(null)
                   where wait_event ~* '^wal(write|sync|insert|bufmapping)$' limit 1))`;
 
 /**

@@ -5,7 +5,7 @@ import type { Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';
 import { tlsFault } from '../../contract/tls-fault.js';
 import { replayConcern } from './concerns.js';
-import { agentSays, hasReadOwnWal, isStreaming, placeSince, readerOf } from './facts.js';
+import { agentSays, followedBy, hasReadOwnWal, isStreaming, placeSince, readerOf } from './facts.js';
 import type { Reader } from './facts.js';
 import { knock, noDataReport } from './knock.js';
 import type { Knock } from './knock.js';
@@ -121,7 +121,8 @@ export class Prober {
     if (facts.version < OLDEST_VERSION) return faulty('too-old', 'it is older than PostgreSQL 13');
     if (agentSays(facts, 'opening')) return { kind: 'loading' };
     if (link.place === null && !hasReadOwnWal(facts)) {
-      const concern = replayConcern(server, facts);
+      // A master that cannot get on must count as down in the end.
+      const concern = followedBy(facts) === null ? null : replayConcern(server, facts);
       return concern === null ? { kind: 'loading' } : faulty('not-ready', concern.text);
     }
     const place = placeSince(link.place, facts) ?? (await link.reader.place());
