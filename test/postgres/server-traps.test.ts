@@ -123,7 +123,7 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
   });
 
   it('a standby is promoted with all that it has received, or not at all', async () => {
-    const group = groupOf();
+    const group = groupOf({ postgres: { allow_restart: false } });
     const [master, paused] = await group.startPair();
     const targeted = await group.beginClone(group.hosts[2], master);
     await targeted.answers();
