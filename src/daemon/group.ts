@@ -5,9 +5,8 @@ import {
   endWrite,
   forecast,
   inspect,
-  isLeftBehind,
   isFenceConfirmed,
-  leastReplicas,
+  isLeftBehind,
   newPipeline,
   previewOf,
   pushEffects,
@@ -272,7 +271,6 @@ class RunningGroup implements Group {
   #carryOut(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
     const { config, fencer, lostAndFound, timers } = this.#options;
     fencer?.require(requiredReplicas(this.#state));
-    fencer?.require(leastReplicas(this.#state));
     const epoch = this.#state.record.promised;
     const acting = actOnServer(effect, {
       server: this.#reach(effect.server),

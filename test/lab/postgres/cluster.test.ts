@@ -78,6 +78,8 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
       .and.include('for: restore_command, work_mem')
       .and.include('postgresql.auto.conf, line');
     expect(preview + warnings).to.not.include('watchword');
+  });
+
   it('are not ok while a new client cannot log in, or cannot write', async () => {
     const [other] = lab.others(master);
     const admin = master.server.connect({});

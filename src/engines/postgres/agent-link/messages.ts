@@ -69,14 +69,13 @@ export const answerShape = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('done') }),
   z.object({ kind: z.literal('failed'), reason: z.string() }),
   /** `process`: `none` only when no process of the server is left. `restarts`: the agent has stopped it for a moment. */
-  z.object({ kind: z.literal('status'), process: z.enum(['runs', 'restarts', 'none']), problem: z.nullable(problem) }),
-  z.object({ kind: z.literal('tables'), names: z.readonly(z.array(z.string())) }),
   z.object({
     kind: z.literal('status'),
     process: z.enum(['runs', 'restarts', 'none']),
     problem: z.nullable(problem),
     concerns: z.readonly(z.array(concern)),
   }),
+  z.object({ kind: z.literal('tables'), names: z.readonly(z.array(z.string())) }),
   z.object({ kind: z.literal('copied'), found }),
   z.object({ kind: z.literal('nothing'), why: z.string(), position: z.nullable(position) }),
   z.object({ kind: z.literal('bytes'), file: name, base64: z.string() }),

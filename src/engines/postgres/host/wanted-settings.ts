@@ -4,7 +4,6 @@ import { NO_RECOVERY_TARGET } from '../sql/recovery-targets.js';
 import type { Session } from '../sql/session.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR } from './site.js';
 import { isBeingRestored } from './data-directory.js';
-import { SLOT_PREFIX } from './site.js';
 import type { Site } from './site.js';
 
 /** A setting that must change. */
