@@ -47,7 +47,7 @@ export const CHANGE_COMMANDS = [
     argument: '[address]',
     summary: 'move the master, to the best replica or to this one',
     example: 'ts failover 10.0.0.6 --at 03:00',
-    options: ['group', 'dry-run', 'at', 'accept-loss', 'force', 'yes', 'json'],
+    options: ['group', 'dry-run', 'here', 'at', 'accept-loss', 'force', 'yes', 'json'],
     isChange: true,
   },
   {

@@ -16,6 +16,7 @@ export const OPTIONS = {
   at: { flags: '--at <time>', summary: 'wait until then, such as 03:00' },
   force: { flags: '--force', summary: 'override the refusal' },
   yes: { flags: '--yes', summary: 'confirm the change' },
+  here: { flags: '--here', summary: 'move every master that is on this host' },
   offline: { flags: '--offline', summary: 'check only the file, not this host' },
   host: { flags: '--host <address>', summary: 'the file of this host' },
   write: { flags: '--write', summary: "show what changes in this host's file, and write it" },

@@ -37,6 +37,29 @@ describe('ts failover', () => {
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 
+  it('--here moves only the masters of the first monitor, and reports each move that is refused', async () => {
+    const leading = (leads: boolean) => () => ({
+      monitor: '10.0.0.5:26379',
+      is_drained: false,
+      drain: null,
+      is_safe: !leads,
+      groups: [{ group: 'telemetry', engine: 'redis', leads, obstacle: null }],
+    });
+    bed.supervisor.host.check = leading(false);
+    expect((await ts(['failover', '--here', ...asked])).stdout).to.equal('No master is beside 10.0.0.5:26379.\n');
+    bed.supervisor.host.check = leading(true);
+    expect((await ts(['failover', '--here', '--monitor', '127.0.0.1:1', ...asked])).exitCode).to.equal(3);
+    expect(bed.supervisor.requests).to.deep.equal([]);
+    expect((await ts(['failover', '--here', ...asked])).exitCode).to.equal(0);
+    expect(bed.supervisor.requests.map(({ change }) => change.kind)).to.deep.equal(['failover']);
+    bed.supervisor.request = async () => ({ isDone: false, code: 'E_NO_REPLICA', text: 'no replica' });
+    const refused = await ts(['failover', '--here', ...asked]);
+    expect([refused.exitCode, refused.stderr]).to.deep.equal([
+      1,
+      'telemetry: the master stays: no replica [E_NO_REPLICA]\n',
+    ]);
+  });
+
   for (const command of ['failover', 'failover 10.0.0.6', 'add server 10.0.0.6 10.0.0.5 10.0.0.7']) {
     it(`changes nothing with --dry-run, and says what would happen: ${command}`, async () => {
       const lastWords: string[] = [];

@@ -82,6 +82,7 @@ export interface FailoverOptions extends ConfirmedOptions {
   readonly force?: boolean;
   readonly acceptLoss?: string;
   readonly at?: string;
+  readonly here?: boolean;
 }
 
 export interface DrainOptions extends ShowOptions {

@@ -9,14 +9,20 @@ import { askFailover, askFailoverPreview, askGroups, askOnlyGroup } from '../../
 import { askMonitors } from '../../client/session.js';
 import { addServer } from './add-server.js';
 import { forcePromotion } from './force-promotion.js';
+import { stepDown } from './step-down.js';
 import { readTime, waitUntil } from './wait-until.js';
 
 /** `ts failover [ADDRESS]`: moves the master to this server, or to the best replica; now, or at a time. */
 export async function failover(io: Io, address: string | undefined, options: FailoverOptions): Promise<number> {
+  if (options.here === true && (address !== undefined || options.acceptLoss !== undefined || options.force === true)) {
+    throw new AppError('E_USAGE', '--here cannot be used with an address, --accept-loss or --force', {
+      hint: 'It moves each master of this host to the best replica, and loses nothing.',
+    });
+  }
   if (options.force === true) return forcePromotion(io, address, options);
   const { at, ...now } = options;
   const move = (how: FailoverOptions): Promise<number> =>
-    address === undefined ? moveToBest(io, how) : moveTo(io, address, how);
+    address !== undefined ? moveTo(io, address, how) : how.here === true ? stepDown(io, how) : moveToBest(io, how);
   if (at === undefined) return move(now);
   const atUnixMs = readTime(at, Date.now());
   // Report mistakes before the wait, while the operator still reads the terminal.

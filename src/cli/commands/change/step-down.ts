@@ -1,0 +1,37 @@
+import { AppError, EXIT } from '../../../platform/errors.js';
+import { printable } from '../../../values/printable.js';
+import type { FailoverOptions } from '../../client/options.js';
+import { askFailover, askFailoverPreview, askGroups } from '../../client/questions.js';
+import { askMonitors, listMonitors } from '../../client/session.js';
+import { checkHost } from '../drain/drain.js';
+import type { Io } from '../../terminal/io.js';
+
+/**
+ * `ts failover --here`: moves every master that is on this host, as before a shutdown. Unlike `ts drain` it
+ * leaves no mark, and does not ask whether the groups can do without the host. One refusal does not stop the other moves.
+ * @returns exit code 1 if a move was refused
+ */
+export async function stepDown(io: Io, options: FailoverOptions): Promise<number> {
+  const ask = options.dryRun === true ? askFailoverPreview : askFailover;
+  // Only the first monitor is this host's own. Another one would move the masters of its host.
+  const monitor = (await listMonitors(io, options)).slice(0, 1);
+  return askMonitors(io, { ...options, monitor }, async (client) => {
+    const host = await checkHost(client);
+    const leading = host.groups.filter(({ leads }) => leads).map(({ group }) => group);
+    const groups = (await askGroups(client, options.group)).filter(({ group }) => leading.includes(group));
+    if (groups.length === 0) io.stdout.write(`No master is beside ${host.monitor}.\n`);
+    const moves = groups.map(async ({ group, notes }) => {
+      try {
+        const isPaused = notes.some(({ kind }) => kind === 'paused');
+        const text = isPaused ? 'Failovers are paused, so the master stays.' : await ask(client, group, 0);
+        io.stdout.write(`${printable(`${group}: ${text}`)}\n`);
+        return true;
+      } catch (error) {
+        if (!(error instanceof AppError)) throw error;
+        io.stderr.write(`${printable(`${group}: the master stays: ${error.message}`)} [${error.code}]\n`);
+        return false;
+      }
+    });
+    return (await Promise.all(moves)).every(Boolean) ? EXIT.ok : EXIT.failed;
+  });
+}
