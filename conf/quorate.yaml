@@ -107,6 +107,9 @@ groups:
     # How long the monitors promise not to replace the master. Without these promises it refuses writes.
     #lease: 5s                         # default: down_after, at least 500ms
 
+    # The kernel stops the traffic of a master whose monitor is dead or hangs for a whole lease. A failover follows.
+    watchdog: true
+
     # If the master has fewer healthy replicas than this, it refuses writes. 0 switches this off.
     #min_healthy_replicas: 1           # default: half of the servers, rounded down; 0 with two
 

@@ -58,6 +58,8 @@ export { MOST_MEMBERS } from './model/table.js';
 export type { Pause, PauseNotice, Phase, Table } from './model/table.js';
 export { holdsLease, leaseEndMs } from './lease/lease.js';
 export { mayHaveOpened } from './lease/token.js';
+export { lastWatchdogOrder, watchdogOrder } from './fencing/guard.js';
+export type { WatchdogOrder } from './fencing/guard.js';
 export { actionLimitMs } from './members/pace.js';
 export { endWrite, newPipeline, pushEffects } from './pipeline.js';
 export type { OutgoingEffect, Performer, Pipeline } from './pipeline.js';

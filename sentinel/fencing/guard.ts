@@ -13,6 +13,7 @@ import { mostLateMs } from '../members/pace.js';
 import { isComparisonDue } from '../detection/lost-data.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
+import { currentPause } from '../state/pause.js';
 import { announce, emit } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
@@ -78,6 +79,33 @@ export function tendGuard(state: State): void {
 export function awaitsToken(state: State): boolean {
   const server = keptMaster(state);
   return server !== null && lacksToken(state, server) && !isGone(state, server) && isWantedOpen(state, server);
+}
+
+/** What the watchdog of the own server must do. It stops the traffic of that server even if this monitor is dead. */
+export type WatchdogOrder =
+  /** Let the traffic pass until then, on the clock of the steps, and stop it afterwards. */
+  | { readonly kind: 'renew'; readonly server: ServerId; readonly untilMs: number }
+  /** `expire`: the server may take writes, and has no lease. `disarm`: it takes none, so clients may read from it. */
+  | { readonly kind: 'expire' | 'disarm'; readonly server: ServerId };
+
+/** Null where this host has no server, or leases are off. The traffic stops before the promises of the voters end. */
+export function watchdogOrder(state: State): WatchdogOrder | null {
+  const server = keptServer(state);
+  if (server === null) return null;
+  if (state.guard.state === 'fenced') return { kind: 'disarm', server };
+  if (holdsLease(state)) return { kind: 'renew', server, untilMs: state.lease.heldUntilMs };
+  const { report } = healthOf(state, server);
+  const isHarmless = report !== null && (report.role === 'replica' || awaitsFirstTable(state, server));
+  return { kind: isHarmless ? 'disarm' : 'expire', server };
+}
+
+/**
+ * The same for a monitor that is being stopped. While failovers are paused, an operator who stops the monitor wants the
+ * master to go on without it.
+ */
+export function lastWatchdogOrder(state: State): WatchdogOrder | null {
+  const order = watchdogOrder(state);
+  return order?.kind === 'renew' && currentPause(state) !== null ? { kind: 'disarm', server: order.server } : order;
 }
 
 interface Guarded {
@@ -222,8 +250,13 @@ function isLeftAlone(state: State, server: ServerId): boolean {
   const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
   if (isRegaining(state) && (keptMaster(state) === server || state.record.table === null)) return true;
-  const isUnreplaced = health.report?.isNeverOpened === true || mayBeSoleMaster(state, server);
-  return state.record.table === null && !isFounded(state) && isUnreplaced;
+  return awaitsFirstTable(state, server);
+}
+
+/** Whether the group has no table yet, and no other server can have replaced this one. */
+function awaitsFirstTable(state: State, server: ServerId): boolean {
+  if (state.record.table !== null || isFounded(state)) return false;
+  return healthOf(state, server).report?.isNeverOpened === true || mayBeSoleMaster(state, server);
 }
 
 /** Whether peers have a table. This monitor has then lost its own, and its server may have been replaced. */

@@ -74,6 +74,8 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
   readonly quorum: number | null;
   readonly downAfterMs: number;
   readonly lease: CoreConfig['lease'];
+  /** The kernel stops the traffic of a master whose monitor no longer renews its lease. Absent: it does not. */
+  readonly hasWatchdog?: true;
   /** The watched group through which the servers are reached. */
   readonly dependsOn?: string;
   readonly labels?: Labels;

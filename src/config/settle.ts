@@ -100,6 +100,8 @@ function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; t
     ...(led?.ownProbes === undefined ? {} : { ownProbes: led.ownProbes }),
     ...ownRulesOf(group, engineKeys),
     lease: isWatched ? null : settleLease(group, kind.unguardedMs(engineKeys)),
+    // A program without data stops by itself when its lease ends.
+    ...(!isWatched && led?.hasData === true && group.watchdog ? { hasWatchdog: true } : {}),
     hasVirtualAddress: group.virtual_addresses.length > 0,
     virtualAddresses: group.virtual_addresses.map(({ address, interface: interfaceName }) => ({
       ...address,

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { splitAddress } from '../endpoint/host-port.js';
+import { isLoopback, splitAddress } from '../endpoint/host-port.js';
 import { createHooksMover } from '../virtual-address/hooks-mover.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../virtual-address/mover.js';
 import { createQuorateMover } from '../virtual-address/own/quorate-mover.js';
@@ -13,6 +13,8 @@ import { createLimitsFile } from '../fence/limits-file.js';
 import { createPortBlock } from '../fence/port-block.js';
 import type { PortBlock } from '../fence/port-block.js';
 import type { RungReport } from '../fence/rung.js';
+import { prepareWatchdogs, Watchdog } from '../fence/watchdog.js';
+import type { WatchdogOptions } from '../fence/watchdog.js';
 import type { Log } from '../platform/log.js';
 import { createLostStore } from '../lost-and-found/lost-store.js';
 import type { LostStore } from '../lost-and-found/lost-store.js';
@@ -30,6 +32,7 @@ export interface GroupParts {
   readonly engine: Engine;
   /** Null where leases are off. */
   readonly fencer: Fencer | null;
+  readonly watchdog: Watchdog | undefined;
   /** Null where lost histories are not kept. */
   readonly lostAndFound: LostAndFound | null;
   /** Null where the group has no virtual addresses. */
@@ -64,6 +67,7 @@ export async function buildGroupParts(
   const programs = createAskedPrograms(options);
   const portBlock = createPortBlock(() => programs('quorate-block'));
   const guarded = config.groups.filter(({ lease }) => lease !== null);
+  const preparing = watchdogOptionsOf(options, guarded);
   if (guarded.length > 0) {
     const left = await portBlock.retain(
       guarded.flatMap(({ servers }) => servers),
@@ -72,6 +76,7 @@ export async function buildGroupParts(
     log.debug({ ...left }, 'port block');
   }
   const store = await openLostStore(options);
+  const forWatchdogs = await preparing;
   const parts = new Map<string, GroupParts | WatchedParts>();
   const caller = { clientName: `quorate-${config.name}`, timers, address: config.address };
   const identities = new Map<ServerId, Identity>();
@@ -86,11 +91,26 @@ export async function buildGroupParts(
     const home = { address: config.address, directory: dirname(config.stateFile), group: group.name };
     const engine = kind.open(group, { ...caller, home: { ...home, relay: options.relayOf(group.name), identities } });
     await engine.start?.();
-    const fencer = await fencerOf(options, group, { engine, portBlock, programs });
+    const watchdog = group.hasWatchdog === true && forWatchdogs !== null ? new Watchdog(forWatchdogs) : undefined;
+    const fencer = await fencerOf(options, group, { engine, portBlock, programs, watchdog });
     const lostAndFound = kind.hasData ? lostAndFoundOf(options, group, store) : null;
-    parts.set(group.name, { engine, fencer, mover, lostAndFound });
+    parts.set(group.name, { engine, fencer, watchdog, mover, lostAndFound });
   }
   return parts;
+}
+
+/** Null where this host can have no watchdog. A cluster on loopback addresses needs none: no host of it can be cut off. */
+async function watchdogOptionsOf(
+  options: GroupPartsOptions,
+  guarded: readonly GroupConfig[],
+): Promise<WatchdogOptions | null> {
+  const { config, log, timers } = options;
+  if (guarded.length === 0 || isLoopback(config.address)) return null;
+  const found = { program: createAskedPrograms(options)('quorate-block'), timers, log };
+  const own = guarded
+    .flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []))
+    .filter((server) => splitAddress(server).host === config.address);
+  return (await prepareWatchdogs(found, own)) ? found : null;
 }
 
 function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {
@@ -149,6 +169,7 @@ interface FenceMeans {
   readonly engine: Engine;
   readonly portBlock: PortBlock;
   readonly programs: AskedPrograms;
+  readonly watchdog: Watchdog | undefined;
 }
 
 async function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: FenceMeans): Promise<Fencer | null> {
@@ -159,6 +180,7 @@ async function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: F
     limitsFile,
     engine: means.engine,
     portBlock: means.portBlock,
+    watchdog: means.watchdog,
     openProcesses: () => means.programs('quorate-process'),
     timers,
     log,

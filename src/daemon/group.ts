@@ -7,6 +7,7 @@ import {
   inspect,
   isFenceConfirmed,
   isLeftBehind,
+  lastWatchdogOrder,
   newPipeline,
   previewOf,
   pushEffects,
@@ -14,6 +15,7 @@ import {
   step,
   takeEffects,
   tick,
+  watchdogOrder,
 } from '../../sentinel/index.js';
 import type {
   Action,
@@ -37,6 +39,7 @@ import type {
 import type { VirtualAddressMover, VirtualAddressReport } from '../virtual-address/mover.js';
 import type { Caution, Engine, EngineServer, MasterChange, Steering } from '../engines/contract/engine.js';
 import type { Fencer } from '../fence/fencer.js';
+import type { Watchdog } from '../fence/watchdog.js';
 import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 import { actOnServer } from './actions/server-action.js';
@@ -52,6 +55,8 @@ export interface GroupOptions {
   readonly engine: Engine;
   /** Null where leases are off. */
   readonly fencer: Fencer | null;
+  /** Absent where the kernel does not stop a master whose monitor is dead. */
+  readonly watchdog?: Watchdog | undefined;
   /** Null where an old master may follow at once. */
   readonly lostAndFound: LostAndFound | null;
   /** Null where the group has no virtual addresses. */
@@ -157,10 +162,12 @@ class RunningGroup implements Group {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelTick();
+    this.#options.watchdog?.follow(lastWatchdogOrder(this.#state));
     this.#options.lostAndFound?.close();
     await this.#options.mover?.close();
     while (this.#pipeline.writing !== null) await this.#writing;
     await this.#options.fencer?.close();
+    await this.#options.watchdog?.settled();
     await Promise.all([...this.#servers.values()].map((server) => server.close()));
     await this.#options.engine.close?.();
   }
@@ -176,6 +183,7 @@ class RunningGroup implements Group {
     }
     this.#isStepping = false;
     this.#noteGroup(this.#state);
+    this.#options.watchdog?.follow(watchdogOrder(this.#state));
     pushEffects(this.#pipeline, takeEffects(this.#state), this.#performer);
     this.#planTick();
   }

@@ -9,11 +9,14 @@ import type { MasterLimits, MasterLimitsOptions } from './master-limits.js';
 import type { PortBlock } from './port-block.js';
 import type { RungReport } from './rung.js';
 import { createServerProcess } from './server-process.js';
+import type { Watchdog } from './watchdog.js';
 import { createActionQueue } from './action-queue.js';
 import type { ActionQueue } from './action-queue.js';
 
 export interface FencerOptions extends MasterLimitsOptions {
   readonly portBlock: PortBlock;
+  /** Absent where the group has none. */
+  readonly watchdog?: Watchdog | undefined;
   readonly onRung: (report: RungReport) => void;
   /** Opens the program `quorate-process`. */
   readonly openProcesses: () => AskedProgram;
@@ -61,7 +64,9 @@ export function createFencer(given: FencerOptions): Fencer {
   return {
     watch: (engineServer) => void fences.set(engineServer.server, fenceFor(options, engineServer)),
     require: (leastReplicas) => limits.require(leastReplicas),
-    fence: (server, request) => {
+    fence: async (server, request) => {
+      // Behind a closed port the server would seem to hang, and be killed.
+      if (options.watchdog?.hasExpired() === true) await options.watchdog.settled();
       const found = fences.get(server);
       return found === undefined ? unknown(server) : askToFence(options, found, request);
     },
@@ -77,7 +82,9 @@ export function createFencer(given: FencerOptions): Fencer {
       if (found !== undefined) void maybeRenewBlock(options, found);
       if (result.kind !== 'answered') return result;
       if (found !== undefined) maybeReadmit(options, found, result);
-      return isBlocked ? blockedReport(server, result) : result;
+      const concern = options.watchdog?.concern(server) ?? null;
+      const report = concern === null ? result : { ...result, concerns: [concern, ...(result.concerns ?? [])] };
+      return isBlocked ? blockedReport(server, report) : report;
     },
     isBlocked: (server) => options.portBlock.isBlocked(server),
     close: async () => {
@@ -203,6 +210,8 @@ async function open({ options, engineServer, limitMs, token, isWanted }: Opening
     limits = options.limits.of(server);
     return limits;
   };
+  // The watchdog is armed first: this monitor may die at any moment after it has opened the server.
+  await options.watchdog?.settled();
   const result = await engineServer.unfence({ limitMs, limits, limitsOver, token, isWanted });
   if (result.isDone) options.limits.noteGiven(server, limits);
   if (!result.isDone || !isWanted()) return result;

@@ -69,6 +69,7 @@ describe('loadConfig', () => {
           rebootAfterMs: 50_000,
           maxLagBytes: 1_000_000,
           handoverLimitMs: 2000,
+          hasWatchdog: true,
           hasVirtualAddress: false,
           virtualAddresses: [],
           addressMode: 'quorate',

@@ -9,6 +9,8 @@ import { InstallSite } from './site.js';
 const HOOK_LIMIT_MS = 900_000;
 /** Writes are watched for at least this time after a fault. */
 const WATCH_MS = 2000;
+/** The default. */
+const LEASE_MS = 5000;
 const PASSWORD = '--no-auth-warning -a $(cat /etc/quorate/redis-password)';
 
 describe('three stock Debian hosts, installed as the guides say', function () {
@@ -25,12 +27,12 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   afterEach(() => site.settle());
 
   /** Runs a command on the host of the master. @returns the longest time without an acknowledged write, in ms */
-  async function gapAfter(what: string): Promise<number> {
+  async function gapAfter(what: string, watchMs = WATCH_MS): Promise<number> {
     const writes = await site.write();
     const master = await site.master();
     const beganMs = sharedNowMs();
     await master.run(what);
-    const isLater = ({ outcome, sentMs }: Write) => outcome === 'acknowledged' && sentMs > beganMs + WATCH_MS;
+    const isLater = ({ outcome, sentMs }: Write) => outcome === 'acknowledged' && sentMs > beganMs + watchMs;
     await waitFor('writes to go on', () => writes().some(isLater), 30_000);
     return longestGap(writes());
   }
@@ -85,6 +87,42 @@ describe('three stock Debian hosts, installed as the guides say', function () {
       expect(await gapAfter('kill -KILL $(pidof redis-server)')).to.be.below(1000);
     });
   }
+
+  it('keep the master and all its writes going when its monitor is killed or restarted', async () => {
+    const master = await site.master();
+    for (const command of ['systemctl kill --signal=KILL quorated', 'systemctl restart quorated']) {
+      expect(await gapAfter(command, LEASE_MS + 500), command).to.be.below(1000);
+      await site.settle();
+    }
+    expect(await site.master()).to.equal(master);
+  });
+
+  it('move the master first when its monitor is stopped, and when its host is shut down', async () => {
+    const first = await site.master();
+    await first.run('systemctl stop quorated && systemctl start quorated');
+    await site.settle();
+    const second = await site.master();
+    expect(second).not.to.equal(first);
+    await second.reboot();
+    await site.settle();
+    expect(await site.master()).not.to.equal(second);
+    expect(await second.run('journalctl -u quorate-shutdown -o cat')).to.match(
+      /^telemetry: (?!Failovers|the master stays)/m,
+    );
+  });
+
+  it('keep the master writable without any monitor, if failovers were paused before', async () => {
+    const master = await site.master();
+    await master.run("ts pause --for 10m --reason 'no monitors'");
+    for (const host of site.hosts) await host.run('systemctl stop quorated');
+    expect(await master.run('nft list set inet quorate_watchdog armed')).not.to.include('6379');
+    const other = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    expect(await other.run(`redis-cli -h ${master.address} ${PASSWORD} SET without monitors`)).to.equal('OK\n');
+    await Promise.all(site.hosts.map((host) => host.run('systemctl start quorated')));
+    await waitFor('the end of the pause', async () => (await master.attempt('ts resume')).code === 0, 30_000);
+    await site.settle();
+    expect(await (await site.master()).run('nft list set inet quorate_watchdog armed')).to.include('6379');
+  });
 
   it('end a master that hangs', async () => {
     const master = await site.master();

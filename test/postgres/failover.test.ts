@@ -43,11 +43,17 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
     expect((await lab.master()).name).to.equal(next.name);
   });
 
-  it('is fenced by its agent before it is replaced, when its monitor is dead and its host is cut off', async () => {
+  it('is replaced when its monitor stays dead, and by then its agent has closed the unix socket, too', async () => {
+    const sinceMs = lab.noteLapse(master);
     master.monitor.kill('SIGKILL');
-    await lab.shows(lab.others(master)[0], /unguarded/);
-    const killedMs = sharedNowMs();
-    await lab.writers.acknowledged('beside', ({ endedMs }) => endedMs > killedMs + 7000);
+    await lab.writers.acknowledged('following', ({ server, endedMs }) => server !== master.name && endedMs > sinceMs);
+    const write = master.server.sql("insert into public.writes values ('socket', 1)", APP);
+    expect(await write.then(() => 'acknowledged', String)).not.to.equal('acknowledged');
+    await expectSound(lab);
+  });
+
+  it('is stopped by the watchdog before it is replaced, when its monitor dies and its host is cut off', async () => {
+    master.monitor.kill('SIGKILL');
     await replaced(lab, master, lab.cutOff(master));
     await expectSound(lab);
   });

@@ -149,6 +149,11 @@ const group = z.strictObject({
     'as `down_after`, at least 500ms',
     'How long the monitors promise not to replace the master. Without these promises it refuses writes.',
   ),
+  watchdog: withDefault(
+    flag,
+    true,
+    'Whether the kernel stops the traffic of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master goes on taking writes, even beside a new one.',
+  ),
   min_healthy_replicas: optional(
     wholeNumber(0, 1000),
     'half of the servers in the table, rounded down; 0 with two',

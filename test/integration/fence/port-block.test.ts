@@ -3,12 +3,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
+import type { WatchdogOrder } from '../../../sentinel/index.js';
 import { createPortBlock } from '../../../src/fence/port-block.js';
 import type { PortBlock } from '../../../src/fence/port-block.js';
+import { prepareWatchdogs, Watchdog } from '../../../src/fence/watchdog.js';
 import { openAskedProgram } from '../../../src/platform/processes/asked-program.js';
 import type { AskedProgram } from '../../../src/platform/processes/asked-program.js';
 import { wayTo } from '../../../src/platform/processes/program-way.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { listLog } from '../../fence/list-log.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Wire } from '../namespace.js';
 
@@ -46,13 +49,17 @@ describe('the block of a port', function () {
     await rm(directory, { recursive: true });
   });
 
-  const createPortBlockOn = (host: string): PortBlock => {
+  const openOn = (host: string): AskedProgram => {
     const way = wayTo('quorate-block');
     const program = openAskedProgram({
       way: { ...way, command: ['ip', 'netns', 'exec', host, ...way.command] },
       timers,
     });
     opened.push(program);
+    return program;
+  };
+  const createPortBlockOn = (host: string): PortBlock => {
+    const program = openOn(host);
     return createPortBlock(() => program);
   };
   const cli = (address: string, ...words: string[]): string[] => {
@@ -134,6 +141,64 @@ describe('the block of a port', function () {
     expect(await wire.run(wire.near, ['nft', 'list', 'ruleset']))
       .to.include('of-the-operator')
       .and.not.include('quorate');
+  });
+
+  describe('by the watchdog', () => {
+    const server = SERVER4;
+    const forMs = (ms: number): WatchdogOrder => ({ kind: 'renew', server, untilMs: timers.nowMs() + ms });
+    const start = async (servers = [server]) => {
+      const options = { program: openOn(wire.near), timers, log: listLog([]) };
+      expect(await prepareWatchdogs(options, servers)).to.equal(true);
+      const watchdog = new Watchdog(options);
+      return async (order: WatchdogOrder): Promise<void> => {
+        watchdog.follow(order);
+        await watchdog.settled();
+        expect(watchdog.concern(server)).to.equal(null);
+      };
+    };
+    const expiry = () => waitFor('the lease to end', async () => !(await reaches(wire.far, '10.99.0.1')));
+
+    it('comes by itself at every address, lets a live monitor in, and ends when it is disarmed', async () => {
+      const follow = await start();
+      await follow(forMs(60_000));
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+      await follow(forMs(100));
+      await expiry();
+      expect(await whoReaches('fd99::1')).to.deep.equal([]);
+      await follow({ kind: 'expire', server });
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(['monitor']);
+      await follow({ kind: 'disarm', server });
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+    });
+
+    it('comes at once for a lease that is too short for the clock of the kernel, also after a reload of the firewall', async () => {
+      const follow = await start();
+      await wire.run(wire.near, ['nft', 'flush', 'ruleset']);
+      await follow(forMs(3));
+      expect(await reaches(wire.far, '10.99.0.1')).to.equal(false);
+      await follow(forMs(60_000));
+      expect(await reaches(wire.far, '10.99.0.1')).to.equal(true);
+    });
+
+    it('never lets a client get the answer that it has held back', async () => {
+      const follow = await start();
+      const write = ['bash', '-c', `${CONNECT}; echo BLPOP list 0 >&3; timeout 20 head -n 1 <&3`];
+      const ask = async (...words: string[]) => (await wire.start(wire.near, cli('10.99.0.1', ...words)).ended).output;
+      const client = wire.start(wire.far, write);
+      await waitFor('the client waits', async () => (await ask('CLIENT', 'LIST')).includes('cmd=blpop'));
+      await follow(forMs(0));
+      await follow({ kind: 'disarm', server });
+      await ask('LPUSH', 'list', 'late');
+      expect((await client.ended).output).to.include('Connection reset by peer');
+    });
+
+    it('outlives its monitor; the next one lifts it only if the server has no watchdog any more', async () => {
+      await (await start())(forMs(0));
+      await start();
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(['monitor']);
+      await start([]);
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+    });
   });
 
   it('fences a server that answers but refuses the fence, as part of the whole ladder', async () => {

@@ -115,7 +115,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     lab.host(old).monitor.kill('SIGKILL');
     await watch.waitFor(null, 3000);
     await lab.mend();
-    await watch.waitFor(old);
+    await masterWithAddress(lab, watch);
     expectOneHolder(watch);
   });
 

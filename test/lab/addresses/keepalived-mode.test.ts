@@ -126,7 +126,8 @@ describe('a virtual address that keepalived moves', () => {
     await watch.waitFor(null, 3000);
     expect((lastOf(watch, old)?.toMs ?? 0) - killedMs).to.be.below(1000);
     await lab.mend();
-    await watch.waitFor(old);
+    await lab.settle();
+    await watch.waitFor((await lab.master()).number);
     expectOneHolder(watch);
   });
 

@@ -8,13 +8,13 @@ import { requireLab } from '../hosts/permission.js';
 import { documentOf } from '../kit/settling.js';
 import { expectSound } from '../kit/soundness.js';
 
-describe('a monitor that was paused during a failover', () => {
+describe('a monitor that was paused during a failover, in a group without a watchdog,', () => {
   let lab: Lab;
 
   before(async function () {
     requireLab(this);
     // The other monitors wait for this time before they replace an unguarded master.
-    lab = await openLab({ program: quoratedProgram({ replica_timeout: '2s' }) });
+    lab = await openLab({ program: quoratedProgram({ replica_timeout: '2s', watchdog: false }) });
     await lab.settle();
   });
 
@@ -31,8 +31,8 @@ describe('a monitor that was paused during a failover', () => {
       const status = (await documentOf(other)).servers.find(({ host }) => host === old.address)?.status.text;
       return status === 'unguarded' ? null : `it is ${status}`;
     });
-    // Two failures within one lease are a known limit: see docs/guide/lab.md.
-    await lab.waitForAcknowledged('beside', { by: old.number, sinceMs: sharedNowMs() + 1000 });
+    // The master goes on after the end of its lease. Two failures within one lease need the watchdog.
+    await lab.waitForAcknowledged('beside', { by: old.number, sinceMs: sharedNowMs() + 1500 });
     const cutMs = lab.cut(between([old.number], lab.others(old.number)));
     const isByOther = () => lab.writes('following').some((write) => isAfter(write, lab.serverName(old.number), cutMs));
     await lab.waitFor('writes at another master', () => (isByOther() ? null : 'there are none'));

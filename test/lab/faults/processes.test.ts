@@ -2,28 +2,27 @@ import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
 import { sharedNowMs } from '../clients/client-plan.js';
 import type { Lab } from '../kit/lab.js';
+import { between } from '../hosts/cut.js';
 import type { LabHost } from '../hosts/lab-host.js';
 import { quoratedProgram } from '../hosts/monitor-program.js';
-import { documentOf } from '../kit/settling.js';
 import { expectSound } from '../kit/soundness.js';
 import { useLabWithClients } from '../kit/use-lab.js';
+import type { Write } from '../writes/write-history.js';
 
 describe('processes that hang or end', () => {
   let lab: Lab;
   let master: LabHost;
 
-  useLabWithClients({ program: quoratedProgram() }, (opened, first) => {
+  useLabWithClients({ program: quoratedProgram({ replica_timeout: '3s' }) }, (opened, first) => {
     lab = opened;
     master = first;
   });
 
-  const other = () => lab.host(master.number === 1 ? 2 : 1);
-  const waitForStatus = (wanted: string) =>
-    lab.waitFor(`the status "${wanted}"`, async () => {
-      const { servers } = await documentOf(other());
-      const status = servers.find(({ host }) => host === master.address)?.status.text;
-      return status === wanted ? null : `it is ${status}`;
-    });
+  const waitForSuccessor = () => {
+    const old = lab.serverName(master.number);
+    const isByOther = ({ outcome, server }: Write) => outcome === 'acknowledged' && server !== old;
+    return lab.waitFor('writes at another master', () => (lab.writes('following').some(isByOther) ? null : 'none'));
+  };
 
   it('do not leave two masters when a hung master continues', async () => {
     const hungMs = lab.signalServer(master.number, 'SIGSTOP');
@@ -57,22 +56,30 @@ describe('processes that hang or end', () => {
     await expectSound(lab);
   });
 
-  for (const [what, ending, coming] of [
-    ['ended', 'SIGKILL', null],
-    ['hung', 'SIGSTOP', 'SIGCONT'],
+  it('replace a master whose monitor stays dead, and make it a replica when the monitor is back', async () => {
+    lab.noteLapse(master.number);
+    master.monitor.kill('SIGKILL');
+    await waitForSuccessor();
+    await lab.mend();
+    await lab.settle();
+    expect(await master.ask('redis', 'ROLE')).to.deep.include('slave');
+    await expectSound(lab);
+  });
+
+  for (const [what, signal] of [
+    ['ends', 'SIGKILL'],
+    ['hangs', 'SIGSTOP'],
   ] as const) {
-    it(`leave a master whose monitor has ${what} unguarded but writable, until the monitor is back`, async () => {
-      master.monitor.kill(ending);
-      await waitForStatus('unguarded');
-      const unguardedMs = sharedNowMs();
-      await lab.waitForAcknowledged('beside', { by: master.number, sinceMs: unguardedMs + 1500 });
-      if (coming === null) await master.monitor.restart();
-      else master.monitor.kill(coming);
+    it(`do not leave two masters when the monitor of the master ${what} and its host is cut off at once`, async () => {
+      const pid = master.server?.pid();
+      master.monitor.kill(signal);
+      lab.cut(between([master.number], lab.others(master.number)));
+      await waitForSuccessor();
+      await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 300 });
+      await lab.mend();
       await lab.settle();
-      const settledMs = sharedNowMs();
-      await lab.waitForAcknowledged('beside', { by: master.number, sinceMs: settledMs });
-      expect((await lab.master()).number).to.equal(master.number);
       await expectSound(lab);
+      expect(master.server?.pid(), 'a server behind the watchdog is not taken for one that hangs').to.equal(pid);
     });
   }
 });

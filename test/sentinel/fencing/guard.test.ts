@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { tick } from '../../../sentinel/core.js';
+import { lastWatchdogOrder, watchdogOrder } from '../../../sentinel/fencing/guard.js';
 import { leastReplicas } from '../../../sentinel/members/members.js';
 import { E, Lab, M, S, at, reportOf, tableOf } from '../../kit/worlds/lab.js';
 
@@ -284,5 +285,47 @@ describe('the guard of the own server', () => {
     lab.take();
     for (let n = 0; n < 8; n++) lab.pass(50).see(5, reportOf('master', { isFenced: false }));
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
+  });
+});
+
+describe('the watchdog of the own server', () => {
+  const server = S(5);
+
+  it('is armed in the step that opens the server, and expires before the promises of the voters', () => {
+    const lab = Lab.well({ self: 5, settings: { lease } });
+    grant(lab);
+    expect(lab.wanted('unfence')).to.have.length(1);
+    const order = watchdogOrder(lab.state);
+    expect(order).to.deep.include({ kind: 'renew', server });
+    expect(order?.kind === 'renew' && order.untilMs).to.be.within(lab.now + 500, lab.now + 900);
+  });
+
+  it('is left to expire without a lease, until the fence is proven', () => {
+    const lab = open();
+    lonely(lab, 800);
+    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'expire', server });
+    done(lab, 'fence', false);
+    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'expire', server });
+    lonely(lab, 100);
+    done(lab, 'fence');
+    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'disarm', server });
+  });
+
+  it('is disarmed for a replica, and does not exist without leases', () => {
+    expect(watchdogOrder(Lab.well({ self: 6, settings: { lease } }).state)).to.deep.equal({
+      kind: 'disarm',
+      server: S(6),
+    });
+    expect(watchdogOrder(Lab.well({ self: 5 }).state)).to.equal(null);
+  });
+
+  it('stays armed when the monitor is stopped, unless failovers are paused and it has the lease', () => {
+    const lab = open();
+    expect(lastWatchdogOrder(lab.state)?.kind).to.equal('renew');
+    const pause = { forMs: 60_000, untilUnixMs: lab.now + 60_000, reason: 'work' };
+    lab.state.record = { ...lab.state.record, table: { ...lab.state.record.table!, pause } };
+    expect([watchdogOrder(lab.state)?.kind, lastWatchdogOrder(lab.state)?.kind]).to.deep.equal(['renew', 'disarm']);
+    lonely(lab, 800);
+    expect(lastWatchdogOrder(lab.state)?.kind).to.equal('expire');
   });
 });
