@@ -354,6 +354,9 @@ describe('PostgreSQL with a slot of another program', () => {
     await waitFor('small slots', async () => (await large()).length === 1);
     expect(await large()).to.deep.equal([{ slot_name: 'barman' }]);
     expect(await master.checkConfig()).to.include('keeps more WAL than max_wal_size for the replication slot barman');
+    await waitFor('a note for the table', async () =>
+      JSON.stringify(await master.ask({ kind: 'status', group: null })).includes('replication slot barman'),
+    );
   });
 });
 

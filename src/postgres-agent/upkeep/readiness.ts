@@ -2,6 +2,7 @@ import { accessSync, constants } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import type { Concern } from '../../../sentinel/index.js';
+import { hazardsOf } from '../../engines/postgres/host/hazards.js';
 import { programOf } from '../../engines/postgres/host/site.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
@@ -37,6 +38,7 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
   );
   // This fails if the server cannot read the file.
   const mistake = await session.query(FIRST_MISTAKE).then(firstValue, () => null);
+  const hazards = await hazardsOf(site, session).catch(() => []);
   const missing = PROGRAMS.filter((name) => lacks(programOf(site, name), constants.X_OK));
   const rows: readonly (readonly [isFound: boolean, word: string | null, text: string])[] = [
     [
@@ -64,6 +66,7 @@ export async function readinessOf(site: Site, session: Session): Promise<Readine
       null,
       'would have to be cloned after a failover: wal_log_hints is not in force. Restart the server; if it is the master, move the master away first.',
     ],
+    ...hazards.map(({ problem, hint }) => [true, null, `${problem}: ${hint}.`] as const),
   ];
   const concerns = rows.flatMap(([isFound, word, text]) => (isFound ? { word, text: `${server} ${text}` } : []));
   return { isUnfit: concerns.some(({ word }) => word === UNFIT), concerns };
