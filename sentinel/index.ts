@@ -69,6 +69,7 @@ export type { Start } from './core.js';
 export { createWatch, stepWatch, watchDeadline } from './watching/watch.js';
 export { watchPicture } from './watching/watch-picture.js';
 export type { WatchEffect } from './watching/watch-state.js';
+export { leavingServer } from './failover/data-quorum.js';
 export { previewOf } from './failover/preview.js';
 export type { Fate, Loss, Preview, PreviewedChange } from './failover/preview.js';
 export { TRANSITIONS } from './failover/transitions.js';

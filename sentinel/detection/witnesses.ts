@@ -1,6 +1,7 @@
 import { isKeptHere, serversOf } from '../members/members.js';
 import type { Epoch, ServerId } from '../model/ids.js';
 import type { Heartbeat } from '../model/message.js';
+import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
@@ -27,6 +28,7 @@ export interface Detachment {
 export function detachmentHere(state: State): Detachment | null {
   const { table } = state.record;
   if (table?.phase !== 'promoting' || table.target === null || neededWitnesses(state) === 0) return null;
+  if (!isRuleOn(state.config, 'detach-witnesses')) return null;
   const stored = state.durable.table;
   if (stored?.phase !== 'promoting' || stored.epoch !== table.epoch) return null;
   const { master, epoch } = table;
@@ -49,6 +51,7 @@ export function masterFence(state: State): NonNullable<Heartbeat['masterFence']>
  * monitor. Then no write is acknowledged any more, and a witness counts without being detached.
  */
 export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
+  if (!isRuleOn(state.config, 'detach-witnesses')) return true;
   return state.record.table?.epoch === epoch && (masterFence(state) !== null || isSaid(state, 'heard', epoch));
 }
 

@@ -11,6 +11,7 @@ import type { Change } from '../model/request.js';
 import { nextTable, startWrite } from '../consensus/table-write.js';
 import type { TableChange } from '../consensus/table-write.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
+import { leavingServer } from './data-quorum.js';
 import { endRequests } from './request-answers.js';
 import { announce } from '../state/state.js';
 import type { State } from '../state/state.js';
@@ -79,10 +80,11 @@ function planOf(state: State, task: Exclude<Task, { kind: 'return' }>): TableCha
 
 /**
  * If the voters stay the same, one version of the table is enough. Otherwise the old and the new voters agree first.
+ * A server also leaves a synchronous group in two steps.
  */
 function membersPlan(state: State, { master, next }: Extract<Task, { kind: 'members' }>): TableChange {
   const stable = { phase: 'stable', master, target: null } as const;
-  const isJoint = !isSameElectorate(next.voters, settledVoters(state));
+  const isJoint = !isSameElectorate(next.voters, settledVoters(state)) || leavingServer(state, next.order) !== null;
   return isJoint ? { ...stable, next } : { ...stable, members: next, next: null };
 }
 

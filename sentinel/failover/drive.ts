@@ -2,6 +2,7 @@ import { isVirtualAddressFree } from '../fencing/virtual-address-free.js';
 import { causeToLead, isMyTurn } from '../consensus/candidacy.js';
 import type { Campaigning, Leadership, Looking, Underway } from '../state/leadership.js';
 import { isBeingWon, isVoid, tally } from '../consensus/election.js';
+import { LEAVE_MS, maybeMarkLeave, whyNotLeave } from './data-quorum.js';
 import { fire } from './transitions.js';
 import type { LeadershipEvent } from './transitions.js';
 import { TELL_LIMIT_MS, isKeeperOpening, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
@@ -124,10 +125,19 @@ function whileWriting(
   leadership: Underway,
   write: NonNullable<Underway['write']>,
 ): LeadershipEvent | null {
-  if (isStoredByMajority(state, write)) return { kind: 'recorded' };
+  if (isStoredByMajority(state, write)) return whileRecorded(state, leadership);
   const isLate = state.now - leadership.sinceMs >= recordingMs(state, leadership) && !isBeingStored(state, write);
   if (leadership.state === 'recording' && isLate) return { kind: 'late' };
   return state.now - write.sentAtMs >= writeMs(state) ? { kind: 'unanswered' } : null;
+}
+
+/** The plan of a removal stands until the remaining replicas have every write that the leaving one has acknowledged. */
+function whileRecorded(state: State, leadership: Underway): LeadershipEvent | null {
+  const marked = maybeMarkLeave(state, leadership);
+  state.leadership = marked;
+  if (whyNotLeave(state, marked) === null) return { kind: 'recorded' };
+  const limitMs = Math.max(LEAVE_MS, recordingMs(state, leadership));
+  return state.isOdown || state.now - leadership.sinceMs >= limitMs ? { kind: 'late' } : null;
 }
 
 /**

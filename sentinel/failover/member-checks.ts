@@ -1,3 +1,4 @@
+import { fewAcknowledgers } from './data-quorum.js';
 import { hostOf } from '../model/ids.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLive, neededOf, serversOf, settledVoters, usableVoters } from '../members/members.js';
@@ -56,6 +57,7 @@ export function impossibleMembers(state: State, change: MemberChange): Outcome |
     crowd(state, change) ??
     unkept(state, change) ??
     fewReplicas(state, change) ??
+    fewAcknowledgers(state, afterChange(state, change).order) ??
     lostMajority(state, change)
   );
 }

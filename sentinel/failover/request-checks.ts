@@ -1,6 +1,7 @@
 import { welcome } from '../members/connections.js';
 import { impossibleMembers, isNewcomerAwaited, mistakenMembers, settledMembers } from './member-checks.js';
 import { askReset, resetAnswer } from './reset.js';
+import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
 import { fire } from './transitions.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { isNeverPromoted } from '../model/config.js';
@@ -76,13 +77,14 @@ export function weighRequests(state: State): void {
     if (isTooEarlyToStand(state) || isBeingFenced(state)) continue;
     if (!isSeenSince(state, request.weighedSinceMs)) continue;
     const { change } = request;
-    if (isNewcomerAwaited(state, change, request.weighedSinceMs)) continue;
+    if (isNewcomerAwaited(state, change, request.weighedSinceMs) || isCatchUpAwaited(state, request)) continue;
     request.weighedSinceMs = null;
     const outcome =
       settled(state, change) ??
       quorumLack(state, state.config.self) ??
       busy(state, change, id) ??
-      impossible(state, change);
+      impossible(state, change) ??
+      whyNotCaughtUp(state, request);
     if (outcome !== null) answer(state, id, request.from, outcome);
     else fire(state, { kind: 'asked', id });
   }

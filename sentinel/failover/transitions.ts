@@ -35,7 +35,8 @@ import {
 } from './promotion.js';
 import { restAfterFailure } from '../members/pace.js';
 import { promisesLeftMs, restAfterDefeatMs } from '../consensus/candidacy.js';
-import { resendWrite } from '../consensus/table-write.js';
+import { whyNotLeave } from './data-quorum.js';
+import { isStoredByMajority, resendWrite } from '../consensus/table-write.js';
 import type { RefusedVote, Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests, postponeRequests } from './request-answers.js';
@@ -131,7 +132,10 @@ export const TRANSITIONS: readonly Transition[] = [
     why: 'a majority has the plan on disk',
     act: afterRecording,
   }),
-  row('recording', 'late', ['recording', 'idle'], { why: 'no majority stored the plan in time', act: giveUpPlan }),
+  row('recording', 'late', ['recording', 'idle'], {
+    why: 'no majority stored the plan in time, or a removal did not get its data quorum',
+    act: giveUpPlan,
+  }),
   row('nearing', 'near', ['holding'], { why: 'the successor receives the stream of writes', act: hold }),
   row('nearing', 'late', ['returning'], { why: 'the successor is too far behind', act: goBackLate }),
   row('nearing', 'failed', ['returning'], { why: 'the master is down', act: goBack }),
@@ -251,12 +255,14 @@ function writeAgain(state: State, leadership: Underway): Underway {
 }
 
 /**
- * Withdraws a change of members that did not get both majorities in time. Otherwise every later write would need both.
+ * Withdraws a change of members that did not get both majorities, or the data quorum, in time. Otherwise
+ * every later write would need both.
  */
 function giveUpPlan(state: State, leadership: Underway): Underway | Idle {
   const { next } = state.record.table ?? { next: null };
   if (leadership.task.kind !== 'members' || next === null) return giveUp(state, leadership);
-  endRequests(state, { kind: 'membersNotAgreed' });
+  const isAgreed = leadership.write !== null && isStoredByMajority(state, leadership.write);
+  endRequests(state, (isAgreed ? whyNotLeave(state, leadership) : null) ?? { kind: 'membersNotAgreed' });
   const { master } = leadership.task;
   const task = { kind: 'members', master, next: membershipOf(state), request: null } as const;
   return begin(state, leadership.epoch, { task, trail: leadership.trail });

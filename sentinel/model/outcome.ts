@@ -183,6 +183,17 @@ export type NoChange =
   | { readonly kind: 'serverUnkept'; readonly server: ServerId }
   /** The master must have `least` replicas, and `left` would be left. */
   | { readonly kind: 'tooFewReplicas'; readonly least: number; readonly left: number }
+  /** Each write must be acknowledged by so many replicas, and `left` would be left. */
+  | { readonly kind: 'tooFewAcknowledgers'; readonly acknowledgements: number; readonly left: number }
+  /** Without `server` too few replicas have all acknowledged writes. `behind`: those that may lack some. */
+  | {
+      readonly kind: 'noDataQuorum';
+      readonly server: ServerId;
+      readonly acknowledgements: number;
+      readonly behind: readonly ServerId[];
+    }
+  /** The master still counts the acknowledgements of the server that is to be removed. */
+  | { readonly kind: 'stillAcknowledging'; readonly server: ServerId; readonly master: ServerId }
   /** The configured quorum is higher than the number of voters that would be left. */
   | { readonly kind: 'quorumTooHigh'; readonly quorum: number; readonly left: number };
 

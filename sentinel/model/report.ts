@@ -92,6 +92,8 @@ export interface ServerReport {
   readonly timeline?: number;
   /** It acknowledges nothing to the master that the failover of this epoch replaces. So its position counts as a witness's. */
   readonly detachedInEpoch?: number;
+  /** The replicas whose acknowledgement a synchronous master may count. Absent on all other servers. */
+  readonly acknowledgers?: readonly ServerId[];
   /** It has received much more than it has applied. As a master it would take no write until it has caught up. */
   readonly hasBacklog?: true;
   /** The engine has verified that a promotion would fail: a command, right or file is missing. A concern says which. */

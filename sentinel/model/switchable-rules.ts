@@ -18,6 +18,10 @@ export type Rule =
   | 'latest-leader-acts'
   | 'floor'
   | 'history-before-follow'
+  /** A witness stops acknowledging the writes of the lost master before its position is read. */
+  | 'detach-witnesses'
+  /** A server leaves a synchronous group only when enough others have all writes that it has acknowledged. */
+  | 'data-quorum'
   /** While the voters change, a majority of the old voters and one of the new voters are needed. */
   | 'both-majorities';
 

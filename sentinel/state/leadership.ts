@@ -124,6 +124,8 @@ export type Task =
       readonly kind: 'members';
       readonly master: ServerId;
       readonly next: Membership;
+      /** The master's position when a leaving server had stopped acknowledging its writes. Absent until then. */
+      readonly mark?: Position;
       readonly request: string | null;
     }
   /** Undo a handover: the old master stays. */

@@ -163,6 +163,8 @@ export interface PendingRequest {
    * The request is judged by probes after this moment, which may be in the future; null once it is being carried out.
    */
   weighedSinceMs: number | null;
+  /** For a removal from a synchronous group: the master's position, which the other replicas must reach first. */
+  mark?: Position | null;
 }
 
 /** What `show/lasting-events.ts` saw at its last look. */

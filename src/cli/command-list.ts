@@ -203,6 +203,7 @@ export const COMMANDS = [
       'arbiters',
       'foreign',
       'members',
+      'sync',
       'leases',
       'clocks',
       'acts',

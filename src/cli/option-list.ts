@@ -45,6 +45,7 @@ export const OPTIONS = {
   arbiters: { flags: '--arbiters', summary: 'some monitors have no server' },
   foreign: { flags: '--foreign', summary: 'some monitors speak only the Sentinel protocol' },
   members: { flags: '--members', summary: 'hosts are added and removed' },
+  sync: { flags: '--sync', summary: 'commits wait for replicas, as with PostgreSQL' },
   leases: { flags: '--leases <yes|no>', summary: 'with leases and fences, or without; default yes' },
   clocks: {
     flags: '--clocks <within|beyond>',

@@ -15,6 +15,8 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'latest-leader-acts': 'a monitor acts on its server for no leader of an epoch below the promised one',
   floor: 'nobody is promoted who lacks more of the old master’s writes than is allowed',
   'history-before-follow': 'a master that may hold more than its successor follows only when that is kept',
+  'detach-witnesses': 'a witness stops acknowledging before its position is read',
+  'data-quorum': 'a server leaves a synchronous group only when enough others have its writes',
   'both-majorities': 'while the voters change, it takes a majority of those before and of those after',
   'persist-before-send': 'what a monitor says is on its disk before it says it',
 };

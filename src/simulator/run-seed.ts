@@ -3,6 +3,7 @@ import { keepLedger } from './checkers/acknowledged.js';
 import type { Ledger } from './checkers/acknowledged.js';
 import { watchBallots } from './checkers/ballots.js';
 import { watchClaims } from './checkers/claims.js';
+import { watchCommits } from './checkers/commits.js';
 import { boundMs, endingOf, noteExcuses } from './checkers/convergence.js';
 import type { Ending } from './checkers/convergence.js';
 import { watchLateActions } from './checkers/late-actions.js';
@@ -16,6 +17,7 @@ import { watchPromises } from './checkers/promises/kept-promises.js';
 import { watchStaleEpochs } from './checkers/promises/stale-epochs.js';
 import { watchPromotions } from './checkers/promotions.js';
 import { watchSuccessors } from './checkers/successor.js';
+import { startAgents } from './world/agents.js';
 import { startClients } from './world/clients.js';
 import { happen, repair, revive } from './scenario/faults.js';
 import { endure } from './scenario/lasting-trouble.js';
@@ -119,6 +121,7 @@ function newRun(scenario: Scenario, options: SeedOptions): Run {
     watchNeedless,
     watchMembers,
     watchLateActions,
+    watchCommits,
   ];
   const world = new World({
     ...scenario,
@@ -141,7 +144,11 @@ function prepareServers(world: World, { replicaRule, streamMs, remembersOrigin, 
   }
 }
 
-function playFaults({ world, ledger, counts }: Run, { faults, writeEveryMs }: Scenario): void {
+function playFaults(
+  { world, ledger, counts }: Run,
+  { faults, writeEveryMs, settings: { acknowledgements = 0 } }: Scenario,
+): void {
+  if (acknowledgements > 0) startAgents(world, acknowledgements);
   startClients(world, writeEveryMs);
   world.run(world.random.between(200, 2500));
   for (const [place, { fault, thenMs }] of faults.entries()) {

@@ -170,6 +170,24 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
       `min_healthy_replicas is ${least}, and ${left} would be left: the master would refuse writes; ` +
       'add a host first, or lower it in quorate.yaml of every host and restart the monitors',
   ],
+  tooFewAcknowledgers: [
+    'E_NOT_ELIGIBLE',
+    ({ acknowledgements, left }) =>
+      `acknowledgements is ${acknowledgements}, and ${left} replicas would be left; nothing was changed; ` +
+      'use ts replace host, or lower it in quorate.yaml of every host and restart the monitors and agents',
+  ],
+  noDataQuorum: [
+    'E_NOT_ELIGIBLE',
+    ({ server, acknowledgements, behind }) =>
+      `${server} was not removed: ${acknowledgements} of the other replicas must have every acknowledged write, ` +
+      `and these are behind or do not answer: ${behind.join(', ')}; repeat the command when ts show server --wide shows that they have caught up`,
+  ],
+  stillAcknowledging: [
+    'E_NOT_ELIGIBLE',
+    ({ server, master }) =>
+      `${server} was not removed: the master ${master} still counts it as a synchronous replica; ` +
+      "check that the monitor and the agent run on the master's host, and repeat the command",
+  ],
   quorumTooHigh: [
     'E_NOT_ELIGIBLE',
     ({ quorum, left }) =>

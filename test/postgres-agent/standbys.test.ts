@@ -24,6 +24,12 @@ describe('synchronous_standby_names', () => {
       expect(syncNamesNow({ site, group }, factsOf({ ...facts, standbys }), isLongAlone)).to.equal(names);
     });
   }
+
+  it('leaves out a server that is being removed', () => {
+    const site = sampleSite({ settings: settingsOf(WAIT) });
+    const group = () => ({ servers, voters: [], master: null, leaving: P(3) });
+    expect(syncNamesNow({ site, group }, factsOf({ sync_names: NAMES }), false)).to.equal('ANY 1 ("10.0.0.2:5432")');
+  });
 });
 
 describe('the watch over standbys', () => {

@@ -22,35 +22,39 @@ describe('a simulated world', () => {
     expectSound(202_001_079, { hasMemberChanges: true });
   });
 
-  for (const [seed, what] of [
-    [612_265_855, 'an old master without a keeper returns during a change of members'],
-    [612_267_545, 'a keeper starts beside a master that hangs'],
-    [612_254_301, 'the only voter crashes while it adds a second one'],
-    [612_268_916, 'the master dies soon after an election on slow disks'],
-    [813_001_706, 'the keeper of the best replica has only just started'],
-    [813_001_710, 'two candidates split the votes on slow links'],
-    [813_007_952, 'many heartbeats are sent before the first echo comes'],
-    [815_000_479, 'an unguarded master is cut off while a planned move is undone'],
-    [815_000_663, 'a keeper has not heard that its server was promoted'],
-    [815_002_982, 'the best replica was cut off until a moment ago'],
-    [815_004_844, 'links get fast again after lost elections'],
-    [817_001_826, 'a host is paused while its master is demoted'],
-    [817_012_562, 'a master that looks empty has no successor for some time'],
-    [817_015_338, 'a monitor loses its disk beside a foreign voter'],
-    [817_016_574, 'an unguarded master returns, and only its keeper could correct it'],
-    [817_009_399, 'a restarted voter may have promised a long lease'],
-    [817_009_546, 'a keeper starts beside a replaced master that hangs'],
-    [817_016_861, 'an old master wakes up while the disk of a voter is full'],
-    [817_018_542, 'the last report of a new master is from a history that it has left'],
-    [901_004_321, 'the replica with the most data has lost its link long ago, and the other one was restarted'],
-    [901_010_680, 'a replica follows before the old master that has the same writes'],
-    [901_013_790, 'one monitor has longer times than the others, and all disks are very slow'],
-    [902_011_177, 'the monitor beside the only replica was overloaded, and has ended'],
-    [903_001_406, 'the keeper has lost its file, and its master does not remember its history'],
-    [903_001_985, 'a single voter adds two hosts right after each other'],
-    [903_018_176, 'a request waits on a monitor that is writing its vote to a very slow disk'],
+  for (const [seed, worlds, what] of [
+    [612_265_855, { hasMemberChanges: true }, 'an old master without a keeper returns during a change of members'],
+    [612_267_545, { hasMemberChanges: true }, 'a keeper starts beside a master that hangs'],
+    [612_254_301, { hasMemberChanges: true }, 'the only voter crashes while it adds a second one'],
+    [612_268_916, {}, 'the master dies soon after an election on slow disks'],
+    [813_001_706, {}, 'the keeper of the best replica has only just started'],
+    [813_001_710, {}, 'two candidates split the votes on slow links'],
+    [813_007_952, { hasLeases: false }, 'many heartbeats are sent before the first echo comes'],
+    [815_000_479, {}, 'an unguarded master is cut off while a planned move is undone'],
+    [815_000_663, {}, 'a keeper has not heard that its server was promoted'],
+    [815_002_982, { hasLeases: false }, 'the best replica was cut off until a moment ago'],
+    [815_004_844, { isActedOnAtHome: true }, 'links get fast again after lost elections'],
+    [817_001_826, {}, 'a host is paused while its master is demoted'],
+    [817_012_562, { hasLeases: false }, 'a master that looks empty has no successor for some time'],
+    [817_015_338, { hasForeign: true }, 'a monitor loses its disk beside a foreign voter'],
+    [817_016_574, { isActedOnAtHome: true }, 'an unguarded master returns, and only its keeper could correct it'],
+    [817_009_399, {}, 'a restarted voter may have promised a long lease'],
+    [817_009_546, {}, 'a keeper starts beside a replaced master that hangs'],
+    [817_016_861, { hasMemberChanges: true }, 'an old master wakes up while the disk of a voter is full'],
+    [817_018_542, { hasLeases: false }, 'the last report of a new master is from a history that it has left'],
+    [
+      901_004_321,
+      { hasMemberChanges: true },
+      'the replica with the most data has lost its link long ago, and the other one was restarted',
+    ],
+    [901_010_680, {}, 'a replica follows before the old master that has the same writes'],
+    [901_013_790, {}, 'one monitor has longer times than the others, and all disks are very slow'],
+    [902_011_177, { hasArbiters: true }, 'the monitor beside the only replica was overloaded, and has ended'],
+    [903_001_406, {}, 'the keeper has lost its file, and its master does not remember its history'],
+    [903_001_985, { hasMemberChanges: true }, 'a single voter adds two hosts right after each other'],
+    [903_018_176, {}, 'a request waits on a monitor that is writing its vote to a very slow disk'],
   ] as const) {
-    it(`breaks no rule when ${what}`, () => expectSound(seed, { isMixed: true }));
+    it(`breaks no rule when ${what}`, () => expectSound(seed, worlds));
   }
 
   it('is the same each time that its seed is played', () => {

@@ -42,6 +42,8 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'latest-leader-acts': { shows: 'late-action', within: 150, worlds: { isActedOnAtHome: true, hasLeases: false } },
   floor: { shows: 'floor', within: 150, from: 131 },
   'history-before-follow': { shows: 'kept-history', within: 60 },
+  'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
+  'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },
   // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
   // So it takes more seeds until a violation appears.
   'both-majorities': {

@@ -50,6 +50,7 @@ export interface SimulateWords {
   readonly arbiters?: boolean;
   readonly foreign?: boolean;
   readonly members?: boolean;
+  readonly sync?: boolean;
   readonly leases?: string;
   readonly clocks?: string;
   readonly acts?: string;

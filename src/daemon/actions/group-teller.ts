@@ -1,4 +1,12 @@
-import { detachmentHere, holdsLease, leaseEndMs, mayHaveOpened, serversOf, votersOf } from '../../../sentinel/index.js';
+import {
+  detachmentHere,
+  holdsLease,
+  leaseEndMs,
+  leavingServer,
+  mayHaveOpened,
+  serversOf,
+  votersOf,
+} from '../../../sentinel/index.js';
 import type { State, Table } from '../../../sentinel/index.js';
 import type { Engine } from '../../engines/contract/engine.js';
 
@@ -16,10 +24,12 @@ export function groupTeller(engine: Engine): (state: State) => void {
     toldTimeline = highestTimeline;
     told = table;
     wasWitness = detachment !== null;
+    const leaving = leavingServer(state);
     const master = table?.phase === 'stable' ? table.master : null;
     engine.noteGroup?.({
       servers: serversOf(state),
       voters: votersOf(state),
+      ...(leaving && { leaving }),
       master,
       ...(detachment && { detachment }),
       ...(highestTimeline === undefined ? {} : { highestTimeline }),

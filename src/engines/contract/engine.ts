@@ -94,6 +94,8 @@ export interface LeaseNote {
 export interface GroupNote {
   readonly servers: readonly ServerId[];
   readonly voters: readonly MonitorId[];
+  /** A server that is being removed. A synchronous master must not count its acknowledgements any more. */
+  readonly leaving?: ServerId | undefined;
   /** Null before the first table, and while the master is being changed. */
   readonly master: ServerId | null;
   /** The server on this host is a witness of a failover. Its reports have `detachedInEpoch` when it has obeyed. */

@@ -27,9 +27,8 @@ export class StandbyWatch {
 
 /** The value of `synchronous_standby_names` that the configuration asks for. */
 export function syncNamesOf({ site, group }: Pick<Parts, 'site' | 'group'>): string {
-  const others = group()
-    .servers.filter((server) => server !== site.server)
-    .toSorted();
+  const { servers, leaving } = group();
+  const others = servers.filter((server) => server !== site.server && server !== leaving).toSorted();
   const { acknowledgements } = site.settings;
   return acknowledgements === 0 || others.length === 0
     ? ''

@@ -133,6 +133,11 @@ function judge({ site, host, table, reign, floors, calmSinceMs }: Choice): void 
   for (const { floor, excuse } of floors) {
     const lost = lacking(target.lineage, target.position.offset, floor);
     if (lost <= allowed) continue;
+    // The rule `lost-commit` judges synchronous replication.
+    if ((site.configOf(host.monitor).acknowledgements ?? 0) > 0) {
+      site.excuse('floor/never-acknowledged');
+      continue;
+    }
     if (excuse === null && isHeldSomewhere(site, floor, allowed))
       throw new Violation('floor', `${host.monitor} chose ${target.id}, which lacks ${lost} bytes of ${table.master}`);
     site.excuse(excuse ?? 'floor/held-nowhere');

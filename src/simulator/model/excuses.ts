@@ -15,6 +15,7 @@ export const EXCUSES = [
   'epochs/state-lost',
   'votes/state-lost',
   'floor/held-nowhere',
+  'floor/never-acknowledged',
   'floor/seen-only-by-keeper',
   'floor/other-history',
   'best-successor/keeper-absent',

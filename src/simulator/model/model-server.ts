@@ -1,7 +1,7 @@
 import { serverId } from '../../../sentinel/index.js';
 import type { ActionResult, Effect, Position, ProbeResult, ServerId, WriteRefusal } from '../../../sentinel/index.js';
 import { continues, positionOf } from './lineage.js';
-import type { Lineage } from './lineage.js';
+import type { Lineage, Stream } from './lineage.js';
 import { LatestWrites } from './latest-writes.js';
 import { isMet } from './replica-rule.js';
 import type { ReplicaRule } from './replica-rule.js';
@@ -52,6 +52,14 @@ export class ModelServer {
   /** Fails to be promoted, and to pause writes. */
   failsToPromote = false;
   failsToHold = false;
+  /** The replicas whose acknowledgements count while it is a master; null: its commits wait for none. */
+  acknowledgers: readonly ServerId[] | null = null;
+  /** Whether it is a master that has enough of them at present. */
+  isSyncAssured = false;
+  /** It does not connect to its master until it is told to follow, not even after a restart. */
+  isDetached = false;
+  /** The epoch of the failover for which this process was detached; null if there is none. */
+  detachedInEpoch: number | null = null;
   now = 0;
   #lineage: Lineage = [{ history: 'h0', fromOffset: 0 }];
   #position: Position = positionOf(this.#lineage, 0);
@@ -115,6 +123,11 @@ export class ModelServer {
     return this.#busyUntilMs;
   }
 
+  /** All writes that it has at this moment. */
+  get stream(): Stream {
+    return { lineage: this.#lineage, offset: this.#position.offset };
+  }
+
   /** A client's write. */
   write(bytes: number): void {
     const { offset } = this.#position;
@@ -139,6 +152,7 @@ export class ModelServer {
     this.#starts += 1;
     this.#instance = `${this.id}#${this.#starts}`;
     this.#hasLinked = false;
+    this.detachedInEpoch = null;
     if (as === 'master') this.#becomeMaster();
     if (as === 'empty') this.lose();
     else if (this.role === 'master') this.#beginHistory(`${this.id}/start${this.#starts}`);
@@ -179,7 +193,8 @@ export class ModelServer {
   }
 
   follow(master: ServerId): ActionResult {
-    if (this.role === 'replica' && this.master === master) return this.#done();
+    if (this.role === 'replica' && this.master === master && !this.isDetached) return this.#done();
+    this.isDetached = false;
     this.role = 'replica';
     this.master = master;
     this.#linkLostAtMs = this.now;
@@ -187,6 +202,12 @@ export class ModelServer {
     this.#upstreamInstance = null;
     this.#reconnectAtMs = 0;
     return this.#done();
+  }
+
+  /** Gets the writes of a stream that continues its own. */
+  catchUp({ lineage, offset }: Stream): void {
+    this.#lineage = lineage;
+    this.#position = positionOf(lineage, offset);
   }
 
   hold(limitMs: number): ActionResult {
@@ -222,13 +243,16 @@ export class ModelServer {
       priority,
       upstream: isMaster ? null : this.#upstream(),
       replicas: isMaster ? replicas : [],
+      ...(isMaster && this.acknowledgers !== null ? { acknowledgers: this.acknowledgers } : {}),
+      ...(isMaster && this.isSyncAssured ? { isSyncAssured: true } : {}),
+      ...(this.detachedInEpoch === null ? {} : { detachedInEpoch: this.detachedInEpoch }),
     };
   }
 
   /** Brings a replica up to date with its master; null when the master cannot be reached. */
   replicate(upstream: ModelServer | null): void {
     if (this.role === 'master' || !this.isUp || this.isHung) return;
-    if (upstream === null || !upstream.isUp || upstream.isHung || upstream.role !== 'master') {
+    if (upstream === null || this.isDetached || !upstream.isUp || upstream.isHung || upstream.role !== 'master') {
       this.#linkLostAtMs ??= this.now;
       this.#copyDoneAtMs = null;
       return;
@@ -279,7 +303,13 @@ export class ModelServer {
     const isSyncing = this.#copyDoneAtMs !== null;
     const lostMs = this.now - (this.#linkLostAtMs ?? this.now);
     const downMs = this.isLinked ? 0 : this.hasSynced && this.#hasLinked ? lostMs : null;
-    return { master: this.master, isLinked: this.isLinked, downMs, isSyncing };
+    return {
+      master: this.master,
+      isLinked: this.isLinked,
+      downMs,
+      isSyncing,
+      ...(this.isDetached ? { isDetached: true } : {}),
+    };
   }
 
   #done(): ActionResult {
@@ -289,6 +319,7 @@ export class ModelServer {
   #becomeMaster(): void {
     this.role = 'master';
     this.master = null;
+    this.isDetached = false;
     this.#heldUntilMs = 0;
     this.#linkLostAtMs = null;
     this.#copyDoneAtMs = null;

@@ -13,6 +13,8 @@ export class Network {
   readonly #broken = new Set<number>();
   /** Hosts with a server that can be reached only from the same host. */
   readonly #closedPorts = new Set<number>();
+  /** Those of them whose replicas keep the connections that they have. */
+  readonly #jammedPorts = new Set<number>();
   /** Extra time for a message, by its direction. */
   readonly #extraMs = new Map<number, number>();
   readonly #arrivals = new Map<number, number>();
@@ -75,7 +77,19 @@ export class Network {
     this.#closedPorts.add(n);
   }
 
+  /** A server accepts no new connection from other hosts. Its replicas stay connected. */
+  jamPort(n: number): void {
+    this.closePort(n);
+    this.#jammedPorts.add(n);
+  }
+
+  /** Whether a replica receives the stream of a server. `isLinked`: it has a connection already. */
+  streams(replica: number, server: number, isLinked: boolean): boolean {
+    return this.reaches(replica, server) || (isLinked && this.#jammedPorts.has(server) && this.isOpen(replica, server));
+  }
+
   heal(): void {
+    this.#jammedPorts.clear();
     this.#cuts.clear();
     this.#closedPorts.clear();
     this.#broken.clear();

@@ -2,6 +2,7 @@ import type { CoreConfig, DurableRecord, Effect, Message, MonitorId, Rule, Serve
 import type { Agenda } from './agenda.js';
 import type { SeededRandom } from './seeded-random.js';
 import type { Excuse } from './excuses.js';
+import type { Mark } from './lineage.js';
 import type { Host } from './host.js';
 import type { ModelServer } from './model-server.js';
 import type { ModelAction } from './perform.js';
@@ -51,6 +52,8 @@ export interface Observer {
   readonly onAction?: (server: ModelServer, action: ModelAction, by: Host) => void;
   /** A server acknowledged a client's write. */
   readonly onWrite?: (server: ModelServer, bytes: number) => void;
+  /** A synchronous master acknowledged its writes up to the mark, because enough replicas have them. */
+  readonly onCommit?: (server: ModelServer, mark: Mark) => void;
   /** Called after every event. */
   readonly onMoment?: () => void;
 }
@@ -67,6 +70,7 @@ export function tellAll(all: readonly Observer[]): Observers {
   const deliveries = all.flatMap(({ onDelivered }) => onDelivered ?? []);
   const actions = all.flatMap(({ onAction }) => onAction ?? []);
   const writes = all.flatMap(({ onWrite }) => onWrite ?? []);
+  const commits = all.flatMap(({ onCommit }) => onCommit ?? []);
   const moments = all.flatMap(({ onMoment }) => onMoment ?? []);
   return {
     onStart: (host) => starts.forEach((tell) => tell(host)),
@@ -76,6 +80,7 @@ export function tellAll(all: readonly Observer[]): Observers {
     onDelivered: (to, from, message) => deliveries.forEach((tell) => tell(to, from, message)),
     onAction: (server, action, by) => actions.forEach((tell) => tell(server, action, by)),
     onWrite: (server, bytes) => writes.forEach((tell) => tell(server, bytes)),
+    onCommit: (server, mark) => commits.forEach((tell) => tell(server, mark)),
     onMoment: () => {
       for (const tell of moments) tell();
     },

@@ -30,6 +30,8 @@ export type Fault =
   /** The host of the server that takes writes is cut off, and the monitors of all other hosts restart. */
   | { readonly kind: 'forsakeMaster' }
   | { readonly kind: 'backUpDisk' | 'restoreDisk'; readonly n: number }
+  /** The server accepts no new connection, and keeps those of its replicas and clients. */
+  | { readonly kind: 'jamPort'; readonly n: number }
   | { readonly kind: 'heal' }
   | { readonly kind: 'write'; readonly bytes: number };
 
@@ -83,6 +85,8 @@ export function happen(world: World, fault: Fault, place: number): void {
       return world.network.cutOneWay(fault.n, fault.m);
     case 'cutLink':
       return world.network.breakLink(fault.n, fault.m);
+    case 'jamPort':
+      return world.network.jamPort(fault.n);
     case 'flap':
       return flap(world, fault.n, fault.m);
     case 'slowLine':

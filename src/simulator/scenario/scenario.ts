@@ -8,6 +8,7 @@ import { actedOnAtHome } from './acted-on-at-home.js';
 import { drawLastFaults } from './last-faults.js';
 import { memberChanges } from './member-changes.js';
 import { withOldState } from './old-state.js';
+import { synchronous } from './synchronous.js';
 import type { ReplicaRule } from '../model/replica-rule.js';
 import { drawLastingTrouble } from './lasting-trouble.js';
 import type { LastingTrouble } from './lasting-trouble.js';
@@ -25,6 +26,8 @@ export interface ScenarioOptions {
   readonly hasMemberChanges?: boolean;
   /** A server can be changed only by the monitor on its own host. */
   readonly isActedOnAtHome?: boolean;
+  /** Commits wait for replicas. Such servers are changed only on their own hosts. */
+  readonly isSynchronous?: boolean;
   /** Clock rates may differ by more than the margin covers. */
   readonly hasWildClocks: boolean;
   /** The seed chooses among the kinds of worlds: arbiters, foreign voters, changes of members, leases, who acts. */
@@ -78,11 +81,19 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
   { hasArbiters: true },
   { hasForeign: true },
   {},
+  { isSynchronous: true },
+  { hasMemberChanges: true, isActedOnAtHome: true },
+  { isSynchronous: true, hasMemberChanges: true },
 ];
 
 /** Chooses a scenario by its seed. */
 export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   const options = given.isMixed === true ? { ...given, ...KINDS[seed % KINDS.length] } : given;
+  if (options.isSynchronous !== true) return drawAsynchronous(seed, options);
+  return synchronous(drawAsynchronous(seed, { ...options, isActedOnAtHome: true }));
+}
+
+function drawAsynchronous(seed: number, options: ScenarioOptions): Scenario {
   const world = drawWorld(seed, options);
   // Foreign voters and new voters do not remember what an old state file lacks.
   const isKnown = !options.hasForeign && options.hasMemberChanges !== true;

@@ -1,5 +1,7 @@
 import { actionLimitMs, leastReplicas } from '../../../sentinel/index.js';
 import type { ActionResult, Asker, Effect, Input, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import { gatherWrites } from './gather-writes.js';
+import type { Gathering } from './gather-writes.js';
 import type { Host } from '../model/host.js';
 import { worldTime } from '../model/host.js';
 import { perform } from '../model/perform.js';
@@ -94,9 +96,42 @@ export function act(host: Host, action: ModelAction, context: ActionContext, ask
     const result = isGone ? GONE[action.kind] : isWanted() ? carried(host, server, action, site) : OVERTAKEN;
     if (!site.network.isCut(server.n, host.n)) context.later(host, wayMs / 2, () => end(result));
   };
-  site.agenda.later(server.turnMs(site.agenda.now + wayMs / 2) - site.agenda.now, () => {
-    if (server.isHung) server.backlog.push(carryOut);
-    else carryOut();
+  const send = (): void =>
+    site.agenda.later(server.turnMs(site.agenda.now + wayMs / 2) - site.agenda.now, () => {
+      if (server.isHung) server.backlog.push(carryOut);
+      else carryOut();
+    });
+  const witnesses = action.kind === 'promote' ? (action.witnesses ?? 0) : 0;
+  const { table = null, promised: epoch } = host.state?.record ?? {};
+  if (witnesses === 0 || table === null || epoch === undefined) return send();
+  const lost = serverOf(site, table.master);
+  const gathering = { site, host, successor: server, epoch, lost, covered: new Set<ModelServer>() };
+  gather(gathering, context, {
+    witnesses,
+    untilMs: site.agenda.now + limitMs / 2,
+    onEnd: (isSure) => (isSure ? send() : end(UNCONFIRMED)),
+  });
+}
+
+interface Goal {
+  readonly witnesses: number;
+  readonly untilMs: number;
+  readonly onEnd: (isSure: boolean) => void;
+}
+
+/** Time between two questions to the witnesses, in virtual ms. */
+const LOOK_MS = 5;
+
+const UNCONFIRMED: ActionResult = { isDone: false, reason: 'may lack acknowledged writes' };
+
+/** Asks the witnesses until the successor has the writes of enough of them. Their answers take time. */
+function gather(gathering: Gathering, context: ActionContext, goal: Goal): void {
+  const { site, host, covered } = gathering;
+  gatherWrites(gathering);
+  context.later(host, site.network.passageMs() + LOOK_MS, () => {
+    if (site.agenda.now >= goal.untilMs) goal.onEnd(false);
+    else if (covered.size >= goal.witnesses) goal.onEnd(true);
+    else gather(gathering, context, goal);
   });
 }
 

@@ -235,7 +235,8 @@ export class World implements Site {
     for (const server of this.servers.values()) {
       if (server.role === 'master') continue;
       const upstream = server.master === null ? undefined : this.servers.get(server.master);
-      server.replicate(upstream === undefined || !this.network.reaches(server.n, upstream.n) ? null : upstream);
+      const isStreamed = upstream !== undefined && this.network.streams(server.n, upstream.n, server.isLinked);
+      server.replicate(isStreamed ? upstream : null);
     }
   }
 }

@@ -12,6 +12,11 @@ const report = (facts: Partial<Facts>, acknowledgements = 0, waitsWhenAlone = tr
 const FOLLOWING = { is_standby: true, conninfo: 'host=10.0.0.2 port=5432', sender: { host: '10.0.0.2', port: 5432 } };
 
 describe('the report of a PostgreSQL', () => {
+  it('names the standbys that may acknowledge commits, by the setting and by their WAL senders', () => {
+    const standbys = [standbyOf(P(3), { sync_state: 'quorum' }), standbyOf(P(4), { sync_state: 'async' })];
+    expect(report({ sync_names: `ANY 1 ("${P(2)}")`, standbys }, 1).acknowledgers).to.deep.equal([P(2), P(3)]);
+  });
+
   it('assures synchronous commits only if they wait now, and never go on alone', () => {
     const sync = { sync_names: 'ANY 1 (a)', standbys: [standbyOf(P(2), { sync_state: 'quorum' })] };
     expect(report(sync, 1)).to.include({ isSyncAssured: true });

@@ -22,7 +22,7 @@ export interface SimulateSettings {
 const MOST = Number.MAX_SAFE_INTEGER;
 
 /** The options that `--mixed` leaves to the seed. */
-const CHOSEN_BY_SEED = ['monitors', 'servers', 'arbiters', 'foreign', 'members', 'leases', 'acts'] as const;
+const CHOSEN_BY_SEED = ['monitors', 'servers', 'arbiters', 'foreign', 'members', 'sync', 'leases', 'acts'] as const;
 
 /** Reads the words of the command line. Throws AppError E_USAGE. */
 export function readSimulateOptions(words: SimulateWords): SimulateSettings {
@@ -42,6 +42,12 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
   if (words.acts === 'own-host' && words.foreign === true) {
     throw wrong('--acts own-host and --foreign cannot be used together', 'Foreign voters act for no leader.');
   }
+  if (words.sync === true && (words.foreign === true || words.leases === 'no' || words.acts === 'anywhere')) {
+    throw wrong(
+      '--sync needs leases, and servers that only their own host changes',
+      'Leave out --foreign, --leases and --acts.',
+    );
+  }
   const chosen = CHOSEN_BY_SEED.find((name) => words[name] !== undefined);
   if (words.mixed === true && chosen !== undefined) {
     throw wrong(`--mixed and --${chosen} cannot be used together`, 'With --mixed the seed chooses the kind of world.');
@@ -57,6 +63,7 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
       hasArbiters,
       hasForeign: words.foreign === true,
       hasMemberChanges: words.members === true,
+      isSynchronous: words.sync === true,
       hasLeases: readChoice('--leases', words.leases ?? 'yes', ['yes', 'no']) === 'yes',
       isActedOnAtHome: readChoice('--acts', words.acts ?? 'anywhere', ['anywhere', 'own-host']) === 'own-host',
       hasWildClocks: readChoice('--clocks', words.clocks ?? 'within', ['within', 'beyond']) === 'beyond',

@@ -19,6 +19,7 @@ const server = z.pipe(address, z.transform(serverId));
 const monitor = z.pipe(address, z.transform(monitorId));
 const group = z.object({
   servers: z.readonly(z.array(server).check(z.maxLength(MOST_MEMBERS))),
+  leaving: z.optional(server),
   voters: z.readonly(z.array(monitor).check(z.maxLength(MOST_MEMBERS))),
   master: z.nullable(server),
   detachment: z.optional(z.object({ master: server, epoch: z.pipe(z.int().check(z.gte(0)), z.transform(epoch)) })),

@@ -45,6 +45,7 @@ export function reportOf(reading: Reading): ServerReport {
     details: detailsOf(reading),
     ...(says('never-opened') ? { isNeverOpened: true } : {}),
     ...(isSync && reading.waitsWhenAlone ? { isSyncAssured: true } : {}),
+    ...(reading.acknowledgements > 0 && !facts.is_standby ? { acknowledgers: acknowledgersOf(facts) } : {}),
     ...failoverFactsOf(reading),
   };
 }
@@ -54,10 +55,18 @@ function failoverFactsOf({ server, facts }: Reading): Partial<ServerReport> {
   const [epoch, concern] = [detachedInEpoch(facts), replayConcern(server, facts)];
   return {
     ...(epoch === null ? {} : { detachedInEpoch: epoch }),
+
     ...(hasBacklog(facts) ? { hasBacklog: true } : {}),
     ...(facts.recovery_target !== null || agentSays(facts, 'unfit') ? { isUnpromotable: true } : {}),
     ...(concern === null ? {} : { concerns: [concern] }),
   };
+}
+
+/** A WAL sender reads a new setting a moment later than other sessions, so its own state counts, too. */
+function acknowledgersOf({ sync_names, standbys }: Facts): readonly ServerId[] {
+  const named = [...sync_names.matchAll(/"([^"]+)"/g)].map(([, name = '']) => name);
+  const counted = standbys.filter(({ sync_state }) => sync_state !== 'async').map(({ name }) => name);
+  return [...new Set([...named, ...counted])].map(serverId);
 }
 
 function shortageOf({ facts, acknowledgements: needed }: Reading): Shortage | null {

@@ -1,0 +1,106 @@
+import { isReachable } from '../detection/successor.js';
+import { serversOf } from '../members/members.js';
+import type { ServerId } from '../model/ids.js';
+import type { Outcome } from '../model/outcome.js';
+import { lagBehind } from '../model/position.js';
+import type { Position, ServerReport } from '../model/report.js';
+import { isRuleOn } from '../model/switchable-rules.js';
+import type { Underway } from '../state/leadership.js';
+import { healthOf } from '../state/server-health.js';
+import type { PendingRequest, State } from '../state/state.js';
+
+/** How long a removal waits for the replicas before it is refused, in ms. Nothing has changed until then. */
+const CATCH_UP_MS = 2000;
+
+/** How long the plan of a removal stands at least, in ms. Meanwhile commits wait for the replicas that stay. */
+export const LEAVE_MS = 5000;
+
+/** Time between two probes while a removal waits, in ms. */
+const PROBE_MS = 50;
+
+/**
+ * The server that would leave a synchronous group with this order; null if none would. It may have the only second copy
+ * of a write. So it first stops acknowledging, and then the others must catch up (the argument is in README.md).
+ */
+export function leavingServer(state: State, order = state.record.table?.next?.order): ServerId | null {
+  const { config } = state;
+  if (order === undefined || (config.acknowledgements ?? 0) === 0 || !isRuleOn(config, 'data-quorum')) return null;
+  return serversOf(state).find((server) => !order.includes(server)) ?? null;
+}
+
+/** The refusal if too few replicas would be left to acknowledge a write; null otherwise. */
+export function fewAcknowledgers(state: State, order: readonly ServerId[]): Outcome | null {
+  const { acknowledgements = 0 } = state.config;
+  const left = order.length - 1;
+  if (leavingServer(state, order) === null || left >= acknowledgements) return null;
+  return { kind: 'tooFewAcknowledgers', acknowledgements, left };
+}
+
+/** Whether a requested removal waits longer for the replicas that stay. Notes the position that they must reach. */
+export function isCatchUpAwaited(state: State, request: PendingRequest): boolean {
+  if (leaverOf(state, request) === null) return false;
+  const sinceMs = request.weighedSinceMs ?? state.now;
+  request.mark ??= masterReportSince(state, sinceMs)?.position ?? null;
+  if (state.isOdown || state.now - sinceMs >= CATCH_UP_MS || whyNotCaughtUp(state, request) === null) return false;
+  probeOften(state);
+  return true;
+}
+
+/** The refusal of a removal that would make commits wait, because the other replicas are behind; null otherwise. */
+export function whyNotCaughtUp(state: State, request: PendingRequest): Outcome | null {
+  const server = leaverOf(state, request);
+  return server === null ? null : shortfall(state, server, request.mark ?? null);
+}
+
+function leaverOf(state: State, { change }: PendingRequest): ServerId | null {
+  if (change.kind !== 'remove') return null;
+  return leavingServer(
+    state,
+    serversOf(state).filter((server) => server !== change.server),
+  );
+}
+
+/** Notes the master's position, from its first report in which the leaving server acknowledges no more writes. */
+export function maybeMarkLeave(state: State, leadership: Underway): Underway {
+  const { task, sinceMs } = leadership;
+  const server = leavingServer(state);
+  if (task.kind !== 'members' || server === null) return leadership;
+  probeOften(state);
+  const report = masterReportSince(state, sinceMs);
+  if (task.mark !== undefined || report?.acknowledgers?.includes(server) !== false || report.position === null)
+    return leadership;
+  return { ...leadership, task: { ...task, mark: report.position } };
+}
+
+/** Why the server of a planned removal may not leave yet; null when it may, or none is leaving. */
+export function whyNotLeave(state: State, { task }: Underway): Outcome | null {
+  const server = leavingServer(state);
+  if (task.kind !== 'members' || server === null) return null;
+  if (task.mark === undefined) return { kind: 'stillAcknowledging', server, master: task.master };
+  return shortfall(state, server, task.mark);
+}
+
+function shortfall(state: State, server: ServerId, mark: Position | null): Outcome | null {
+  const { acknowledgements = 0 } = state.config;
+  const staying = serversOf(state).filter((each) => each !== server && each !== state.record.table?.master);
+  const behind = staying.filter((each) => {
+    const position = healthOf(state, each).report?.position ?? null;
+    return mark === null || position === null || !isReachable(state, each) || lagBehind(mark, position) !== 0;
+  });
+  return staying.length - behind.length >= acknowledgements
+    ? null
+    : { kind: 'noDataQuorum', server, acknowledgements, behind };
+}
+
+function masterReportSince(state: State, sinceMs: number): ServerReport | null {
+  const master = state.record.table?.master;
+  if (master === undefined) return null;
+  const { report, reportedAtMs } = healthOf(state, master);
+  return report?.role === 'master' && reportedAtMs !== null && reportedAtMs > sinceMs ? report : null;
+}
+
+function probeOften(state: State): void {
+  for (const health of state.serverHealth.values()) {
+    health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + PROBE_MS);
+  }
+}

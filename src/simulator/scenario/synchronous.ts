@@ -1,0 +1,88 @@
+import { createSeededRandom } from '../model/seeded-random.js';
+import type { SeededRandom } from '../model/seeded-random.js';
+import { calm, serversOf } from './fault-mix.js';
+import type { GroupSize, PlannedFault } from './fault-mix.js';
+import type { Scenario } from './scenario.js';
+
+/** Gives these decisions random numbers of their own. */
+const SYNC_DICE = 32_452_843;
+
+/** As for PostgreSQL. A promotion asks the witnesses within this time, in ms. */
+const ACTION_LIMIT_MS = 5000;
+
+/** The same scenario with synchronous commits, and with the faults that are dangerous for them. */
+export function synchronous(scenario: Scenario): Scenario {
+  const { seed, monitors, servers, members, settings } = scenario;
+  const random = createSeededRandom(seed + SYNC_DICE);
+  const acknowledgements = Math.min(servers, members ?? servers) > 3 ? random.between(1, 2) : 1;
+  const size = {
+    monitors,
+    servers,
+    lengthMs: settings.lease?.lengthMs ?? 1000,
+    downAfterMs: settings.downAfterMs ?? 1000,
+  };
+  const plot = {
+    size,
+    acknowledgements,
+    order: random.shuffle(serversOf(size)),
+    unguardedMs: settings.lease?.unguardedMs ?? 0,
+  };
+  const chain = members === undefined ? commitUnseen : removeAcknowledger;
+  return {
+    ...scenario,
+    settings: { ...settings, acknowledgements, actionLimitMs: ACTION_LIMIT_MS },
+    remembersOrigin: true,
+    faults: [...scenario.faults.map(asPostgres), ...(random.chance(600) ? chain(random, plot) : [])],
+  };
+}
+
+/** A PostgreSQL server comes back in its old role. Without its data it does not start, but is cloned. */
+function asPostgres(planned: PlannedFault): PlannedFault {
+  const { fault } = planned;
+  const isChanged = fault.kind === 'returnEmpty' || fault.kind === 'returnAsMaster';
+  return isChanged ? { ...planned, fault: { kind: 'restartServer', n: fault.n } } : planned;
+}
+
+interface Plot {
+  readonly size: GroupSize;
+  readonly acknowledgements: number;
+  /** The hosts with a server; the first one is made the master. */
+  readonly order: readonly number[];
+  readonly unguardedMs: number;
+}
+
+/** The keeper of the master ends, and no probe reaches the master. Its replicas go on acknowledging its commits. */
+function commitUnseen(random: SeededRandom, { size, order, unguardedMs }: Plot): readonly PlannedFault[] {
+  const [n = 5] = order;
+  return [
+    ...calm(size, random.between(1000, 3000)),
+    { fault: { kind: 'order', n, order }, thenMs: 1000 },
+    { fault: { kind: 'slowDisks', ms: random.pick([1, 20, 100]), jitterMs: 0 }, thenMs: 0 },
+    { fault: { kind: 'killMonitor', n }, thenMs: random.roll(2 * size.lengthMs) },
+    { fault: { kind: 'jamPort', n }, thenMs: size.downAfterMs + unguardedMs + random.roll(2000) },
+  ];
+}
+
+/** Only as many replicas keep up as must acknowledge a commit. One of them is removed, and then the master is lost. */
+function removeAcknowledger(random: SeededRandom, { size, order, acknowledgements }: Plot): readonly PlannedFault[] {
+  const [n = 5, m = 6] = order;
+  const lag = (each: number): PlannedFault => ({ fault: { kind: 'lag', n: each, bytes: 100_000 }, thenMs: 0 });
+  const [remove, early] = [{ kind: 'remove', n, m } as const, random.chance(700)];
+  const lags = order.slice(1 + acknowledgements).map(lag);
+  return [
+    ...calm(size, size.lengthMs + 1000),
+    // Any member may be asked, and only a member answers.
+    ...order.flatMap((each) =>
+      order.map((asked): PlannedFault => ({ fault: { kind: 'add', n: asked, m: each }, thenMs: 100 })),
+    ),
+    { fault: { kind: 'order', n, order }, thenMs: 1000 },
+    ...(early
+      ? [...lags, { fault: { kind: 'heal' }, thenMs: 300 } as const, { fault: remove, thenMs: random.roll(3000) }]
+      : [
+          { fault: remove, thenMs: random.roll(20) },
+          ...lags,
+          { fault: { kind: 'heal' }, thenMs: random.roll(1000) } as const,
+        ]),
+    { fault: { kind: 'killServer', n }, thenMs: 1000 },
+  ];
+}

@@ -1,0 +1,49 @@
+import { detachmentHere, leavingServer, serversOf } from '../../../sentinel/index.js';
+import { isAwake } from '../model/host.js';
+import { common } from '../model/lineage.js';
+import type { ModelServer } from '../model/model-server.js';
+import type { Site } from '../model/site.js';
+import { keeperOf } from '../model/voters.js';
+
+/** Time between two rounds of the agents, in virtual ms. */
+const ROUND_MS = 15;
+
+/**
+ * Synchronous replication, as with PostgreSQL. An agent beside each server sets what the keeper tells it: which replicas
+ * may acknowledge writes, and whether the server is detached. Without a keeper the settings stay, and commits go on.
+ */
+export function startAgents(site: Site, acknowledgements: number): void {
+  const round = (): void => {
+    for (const server of site.servers.values()) {
+      if (!server.isUp || server.isHung) continue;
+      if (server.role === 'master') commit(site, server, acknowledgements);
+      obeyKeeper(site, server);
+    }
+    site.agenda.later(ROUND_MS, round);
+  };
+  round();
+}
+
+/** A fence has ended the sessions that waited for their commits. */
+function commit(site: Site, master: ModelServer, acknowledgements: number): void {
+  const offsets = [...site.servers.values()]
+    .filter((each) => each.master === master.id && each.isUp && !each.isHung && each.isLinked)
+    .filter(({ id }) => master.acknowledgers?.includes(id) === true)
+    .map(({ stream }) => common(stream, master.stream));
+  const offset = offsets.toSorted((a, b) => b - a)[acknowledgements - 1];
+  master.isSyncAssured = offset !== undefined;
+  if (offset === undefined || master.isFenced || offset <= (master.lineage.at(-1)?.fromOffset ?? 0)) return;
+  site.observers.onCommit(master, { history: master.position.history, offset });
+}
+
+function obeyKeeper(site: Site, server: ModelServer): void {
+  const keeper = keeperOf(site, server);
+  if (keeper === null || keeper.state === null || !isAwake(keeper)) return;
+  const leaving = leavingServer(keeper.state);
+  server.acknowledgers = serversOf(keeper.state).filter((each) => each !== server.id && each !== leaving);
+  const detachment = detachmentHere(keeper.state);
+  server.detachedInEpoch = detachment?.epoch ?? null;
+  if (detachment === null || server.master !== detachment.master || server.isDetached) return;
+  site.note(keeper, () => `detaches ${server.id}`);
+  server.isDetached = true;
+}
