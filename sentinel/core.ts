@@ -26,7 +26,7 @@ import { judgeKeeper } from './lease/unguarded.js';
 import { onLeased, onRelease } from './lease/lease.js';
 import { noteSpentTables } from './lease/token.js';
 import { newLeaseBook } from './state/lease-book.js';
-import { newPeer, tendConnections, welcome } from './members/connections.js';
+import { newPeer, onKnocked, tendConnections, welcome } from './members/connections.js';
 import { isMember, votersOf } from './members/members.js';
 import { notePunctuality } from './members/pace.js';
 import { newPace } from './state/pace-state.js';
@@ -102,7 +102,7 @@ export function create(config: CoreConfig, start: Start): State {
     keepers: { table: null, discovered: null, byServer: new Map(), own: null },
     guests: new Map(),
     waitingCandidates: new Map(),
-    connections: { table: null, isStale: true, wanted: new Map() },
+    connections: { table: null, isStale: true, wanted: new Map(), knockedAtMs: start.now },
     requests: new Map(),
     reset: null,
     corrections: new Map(),
@@ -192,6 +192,8 @@ function onInput(state: State, input: Input): void {
       return onMessage(state, input.from, input.message);
     case 'linked':
       return onLinked(state, input.peer);
+    case 'knocked':
+      return onKnocked(state, input.peer);
     case 'unlinked':
       return onUnlinked(state, input.peer, input.isClosed);
     case 'performed':

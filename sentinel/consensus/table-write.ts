@@ -184,7 +184,7 @@ export function maybeAdoptLostChange(state: State, from: MonitorId, table: Table
  * table are strangers to it then, and tell it that table.
  */
 export function maybeCatchUp(state: State, from: MonitorId, table: Table): void {
-  const { voters } = table;
+  const voters = [...table.voters, ...(table.next?.voters ?? [])];
   if (voters.includes(from) && voters.includes(state.config.self)) onTable(state, from, table);
 }
 

@@ -1,4 +1,4 @@
-import { serversOf } from '../members/members.js';
+import { isEnough, serversOf } from '../members/members.js';
 import { floorPeriodMs } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
 import { borneOut, furthest, hasLeft, lagBehind, reachIn } from '../model/position.js';
@@ -10,6 +10,7 @@ import { announce, save } from '../state/state.js';
 import type { State } from '../state/state.js';
 import { hasLostData, hasRestarted, isAlone } from './lost-data.js';
 import { lacksData } from './successor.js';
+import { viewsOf } from './verdict.js';
 
 interface Reports {
   readonly before: ServerReport | null;
@@ -83,7 +84,7 @@ function nextFloor(floor: Position | null, position: Position): Position {
 /**
  * Accepts the master's data loss when no server can take its place: its present data become the data of the group. This
  * happens at once if no other server has better data, as after a power cut in which every server began a new history.
- * Otherwise a server with better data first gets the time to come back.
+ * Otherwise a server with better data first gets the time to come back, unless it could not be elected anyway.
  */
 export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const position = health.report?.position ?? null;
@@ -91,7 +92,8 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   const others = serversOf(state).filter((server) => server !== health.server);
   const isBest = others.every((server) => isNoBetter(state, healthOf(state, server), health));
   const waitedMs = state.now - (health.downSinceMs ?? state.now);
-  if (!isBest && waitedMs <= state.config.rebootAfterMs) return;
+  const isOutvoted = waitedMs > state.config.downAfterMs && isAcceptedByOthers(state, health.server, position);
+  if (!isBest && !isOutvoted && waitedMs <= state.config.rebootAfterMs) return;
   health.isRestarted = false;
   if (!isBest || health.report?.hasData === false || isBelowFloor(state, position)) {
     maybeAnnounceLoss(state, health.server, [position]);
@@ -112,6 +114,14 @@ export function maybeAnnounceLoss(state: State, server: ServerId, positions: rea
   const lags = known.flatMap((position) => lagBehind(floor, position) ?? []);
   const bytes = lags.length === 0 ? null : Math.min(...lags);
   if (bytes !== 0) announce(state, { kind: 'writesLost', server, bytes });
+}
+
+/** Whether so many voters have nothing against the master's present history that the others cannot elect a leader. */
+function isAcceptedByOthers(state: State, master: ServerId, { history }: Position): boolean {
+  const accepting = viewsOf(state, master).filter(
+    ({ view }) => view.evidence === null && view.position?.history === history,
+  );
+  return !isEnough(state, (voter) => accepting.every(({ monitor }) => monitor !== voter));
 }
 
 /**

@@ -38,6 +38,7 @@ export function tendConnections(state: State): void {
     connections.isStale = true;
   }
   forgetServers(state);
+  maybeKnock(state);
   if (connections.table === record.table && !connections.isStale) return;
   Object.assign(connections, { table: record.table, isStale: false });
   if (!state.config.discovers) tendLinks(state, wantedPeers(state));
@@ -49,6 +50,28 @@ export function welcome(state: State, guest: MonitorId): void {
   if (!state.guests.has(guest) && state.guests.size >= MOST_GUESTS) return;
   state.guests.set(guest, state.now + GUEST_MS);
   state.connections.isStale = true;
+}
+
+/** Time between two knocks at a voter without a link, in ms. */
+const KNOCK_MS = 3000;
+
+/**
+ * A voter that has lost its state may learn an old table from a removed host. If that table makes it the only voter, it
+ * asks nobody else, and does not know the hosts that were added since. So these call it (ADR 0068).
+ */
+function maybeKnock(state: State): void {
+  const { connections, record, now, peers, config } = state;
+  if (now - connections.knockedAtMs < KNOCK_MS) return;
+  connections.knockedAtMs = now;
+  if (record.table === null || record.table.former.length === 0 || !isMember(state, config.self)) return;
+  for (const peer of votersOf(state)) if (peers.get(peer)?.isLinked === false) emit(state, { kind: 'knock', peer });
+}
+
+/** The only voter that is left after a removal lets an unknown monitor tell its table. */
+export function onKnocked(state: State, peer: MonitorId): void {
+  const { table } = state.record;
+  if (table === null || table.former.length === 0) return;
+  if (votersOf(state).every((voter) => voter === state.config.self)) welcome(state, peer);
 }
 
 /** Every server that this monitor probes: the group's, those to be added, and its own after its removal. */

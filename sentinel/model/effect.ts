@@ -32,6 +32,8 @@ export type Effect =
    */
   | { readonly kind: 'link'; readonly peer: MonitorId; readonly isFormer: boolean }
   | { readonly kind: 'unlink'; readonly peer: MonitorId }
+  /** Call a voter that has no link, so that it hears of this monitor even if it has forgotten it. Nothing reports the end. */
+  | { readonly kind: 'knock'; readonly peer: MonitorId }
   /** Close the connections to a server that does not belong to the group any more. */
   | { readonly kind: 'detach'; readonly server: ServerId }
   /**

@@ -15,6 +15,8 @@ export type Input =
   | { readonly kind: 'linked'; readonly peer: MonitorId }
   /** `isClosed`: the other side closed the link, so its process has ended. Otherwise nothing was heard for too long. */
   | { readonly kind: 'unlinked'; readonly peer: MonitorId; readonly isClosed: boolean }
+  /** A monitor with the secret of the cluster wants a link, and this monitor does not know it. */
+  | { readonly kind: 'knocked'; readonly peer: MonitorId }
   /** How an action on a server ended; exactly one per effect of these kinds (see `Action`). */
   | { readonly kind: 'performed'; readonly action: Action; readonly server: ServerId; readonly result: ActionResult }
   /** How the action of a `performFor` effect ended; exactly one per effect. */

@@ -123,6 +123,8 @@ export interface Connections {
   isStale: boolean;
   /** Whether each of these monitors is a former member. */
   readonly wanted: Map<MonitorId, boolean>;
+  /** When it last looked for voters without a link, to knock. */
+  knockedAtMs: number;
 }
 
 /** What this monitor knows of another one. */

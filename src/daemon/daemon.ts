@@ -173,6 +173,7 @@ class RunningDaemon implements Daemon {
       seed: Math.floor(random() * 2 ** 31),
       persist: (record) => this.#persist(group.name, record),
       unlink: (peer) => this.#wanted.release(group.name, peer),
+      knock: (peer) => this.links.knock(peer),
     });
   }
 
@@ -225,6 +226,9 @@ class RunningDaemon implements Daemon {
       acceptsUnknown: config.groups.some((group) => group.discovers),
       onMessage: (from, group, message) => this.#groups.get(group)?.feed({ kind: 'received', from, message }),
       onTopicMessage: (from, message) => [this.#events, this.relays].forEach((part) => part.receive(from, message)),
+      onKnocked: (peer) => {
+        for (const [, group] of this.#groups) group.feed({ kind: 'knocked', peer });
+      },
       onDouble: (peer, names) => this.#doubles.found(peer, names),
       onLinked: (peer, info) => {
         this.#options.knownMonitors.meet(peer, info.runId);

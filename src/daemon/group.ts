@@ -67,6 +67,7 @@ export interface GroupOptions {
   /** A link is wanted, or is not any more. */
   readonly link: (peer: MonitorId, isFormer: boolean) => void;
   readonly unlink: (peer: MonitorId) => void;
+  readonly knock: (peer: MonitorId) => void;
   readonly announce: (announcement: Announcement) => void;
   readonly answer: (id: string, outcome: Outcome) => void;
 }
@@ -226,6 +227,8 @@ class RunningGroup implements Group {
         return this.#options.link(effect.peer, effect.isFormer);
       case 'unlink':
         return this.#options.unlink(effect.peer);
+      case 'knock':
+        return this.#options.knock(effect.peer);
       case 'detach':
         return this.#detach(effect.server);
       case 'probe':

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { monitorId } from '../../sentinel/index.js';
 import type { Message, MonitorId } from '../../sentinel/index.js';
 import { readAddress, splitAddress } from '../endpoint/host-port.js';
 import type { Log } from '../platform/log.js';
@@ -50,6 +51,8 @@ export interface PeerLinksOptions extends CallerOptions {
   readonly onLinked: (peer: MonitorId, info: PeerInfo) => void;
   /** Called at once when the connection is gone; always after `onLinked` of the same link. */
   readonly onUnlinked: (peer: MonitorId, reason: string, isClosed: boolean) => void;
+  /** A monitor that was not added has called, and its greeting has the secret. It gets no link. */
+  readonly onKnocked?: (peer: MonitorId) => void;
   /** Two processes with the same identity connect in turn. `names` describes both for people. */
   readonly onDouble: (peer: MonitorId, names: readonly string[]) => void;
 }
@@ -63,6 +66,8 @@ export interface PeerLinks {
   add(peer: MonitorId, how?: { readonly isFormer: boolean }): void;
   /** Ends the link, and neither calls nor accepts the peer any more. */
   remove(peer: MonitorId): void;
+  /** Calls a peer once that would have to dial this monitor. That makes no link, but the peer hears of this monitor. */
+  knock(peer: MonitorId): void;
   /** Takes over a connection that began with `QUORATE LINK <greeting>`: this command, and the bytes after it. */
   accept(socket: Socket, args: readonly string[], rest: Buffer): void;
   /** To be called when the peers are known: handles the waiting connections now, and later ones at once. */
@@ -144,6 +149,18 @@ class LinkSet implements PeerLinks {
     this.#peers.delete(id);
     peer.dialler?.close();
     peer.link?.drop('no longer a peer');
+  }
+
+  knock(id: MonitorId): void {
+    const [peer, address] = [this.#peers.get(id), readAddress(id)];
+    if (peer?.dialler !== null || peer.link !== null || address === null || this.#isClosed) return;
+    const socket = this.#caller.open(address).unref();
+    const cancel = this.#options.timers.after(PATIENCE_MS.least, () => socket.destroy());
+    socket.on('error', cancel).once('connect', () => {
+      cancel();
+      if (this.#isClosed) return void socket.destroy();
+      this.#connections.greet(id, this.#caller.secure(socket, peer.isPlain), peer.patienceMs);
+    });
   }
 
   accept(socket: Socket, args: readonly string[], rest: Buffer): void {
@@ -274,10 +291,15 @@ class LinkSet implements PeerLinks {
 
   #tellRefused(refused: RefusedHandshake): void {
     const peer = refused.dialled === null ? undefined : this.#peers.get(refused.dialled);
+    const { reason, claimed } = refused.refusal;
+    const caller = refused.dialled === null && claimed !== null ? monitorId(claimed) : null;
+    if (caller !== null && reason === 'unknown-here') this.#options.onKnocked?.(caller);
+    // A knock is always refused.
+    if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
     if (peer === undefined) tellRefusal(this.#strangersLog, refused);
     else if (!peer.isFormer) tellRefusal(this.#quietLog, refused);
     if (peer === undefined) return;
-    const { reason } = refused.refusal;
+
     peer.failure = { problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''), hint: REFUSAL_HINTS[reason] };
     peer.isPlain = !peer.isPlain;
     if (reason === 'timeout') peer.patienceMs = Math.min(PATIENCE_MS.most, peer.patienceMs * 2);

@@ -84,6 +84,7 @@ function startKeeper(engine: Engine, server: ServerId, actionLimitMs: number): K
     },
     link: () => undefined,
     unlink: () => undefined,
+    knock: () => undefined,
     announce: () => undefined,
     answer: () => undefined,
   });

@@ -24,6 +24,7 @@ const IDLE = {
   send: () => undefined,
   link: () => undefined,
   unlink: () => undefined,
+  knock: () => undefined,
   announce: () => undefined,
   answer: () => undefined,
 };

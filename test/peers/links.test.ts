@@ -50,6 +50,23 @@ describe('peers/links', () => {
     await waitFor('linked again', () => acceptor.links.isLinked(dialler.id) && dialler.links.isLinked(acceptor.id));
   });
 
+  it('tell a monitor of an unknown one that knocks with the secret, whichever of them would dial', async () => {
+    const knocked: MonitorId[] = [];
+    const forgetful = await start('127.0.66.2', { secret: 's', onKnocked: (peer) => void knocked.push(peer) });
+    const stranger = await start('127.0.66.4', { secret: 'other' });
+    const callers = [await start('127.0.66.1', { secret: 's' }), await start('127.0.66.3', { secret: 's' })];
+    for (const { links } of [stranger, ...callers]) {
+      links.add(forgetful.id);
+      links.knock(forgetful.id);
+    }
+    await waitFor('the refusal of the stranger', () =>
+      forgetful.logged.some(({ fields }) => fields['reason'] === 'wrong-secret'),
+    );
+    await waitFor('both knocks', () => callers.every(({ id }) => knocked.includes(id)));
+    expect(knocked).not.to.include(stranger.id);
+    expect(callers.map(({ id }) => forgetful.links.isLinked(id))).to.deep.equal([false, false]);
+  });
+
   it('log nothing when a former peer cannot be reached', async () => {
     const dialler = await start(DIALLER);
     const member = monitorId('127.0.66.8:1');

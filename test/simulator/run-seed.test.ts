@@ -10,6 +10,8 @@ describe('a simulated world', () => {
     ['no leases', { hasLeases: false }, 15],
     ['arbiters', { hasArbiters: true }, 10],
     ['foreign Sentinels', { hasForeign: true }, 10],
+    ['synchronous commits', { monitors: 3, isSynchronous: true }, 2],
+    ['synchronous commits and changes of members', { monitors: 3, isSynchronous: true, hasMemberChanges: true }, 2],
     ['seven monitors', { monitors: 7 }, 3],
   ] as const) {
     it(`breaks no rule in ${seeds} seeds with ${name}, and recovers`, () => {
@@ -53,6 +55,15 @@ describe('a simulated world', () => {
     [903_001_406, {}, 'the keeper has lost its file, and its master does not remember its history'],
     [903_001_985, { hasMemberChanges: true }, 'a single voter adds two hosts right after each other'],
     [903_018_176, {}, 'a request waits on a monitor that is writing its vote to a very slow disk'],
+    [
+      903_013_235,
+      { hasMemberChanges: true },
+      'the only voter adds a host, and then gets an old table from a removed one',
+    ],
+    [906_000_185, { hasMemberChanges: true }, 'only the new host remembers that it is being added'],
+    [908_000_515, { hasMemberChanges: true }, 'neither the only voter nor a removed host remembers the new one'],
+    [908_000_582, { hasLeases: false }, 'only one monitor remembers the history that the master has left'],
+    [908_002_142, { hasLeases: false }, 'the monitor of a replica has an old floor, and the others accept the master'],
   ] as const) {
     it(`breaks no rule when ${what}`, () => expectSound(seed, worlds));
   }

@@ -43,11 +43,12 @@ export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
   const objectionTo = (peer: Opening, hasCommonSecret: boolean): RefusalReason | null => {
     const [knowsSecret, offersSecret] = [options.secrets.length > 0, peer.proofs.length > 0];
     if (peer.peer !== options.self.monitor) return 'meant-for-another';
-    if (peer.monitor >= options.self.monitor) return 'wrong-direction';
+    if (peer.monitor === options.self.monitor) return 'wrong-direction';
     if (offersSecret && !knowsSecret) return 'secret-lacking-here';
     if (knowsSecret && !offersSecret) return 'secret-lacking-there';
     if (knowsSecret && !hasCommonSecret) return 'wrong-secret';
-    return options.isWelcome(peer.monitor) ? null : 'unknown-here';
+    if (!options.isWelcome(peer.monitor)) return 'unknown-here';
+    return peer.monitor > options.self.monitor ? 'wrong-direction' : null;
   };
   const onProof = (proof: string, { greetings, secret }: Meeting): HandshakeStep => {
     const peer = greetings.dialler;

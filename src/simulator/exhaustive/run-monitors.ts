@@ -134,6 +134,7 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
     case 'performFor':
     case 'link':
     case 'unlink':
+    case 'knock':
     case 'detach':
     case 'prepareVirtualAddress':
     case 'claimVirtualAddress':

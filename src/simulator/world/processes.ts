@@ -9,7 +9,7 @@ import {
   takeEffects,
   tick,
 } from '../../../sentinel/index.js';
-import type { DurableRecord, Effect, Input, OutgoingEffect, Performer } from '../../../sentinel/index.js';
+import type { DurableRecord, Effect, Input, MonitorId, OutgoingEffect, Performer } from '../../../sentinel/index.js';
 import { moveVirtualAddress } from './virtual-address.js';
 import { announcementLine } from './announcement-line.js';
 import { act, probe } from './actions.js';
@@ -117,6 +117,12 @@ export class Processes {
     this.link(host, other);
   }
 
+  #knock(host: Host, peer: MonitorId): void {
+    const other = this.#site.hosts.get(peer);
+    if (other === undefined || this.#wants(other, host) || !this.#site.network.carries(host.n, other.n)) return;
+    this.#later(other, NOTICE_MS, () => this.feed(other, { kind: 'knocked', peer: host.monitor }));
+  }
+
   /** Ends a link between two monitors. `isClosed`: because the process at the other end has ended. */
   unlink(host: Host, peer: Host, isClosed: boolean): void {
     this.#later(host, NOTICE_MS, () => this.feed(host, { kind: 'unlinked', peer: peer.monitor, isClosed }));
@@ -218,6 +224,8 @@ export class Processes {
       case 'link':
       case 'unlink':
         return this.#want(host, effect);
+      case 'knock':
+        return this.#knock(host, effect.peer);
       case 'detach':
         return undefined;
       case 'prepareVirtualAddress':
