@@ -156,7 +156,7 @@ function whyNotNow(state: State, request: VoteRequest): VoteRefusal | null {
   if (request.purpose === 'failover') {
     const isFound = healthOf(state, table.master).isDown || !isRuleOn(state.config, 'finds-master-down');
     if (!isFound) return { kind: 'masterUp', master: table.master };
-    const leftMs = request.isRequested === true ? 0 : pauseLeftMs(state);
+    const leftMs = request.isRequested === true || !isRuleOn(state.config, 'counted-pause') ? 0 : pauseLeftMs(state);
     return leftMs > 0 ? { kind: 'failoversPaused', leftMs } : null;
   }
   // A master that is only fenced is no reason to refuse: it gets its lease under a table of the latest epoch.

@@ -1,5 +1,6 @@
 import type { ServerId } from '../model/ids.js';
 import { isRepeated, recentLosses } from '../state/failures.js';
+import { isRuleOn } from '../model/switchable-rules.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
@@ -19,7 +20,8 @@ export function isFailoverAllowed(state: State): boolean {
 export function isLossUnconfirmed(state: State): boolean {
   const { config, isOdown, toldOdownAtMs, now, record, reign } = state;
   const confirmedMs = now - (config.confirmDelayMs ?? 0);
-  if (!isOdown || record.table === null || toldOdownAtMs <= confirmedMs) return false;
+  if (!isOdown || record.table === null || toldOdownAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay'))
+    return false;
   const { master } = record.table;
   if (isRepeated(reign.crashes, confirmedMs) || keepersVerdict(state, master) !== null) return false;
   return !hasLostData(state, healthOf(state, master));

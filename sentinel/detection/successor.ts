@@ -245,7 +245,7 @@ function candidatesOf(state: State): readonly Candidate[] {
       isWellReached: isReachable && mayBeWellReached(state, server),
       isActedOn: canActOn(state, server) && !isFaultyAtHome(state, server),
       isGuarded: state.config.lease === null || (keeper !== null && hearsEnough(state, keeper)),
-      isDrained: keeper !== null && isDrained(state, keeper),
+      isDrained: keeper !== null && isDrained(state, keeper) && isRuleOn(state.config, 'drained-last'),
       isBarred: isNeverPromoted(state.config, server),
       isTroubled: troubleOf(state, server) !== null,
     });

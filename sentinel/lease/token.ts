@@ -5,6 +5,7 @@
  */
 import { isEnough, isPresent, mutedReason } from '../members/members.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import { isRuleOn } from '../model/switchable-rules.js';
 import { compareTables } from '../model/table.js';
 import type { Version } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
@@ -59,8 +60,9 @@ function remembers(state: State, voter: MonitorId): boolean {
   return isPresent(state, voter) && mutedReason(state, voter)?.kind !== 'noMemory';
 }
 
-function nextToken({ record: { table }, tokens: { spent, last } }: State): number | null {
-  if (table === null || spent === null || compareTables(table, spent) <= 0) return null;
+function nextToken({ config, record: { table }, tokens: { spent, last } }: State): number | null {
+  if (table === null || spent === null) return null;
+  if (compareTables(table, spent) <= 0 && isRuleOn(config, 'new-table-for-tokens')) return null;
   const token = Math.max(firstToken(table), last + 1);
   return token < firstToken(table) + TOKENS_A_TABLE ? token : null;
 }

@@ -22,6 +22,14 @@ export type Rule =
   | 'detach-witnesses'
   /** A server leaves a synchronous group only when enough others have all writes that it has acknowledged. */
   | 'data-quorum'
+  /** A pause is counted on monotonic clocks, and voters check it, too. */
+  | 'counted-pause'
+  | 'confirm-delay'
+  /** With manual rejoin a failed master stays out until an operator brings it back. */
+  | 'failed-stays-out'
+  | 'drained-last'
+  /** Fencing tokens are given only under a table that is newer than the monitor's process. */
+  | 'new-table-for-tokens'
   /** While the voters change, a majority of the old voters and one of the new voters are needed. */
   | 'both-majorities';
 

@@ -1,5 +1,6 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Failure, Pause, PauseNotice, Table } from '../model/table.js';
+import { isRuleOn } from '../model/switchable-rules.js';
 import { save } from './state.js';
 import type { State } from './state.js';
 
@@ -15,7 +16,11 @@ export function currentPause(state: State): Pause | null {
 
 /** For how much longer the pause lasts; 0 without one. */
 export function pauseLeftMs(state: State): number {
-  return (state.record.table?.pause?.forMs ?? 0) - pausedMs(state);
+  const pause = state.record.table?.pause ?? null;
+  if (pause === null) return 0;
+  return isRuleOn(state.config, 'counted-pause')
+    ? pause.forMs - pausedMs(state)
+    : pause.untilUnixMs - state.now - state.unixOffsetMs;
 }
 
 /** How much of the pause in the table is over; 0 without one. */
@@ -60,7 +65,7 @@ export function pauseNotice(state: State): PauseNotice | null {
 
 /** The record of the preferred master if it was replaced and waits for an operator; otherwise null. */
 export function currentFailure({ config, record: { table } }: State): Failure | null {
-  if (config.rejoin !== 'manual' || table?.failed === undefined) return null;
+  if (config.rejoin !== 'manual' || table?.failed === undefined || !isRuleOn(config, 'failed-stays-out')) return null;
   return [table.master, table.target].includes(table.failed.server) ? null : table.failed;
 }
 

@@ -204,6 +204,8 @@ export const COMMANDS = [
       'foreign',
       'members',
       'sync',
+      'policies',
+      'tokens',
       'leases',
       'clocks',
       'acts',

@@ -46,6 +46,8 @@ export const OPTIONS = {
   foreign: { flags: '--foreign', summary: 'some monitors speak only the Sentinel protocol' },
   members: { flags: '--members', summary: 'hosts are added and removed' },
   sync: { flags: '--sync', summary: 'commits wait for replicas, as with PostgreSQL' },
+  policies: { flags: '--policies', summary: 'confirm_delay, manual rejoin, pauses, drains, wrong clocks' },
+  tokens: { flags: '--tokens', summary: 'masters get fencing tokens, as applications do' },
   leases: { flags: '--leases <yes|no>', summary: 'with leases and fences, or without; default yes' },
   clocks: {
     flags: '--clocks <within|beyond>',

@@ -17,6 +17,11 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'history-before-follow': 'a master that may hold more than its successor follows only when that is kept',
   'detach-witnesses': 'a witness stops acknowledging before its position is read',
   'data-quorum': 'a server leaves a synchronous group only when enough others have its writes',
+  'counted-pause': 'no time of day ends a pause, and voters refuse during it',
+  'confirm-delay': 'a master is replaced only when it has been down for confirm_delay',
+  'failed-stays-out': 'with manual rejoin a failed master waits for an operator',
+  'drained-last': 'a drained host is chosen after all others',
+  'new-table-for-tokens': 'a restarted keeper gives fencing tokens only under a new table',
   'both-majorities': 'while the voters change, it takes a majority of those before and of those after',
   'persist-before-send': 'what a monitor says is on its disk before it says it',
 };

@@ -13,6 +13,8 @@ import { watchMembers } from './checkers/members.js';
 import { watchHolders } from './checkers/one-holder.js';
 import { watchNeedless } from './checkers/needless.js';
 import { countWriters, watchWriters } from './checkers/one-writer.js';
+import { watchConfirmDelay, watchPauses, watchRejoin } from './checkers/policies.js';
+import { watchTokens } from './checkers/tokens.js';
 import { watchPromises } from './checkers/promises/kept-promises.js';
 import { watchStaleEpochs } from './checkers/promises/stale-epochs.js';
 import { watchPromotions } from './checkers/promotions.js';
@@ -20,6 +22,7 @@ import { watchSuccessors } from './checkers/successor.js';
 import { startAgents } from './world/agents.js';
 import { startClients } from './world/clients.js';
 import { happen, repair, revive } from './scenario/faults.js';
+import { rejoinFailed } from './scenario/operator-acts.js';
 import { endure } from './scenario/lasting-trouble.js';
 import { summaryOf } from './model/group-health.js';
 import type { Excused } from './model/excuses.js';
@@ -122,6 +125,10 @@ function newRun(scenario: Scenario, options: SeedOptions): Run {
     watchMembers,
     watchLateActions,
     watchCommits,
+    watchTokens,
+    watchPauses,
+    ...((scenario.settings.confirmDelayMs ?? 0) > 0 ? [watchConfirmDelay] : []),
+    ...(scenario.settings.rejoin === 'manual' ? [watchRejoin] : []),
   ];
   const world = new World({
     ...scenario,
@@ -187,6 +194,7 @@ function settle({ world, ledger }: Run, lateAnswerMs = 0): Ending {
     if (world.now - beganMs >= limitMs) break;
     world.run(REST_MS);
     revive(world);
+    rejoinFailed(world);
     ending = endingOf(world);
   }
   if (ending.kind === 'open') throw new Violation('recovery', `not well ${limitMs} ms after\n${summaryOf(world)}`);

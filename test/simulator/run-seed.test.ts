@@ -12,6 +12,8 @@ describe('a simulated world', () => {
     ['foreign Sentinels', { hasForeign: true }, 10],
     ['synchronous commits', { monitors: 3, isSynchronous: true }, 2],
     ['synchronous commits and changes of members', { monitors: 3, isSynchronous: true, hasMemberChanges: true }, 2],
+    ['pauses, drains and other policies', { monitors: 3, hasPolicies: true }, 2],
+    ['fencing tokens', { monitors: 3, hasTokens: true }, 2],
     ['seven monitors', { monitors: 7 }, 3],
   ] as const) {
     it(`breaks no rule in ${seeds} seeds with ${name}, and recovers`, () => {

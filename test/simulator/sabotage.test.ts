@@ -44,6 +44,11 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'history-before-follow': { shows: 'kept-history', within: 60 },
   'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
   'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },
+  'counted-pause': { shows: 'pause', within: 30, from: 2, worlds: { hasPolicies: true } },
+  'confirm-delay': { shows: 'confirm-delay', within: 30, from: 2, worlds: { hasPolicies: true } },
+  'failed-stays-out': { shows: 'manual-rejoin', within: 30, from: 6, worlds: { hasPolicies: true } },
+  'drained-last': { shows: 'drain', within: 60, from: 6, worlds: { hasPolicies: true } },
+  'new-table-for-tokens': { shows: 'rising-tokens', within: 30, worlds: { hasTokens: true } },
   // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
   // So it takes more seeds until a violation appears.
   'both-majorities': {

@@ -51,6 +51,8 @@ export interface SimulateWords {
   readonly foreign?: boolean;
   readonly members?: boolean;
   readonly sync?: boolean;
+  readonly policies?: boolean;
+  readonly tokens?: boolean;
   readonly leases?: string;
   readonly clocks?: string;
   readonly acts?: string;

@@ -45,6 +45,11 @@ export function watchDecisions(site: Site, onDecision: (decision: Decision) => v
   };
 }
 
+/** Whether an operator asked for the change that the monitor works on. */
+export function isWanted({ state }: Host): boolean {
+  return state !== null && 'task' in state.leadership && state.leadership.task.request !== null;
+}
+
 function tableIn(message: Message): Table | null {
   return 'table' in message ? message.table : null;
 }

@@ -1,12 +1,12 @@
 import type { ServerId } from '../../../sentinel/index.js';
 import { holds } from '../model/lineage.js';
 import type { Mark } from '../model/lineage.js';
-import type { Host } from '../model/host.js';
+
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 import { isSeenByMajority } from '../model/voters.js';
-import { watchDecisions } from './decisions.js';
+import { isWanted, watchDecisions } from './decisions.js';
 import type { Decision } from './decisions.js';
 
 /** Interval at which each master is checked, in virtual ms. */
@@ -14,11 +14,6 @@ const SAMPLE_MS = 20;
 
 /** After its last problem a master may still be replaced for this time, in virtual ms. `downAfterMs` is added. */
 const SETTLED_MS = 2000;
-
-/** Whether an operator asked for the change that the monitor works on. */
-function isWanted({ state }: Host): boolean {
-  return state !== null && 'task' in state.leadership && state.leadership.task.request !== null;
-}
 
 /** Checks that no master is replaced as lost while it works and a majority reaches it. */
 export function watchNeedless(site: Site): Observer {

@@ -126,7 +126,8 @@ interface Choice {
   readonly calmSinceMs: (monitor: MonitorId, server: ServerId) => number;
 }
 
-function judge({ site, host, table, reign, floors, calmSinceMs }: Choice): void {
+function judge(choice: Choice): void {
+  const { site, host, table, reign, floors } = choice;
   const target = [...site.servers.values()].find(({ id }) => id === table.target);
   if (target === undefined || target.role === 'master') return;
   const allowed = site.configOf(host.monitor).maxLagBytes;
@@ -148,20 +149,36 @@ function judge({ site, host, table, reign, floors, calmSinceMs }: Choice): void 
   const worth = site.configOf(host.monitor).lease === null && held > 0 ? target.position.offset : held;
   for (const other of site.servers.values()) {
     const isPossible = other !== target && belongs(table, other.id) && isEligible(other, table.master);
-    // A server that was lost twice soon after its promotion is chosen last.
-    if ((table.shortLived ?? []).filter((lost) => lost === other.id).length > 1) continue;
+
     const reach = common(reign, { lineage: other.lineage, offset: other.position.offset });
-    if (!isPossible || !site.network.reaches(host.n, other.n) || reach <= held) continue;
-    const excuse = reach <= worth ? 'best-successor/second-master' : whyPassedOver({ site, host, calmSinceMs }, other);
+    if (!isPossible || !site.network.reaches(host.n, other.n) || reach < held) continue;
+    if (reach === held) {
+      checkDrain(choice, target, other);
+      continue;
+    }
+    const excuse = reach <= worth ? 'best-successor/second-master' : whyPassedOver(choice, other);
     if (excuse === null)
       throw new Violation('best-successor', `${host.monitor} chose ${target.id}, and ${other.id} holds more`);
     site.excuse(excuse);
   }
 }
 
+/** A server on a drained host must not be chosen before one that is just as good. */
+function checkDrain(choice: Choice, target: ModelServer, other: ModelServer): void {
+  const { site, host } = choice;
+  const keeper = keeperOf(site, target);
+  if (keeper === null || keeper.drainedSinceMs === null || !isGuarded(site, host, target)) return;
+  const isKnown = site.agenda.now - Math.max(keeper.drainedSinceMs, keeper.awakeSinceMs) >= CALM_MS;
+  if (!isKnown || whyPassedOver(choice, other) !== null) return;
+  throw new Violation('drain', `${host.monitor} chose ${target.id} on a drained host, and ${other.id} is as good`);
+}
+
 /** Why the leader may pass over a replica that has more writes than the chosen one; null when it may not. */
-function whyPassedOver(choice: Pick<Choice, 'site' | 'host' | 'calmSinceMs'>, other: ModelServer): Excuse | null {
-  const { site, host, calmSinceMs } = choice;
+function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
+  const { site, host, table, calmSinceMs } = choice;
+  if ((keeperOf(site, other)?.drainedSinceMs ?? null) !== null) return 'best-successor/drained';
+  const losses = (table.shortLived ?? []).filter((lost) => lost === other.id).length;
+  if (losses > 1 || table.failed?.server === other.id) return 'best-successor/failed-before';
   if (!isGuarded(site, host, other)) return 'best-successor/keeper-absent';
   if (site.agenda.now - calmSinceMs(host.monitor, other.id) < CALM_MS || !isWellKnown(choice, other))
     return 'best-successor/not-known-yet';

@@ -22,9 +22,12 @@ export const EXCUSES = [
   'best-successor/not-known-yet',
   'best-successor/other-history',
   'best-successor/second-master',
+  'best-successor/drained',
+  'best-successor/failed-before',
   'needless-failover/after-switchover',
   'needless-failover/looks-empty',
   'acknowledged-writes/came-back-empty',
+  'confirm-delay/restarted',
   'recovery/foreign-voter',
   'recovery/longer-limit',
 ] as const;

@@ -23,6 +23,10 @@ export interface Host {
   /** Records on their way to the disk, oldest first. After a crash none, some or all of them are there. */
   unsynced: DurableRecord[];
   isDiskFull: boolean;
+  /** What turns its own clock into the time of day. It stays when the monitor restarts. */
+  unixOffsetMs: number;
+  /** Since when an operator is about to restart the host; null if not. It stays when the monitor restarts. */
+  drainedSinceMs: number | null;
   /** How long the disk needs for a record, and the most that is added at random because other programs write, too. */
   diskMs: number;
   diskJitterMs: number;
@@ -83,6 +87,8 @@ export function newHost({ monitor, n, clock, foreign }: Pick<Host, 'monitor' | '
     forgotten: null,
     unsynced: [],
     isDiskFull: false,
+    unixOffsetMs: 0,
+    drainedSinceMs: null,
     diskMs: 1,
     diskJitterMs: 0,
     busyMs: 0,

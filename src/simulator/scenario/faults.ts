@@ -1,6 +1,8 @@
 import { epoch as epochOf } from '../../../sentinel/index.js';
 import type { Change, Message, ServerId, State } from '../../../sentinel/index.js';
 import { forsake, loseDisk, restoreDisk } from './memory-faults.js';
+import { operate } from './operator-acts.js';
+import type { OperatorAct } from './operator-acts.js';
 import { keepBusy } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { World } from '../world/world.js';
@@ -32,6 +34,7 @@ export type Fault =
   | { readonly kind: 'backUpDisk' | 'restoreDisk'; readonly n: number }
   /** The server accepts no new connection, and keeps those of its replicas and clients. */
   | { readonly kind: 'jamPort'; readonly n: number }
+  | OperatorAct
   | { readonly kind: 'heal' }
   | { readonly kind: 'write'; readonly bytes: number };
 
@@ -130,6 +133,11 @@ export function happen(world: World, fault: Fault, place: number): void {
     case 'killLeader':
       for (const { n, state } of world.hosts.values()) if (isChanging(state)) world.kill(n);
       return;
+    case 'pauseFailovers':
+    case 'setClock':
+    case 'drain':
+    case 'undrain':
+      return operate(world, fault, `request ${place}`);
     case 'heal':
       return world.heal();
     case 'write':

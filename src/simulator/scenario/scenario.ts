@@ -9,6 +9,7 @@ import { drawLastFaults } from './last-faults.js';
 import { memberChanges } from './member-changes.js';
 import { withOldState } from './old-state.js';
 import { synchronous } from './synchronous.js';
+import { withPolicies, withTokens } from './policies.js';
 import type { ReplicaRule } from '../model/replica-rule.js';
 import { drawLastingTrouble } from './lasting-trouble.js';
 import type { LastingTrouble } from './lasting-trouble.js';
@@ -28,6 +29,10 @@ export interface ScenarioOptions {
   readonly isActedOnAtHome?: boolean;
   /** Commits wait for replicas. Such servers are changed only on their own hosts. */
   readonly isSynchronous?: boolean;
+  /** Groups have `confirm_delay` and manual rejoin; operators pause failovers, drain hosts and set clocks. */
+  readonly hasPolicies?: boolean;
+  /** Each opening of a master has a fencing token. Such servers are changed only on their own hosts. */
+  readonly hasTokens?: boolean;
   /** Clock rates may differ by more than the margin covers. */
   readonly hasWildClocks: boolean;
   /** The seed chooses among the kinds of worlds: arbiters, foreign voters, changes of members, leases, who acts. */
@@ -84,16 +89,21 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
   { isSynchronous: true },
   { hasMemberChanges: true, isActedOnAtHome: true },
   { isSynchronous: true, hasMemberChanges: true },
+  { hasPolicies: true },
+  { hasTokens: true },
 ];
 
 /** Chooses a scenario by its seed. */
 export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
   const options = given.isMixed === true ? { ...given, ...KINDS[seed % KINDS.length] } : given;
-  if (options.isSynchronous !== true) return drawAsynchronous(seed, options);
-  return synchronous(drawAsynchronous(seed, { ...options, isActedOnAtHome: true }));
+  const { isSynchronous = false, hasPolicies = false, hasTokens = false, isActedOnAtHome = false } = options;
+  let scenario = drawPlain(seed, { ...options, isActedOnAtHome: isActedOnAtHome || isSynchronous || hasTokens });
+  if (isSynchronous) scenario = synchronous(scenario);
+  if (hasTokens) scenario = withTokens(scenario);
+  return hasPolicies ? withPolicies(scenario) : scenario;
 }
 
-function drawAsynchronous(seed: number, options: ScenarioOptions): Scenario {
+function drawPlain(seed: number, options: ScenarioOptions): Scenario {
   const world = drawWorld(seed, options);
   // Foreign voters and new voters do not remember what an old state file lacks.
   const isKnown = !options.hasForeign && options.hasMemberChanges !== true;

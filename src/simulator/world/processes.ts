@@ -45,10 +45,12 @@ export class Processes {
     host.wants.clear();
     Object.assign(host, { life: host.life + 1, tickAtMs: 0, startedAtMs: agenda.now, awakeSinceMs: agenda.now });
     const initial = { seed: seed * 31 + host.n, now: ownTime(host, agenda.now), record: host.disk };
-    host.state = create(this.#site.configOf(host.monitor), initial);
+    const config = this.#site.configOf(host.monitor);
+    host.state = create({ ...config, unixOffsetMs: config.unixOffsetMs + host.unixOffsetMs }, initial);
     observers.onStart(host);
     this.#turn(host);
-    if (this.#site.configOf(host.monitor).discovers) for (const other of hosts.values()) this.link(host, other);
+    if (host.drainedSinceMs !== null) this.feed(host, { kind: 'drained', isDrained: true });
+    if (config.discovers) for (const other of hosts.values()) this.link(host, other);
   }
 
   /**

@@ -22,7 +22,18 @@ export interface SimulateSettings {
 const MOST = Number.MAX_SAFE_INTEGER;
 
 /** The options that `--mixed` leaves to the seed. */
-const CHOSEN_BY_SEED = ['monitors', 'servers', 'arbiters', 'foreign', 'members', 'sync', 'leases', 'acts'] as const;
+const CHOSEN_BY_SEED = [
+  'monitors',
+  'servers',
+  'arbiters',
+  'foreign',
+  'members',
+  'sync',
+  'policies',
+  'tokens',
+  'leases',
+  'acts',
+] as const;
 
 /** Reads the words of the command line. Throws AppError E_USAGE. */
 export function readSimulateOptions(words: SimulateWords): SimulateSettings {
@@ -42,9 +53,10 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
   if (words.acts === 'own-host' && words.foreign === true) {
     throw wrong('--acts own-host and --foreign cannot be used together', 'Foreign voters act for no leader.');
   }
-  if (words.sync === true && (words.foreign === true || words.leases === 'no' || words.acts === 'anywhere')) {
+  const atHome = (['sync', 'tokens'] as const).find((name) => words[name] === true);
+  if (atHome !== undefined && (words.foreign === true || words.leases === 'no' || words.acts === 'anywhere')) {
     throw wrong(
-      '--sync needs leases, and servers that only their own host changes',
+      `--${atHome} needs leases, and servers that only their own host changes`,
       'Leave out --foreign, --leases and --acts.',
     );
   }
@@ -64,6 +76,8 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
       hasForeign: words.foreign === true,
       hasMemberChanges: words.members === true,
       isSynchronous: words.sync === true,
+      hasPolicies: words.policies === true,
+      hasTokens: words.tokens === true,
       hasLeases: readChoice('--leases', words.leases ?? 'yes', ['yes', 'no']) === 'yes',
       isActedOnAtHome: readChoice('--acts', words.acts ?? 'anywhere', ['anywhere', 'own-host']) === 'own-host',
       hasWildClocks: readChoice('--clocks', words.clocks ?? 'within', ['within', 'beyond']) === 'beyond',

@@ -87,9 +87,25 @@ function brokenText(result: SeedResult, { isTraced }: SimulateSettings, words: S
 
 /** The command that repeats a run: a seed gives the same world only with the same options. */
 function commandFor(seed: number, words: SimulateWords): string {
-  const { monitors, servers, mixed, arbiters, foreign, members, sync, leases, clocks, acts, without } = words;
+  const {
+    monitors,
+    servers,
+    mixed,
+    arbiters,
+    foreign,
+    members,
+    sync,
+    policies,
+    tokens,
+    leases,
+    clocks,
+    acts,
+    without,
+  } = words;
   const valued = Object.entries({ monitors, servers, leases, clocks, acts }).filter(([, value]) => value !== undefined);
-  const flags = Object.entries({ mixed, arbiters, foreign, members, sync }).filter(([, isSet]) => isSet === true);
+  const flags = Object.entries({ mixed, arbiters, foreign, members, sync, policies, tokens }).filter(
+    ([, isSet]) => isSet === true,
+  );
   return [
     `ts simulate --seed ${seed}`,
     ...valued.map(([name, value]) => `--${name} ${String(value)}`),

@@ -1,0 +1,92 @@
+import type { ServerId, Table } from '../../../sentinel/index.js';
+import { isAwake } from '../model/host.js';
+import type { ModelServer } from '../model/model-server.js';
+import type { Observer, Site } from '../model/site.js';
+import { Violation } from '../model/violation.js';
+import { isWanted, watchDecisions } from './decisions.js';
+import type { Decision } from './decisions.js';
+
+/** Checks that no leader moves the master by itself, or drops a pause, before the time of that pause is over. */
+export function watchPauses(site: Site): Observer {
+  const beganMs = new Map<string, number>();
+  return watchDecisions(site, ({ host, table, before }) => {
+    const { now } = site.agenda;
+    if (table.pause !== null && !beganMs.has(table.pause.reason)) beganMs.set(table.pause.reason, now);
+    if (before?.phase !== 'stable' || before.pause === null || isWanted(host)) return;
+    const leftMs = (beganMs.get(before.pause.reason) ?? 0) + shortestMs(site, before.pause.forMs) - now;
+    if (leftMs <= 0 || (table.phase === 'stable' && table.pause !== null)) return;
+    throw new Violation(
+      'pause',
+      `${host.monitor} writes a table "${table.phase}" ${Math.round(leftMs)} ms before a pause ends`,
+    );
+  });
+}
+
+/** How long a time lasts on the fastest clock. Heartbeats have whole milliseconds. */
+function shortestMs(site: Site, ms: number): number {
+  return ms / Math.max(...[...site.hosts.values()].map(({ clock }) => clock.rate)) - 1;
+}
+
+/** After this time without any trouble no monitor finds a master down, in virtual ms. `downAfterMs` is added. */
+const SETTLED_MS = 2000;
+
+/** Checks that a master which was well for all monitors is not replaced before `confirm_delay` has passed since. */
+export function watchConfirmDelay(site: Site): Observer {
+  const downAfterMs = Math.max(...[...site.hosts.keys()].map((monitor) => site.configOf(monitor).downAfterMs));
+  const troubledMs = new Map<ServerId, number>();
+  const lastWell = new Map<ServerId, { readonly atMs: number; readonly instance: string }>();
+  const isWell = (server: ModelServer): boolean =>
+    server.isWritable &&
+    [...site.hosts.values()].every((host) => isAwake(host) && site.network.reaches(host.n, server.n));
+  const judge = (decision: Decision): void => {
+    const { host, table } = decision;
+    const well = lastWell.get(table.master);
+    if (!isLoss(decision) || isWanted(host) || well === undefined) return;
+    const lastedMs = site.agenda.now - well.atMs;
+    if (lastedMs >= shortestMs(site, site.configOf(host.monitor).confirmDelayMs ?? 0)) return;
+    if (site.servers.get(table.master)?.instance !== well.instance) return site.excuse('confirm-delay/restarted');
+    throw new Violation(
+      'confirm-delay',
+      `${host.monitor} replaces ${table.master}, which was well ${Math.round(lastedMs)} ms ago`,
+    );
+  };
+  return {
+    ...watchDecisions(site, judge),
+    onMoment: () => {
+      const { now } = site.agenda;
+      for (const server of site.servers.values()) {
+        if (!isWell(server)) troubledMs.set(server.id, now);
+        else if (now - (troubledMs.get(server.id) ?? 0) > downAfterMs + SETTLED_MS)
+          lastWell.set(server.id, { atMs: now, instance: server.instance });
+      }
+    },
+  };
+}
+
+function isLoss({ table, before }: Decision): boolean {
+  return before?.phase === 'stable' && table.phase === 'promoting';
+}
+
+/** Checks that the preferred master, once it was replaced, is neither told to follow nor promoted until an operator acts. */
+export function watchRejoin(site: Site): Observer {
+  const failed = new Map<string, ServerId>();
+  const failedIn = (table: Table | null): ServerId | undefined => failed.get(`${table?.epoch}/${table?.version}`);
+  const decisions = watchDecisions(site, (decision) => {
+    const { host, table, before } = decision;
+    const earlier = isWanted(host) ? undefined : failedIn(before);
+    const server = isLoss(decision) && table.master === table.order[0] ? table.master : earlier;
+    if (server === undefined || (table.phase === 'stable' && table.master === server)) return;
+    if (table.target === server && table.master !== server)
+      throw new Violation('manual-rejoin', `${host.monitor} chose the failed ${server}`);
+    failed.set(`${table.epoch}/${table.version}`, server);
+  });
+  return {
+    ...decisions,
+    onEffect: (host, effect) => {
+      decisions.onEffect?.(host, effect);
+      const action = effect.kind === 'send' && effect.message.kind === 'act' ? effect.message.action : effect;
+      if (action.kind !== 'follow' || action.server !== failedIn(host.state?.record.table ?? null)) return;
+      throw new Violation('manual-rejoin', `${host.monitor} tells the failed ${action.server} to follow`);
+    },
+  };
+}
