@@ -140,11 +140,11 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     const hasAll = `select where pg_last_wal_receive_lsn() >= '${lsn}'`;
     for (const { files } of [paused, targeted])
       await waitFor('the WAL', async () => (await files.sql(hasAll)).length > 0);
-    await master.close();
     await paused.reports('its pause', ({ concerns }) => concerns?.[0]?.word === 'replay paused');
     await targeted.reports('its target', ({ isUnpromotable }) => isUnpromotable === true);
     expect(JSON.stringify(await targeted.ask({ kind: 'promote' }))).to.include('has recovery_target_name set');
     await targeted.restart();
+    await master.close();
     for (const host of [paused, targeted]) {
       await promote(host);
       expect(await host.has('last')).to.equal(true);

@@ -18,7 +18,11 @@ function stopStandby({ server }: PostgresLabHost): Promise<string> {
 }
 
 describe('PostgreSQL with acknowledgements: 1', () => {
-  usePostgresLab({ postgres: { acknowledgements: 1 } }, (opened, found) => ([lab, master] = [opened, found]));
+  // The watchdog would stop a master without its monitor, and so hide what the witnesses do.
+  usePostgresLab(
+    { group: { watchdog: false }, postgres: { acknowledgements: 1 } },
+    (opened, found) => ([lab, master] = [opened, found]),
+  );
   beforeEach(() => lab.startWriters(master, { isHostile: false }));
 
   const faults: readonly (readonly [string, () => unknown])[] = [
