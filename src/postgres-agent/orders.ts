@@ -11,7 +11,7 @@ import type { Comparison } from './rejoin/compare.js';
 import { endCrashedTransactions } from './server/crash-recovery.js';
 import { conninfoTo, linkTo } from './server/files.js';
 import { endsOnOwnTimeline } from './server/own-wal.js';
-import { endReaders, endReceiver, releaseReplay } from './server/promotion.js';
+import { demandWholeReplay, endReaders, endReceiver } from './server/promotion.js';
 import type { LeftMs } from './server/writes.js';
 import type { Parts } from './upkeep/parts.js';
 import { syncNamesOf } from './upkeep/standbys.js';
@@ -39,7 +39,7 @@ export async function promote(parts: Parts, call: Call): Promise<void> {
   const { site, sessions } = parts;
   const facts = await awaitFacts(parts, call);
   if (!facts.is_standby) return;
-  await releaseReplay(sessions, facts);
+  demandWholeReplay(facts);
   const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(parts) };
   await sessions.set({ ...sync, primary_conninfo: '' });
   await endReceiver(parts, call.leftMs() / 2);

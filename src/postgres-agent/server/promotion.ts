@@ -43,7 +43,8 @@ const END_READERS = `select (select count(pg_terminate_backend(pid)) from pg_sta
  */
 export async function promoteStandby(promotion: Promotion): Promise<void> {
   const { site, sessions, gate, running, servers, highestTimeline, demandWanted } = promotion;
-  await releaseReplay(sessions, promotion.facts);
+  demandWholeReplay(promotion.facts);
+  if (isPaused(promotion.facts)) await sessions.quick().query('select pg_wal_replay_resume()');
   // Only the promotion ends a delay. PostgreSQL then replays all that it has received.
   for (let { facts } = promotion; hasBacklog(facts) && !facts.has_apply_delay; facts = await sessions.facts())
     await pushReplay(promotion, 20);
@@ -68,11 +69,10 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
   void Promise.all(skipped.map((timeline) => flush(historyFile(site, timeline)))).catch(() => undefined);
 }
 
-/** Ends a pause of the replay. Rejects if the server would not replay all that it has received. */
-export async function releaseReplay(sessions: Sessions, facts: Facts): Promise<void> {
+/** Throws if the server would not replay all that it has received. */
+export function demandWholeReplay(facts: Facts): void {
   if (facts.recovery_target !== null)
     throw new Error(`has ${facts.recovery_target} set, so a promotion would drop the WAL after that target`);
-  if (isPaused(facts)) await sessions.quick().query('select pg_wal_replay_resume()');
 }
 
 /**
