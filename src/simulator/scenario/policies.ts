@@ -1,9 +1,10 @@
 import { createSeededRandom } from '../model/seeded-random.js';
 import type { SeededRandom } from '../model/seeded-random.js';
+import { sizeOf } from './drawn.js';
+import type { Drawn } from './drawn.js';
 import { calm, serversOf } from './fault-mix.js';
 import type { GroupSize, PlannedFault } from './fault-mix.js';
 import type { OperatorAct } from './operator-acts.js';
-import type { Scenario } from './scenario.js';
 
 /** Gives these decisions random numbers of their own. */
 const POLICY_DICE = 86_028_121;
@@ -13,7 +14,7 @@ const HOUR_MS = 3_600_000;
 const LONGEST_PAUSE_MS = 5000;
 
 /** The same scenario with `confirm_delay` and manual rejoin. Between the faults operators pause, drain and set clocks. */
-export function withPolicies(scenario: Scenario): Scenario {
+export function withPolicies<T extends Drawn>(scenario: T): T {
   const random = createSeededRandom(scenario.seed + POLICY_DICE);
   const size = sizeOf(scenario);
   const confirmDelayMs = random.pick([0, 2000, 2000]);
@@ -46,7 +47,7 @@ export function withPolicies(scenario: Scenario): Scenario {
 }
 
 /** The same scenario with fencing tokens. At its end the master is opened again and again, also by a new monitor. */
-export function withTokens(scenario: Scenario): Scenario {
+export function withTokens<T extends Drawn>(scenario: T): T {
   const random = createSeededRandom(scenario.seed + TOKEN_DICE);
   const size = sizeOf(scenario);
   const order = random.shuffle(serversOf(size));
@@ -68,10 +69,6 @@ export function withTokens(scenario: Scenario): Scenario {
       ...reopen(),
     ],
   };
-}
-
-function sizeOf({ monitors, servers, settings: { lease, downAfterMs = 1000 } }: Scenario): GroupSize {
-  return { monitors, servers, downAfterMs, lengthMs: lease?.lengthMs ?? 1000 };
 }
 
 function anyAct(random: SeededRandom, { monitors }: GroupSize): OperatorAct {

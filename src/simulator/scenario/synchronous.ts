@@ -1,8 +1,9 @@
 import { createSeededRandom } from '../model/seeded-random.js';
 import type { SeededRandom } from '../model/seeded-random.js';
+import { sizeOf } from './drawn.js';
+import type { Drawn } from './drawn.js';
 import { calm, serversOf } from './fault-mix.js';
 import type { GroupSize, PlannedFault } from './fault-mix.js';
-import type { Scenario } from './scenario.js';
 
 /** Gives these decisions random numbers of their own. */
 const SYNC_DICE = 32_452_843;
@@ -11,16 +12,11 @@ const SYNC_DICE = 32_452_843;
 const ACTION_LIMIT_MS = 5000;
 
 /** The same scenario with synchronous commits, and with the faults that are dangerous for them. */
-export function synchronous(scenario: Scenario): Scenario {
-  const { seed, monitors, servers, members, settings } = scenario;
+export function synchronous<T extends Drawn>(scenario: T): T {
+  const { seed, servers, members, settings } = scenario;
   const random = createSeededRandom(seed + SYNC_DICE);
   const acknowledgements = Math.min(servers, members ?? servers) > 3 ? random.between(1, 2) : 1;
-  const size = {
-    monitors,
-    servers,
-    lengthMs: settings.lease?.lengthMs ?? 1000,
-    downAfterMs: settings.downAfterMs ?? 1000,
-  };
+  const size = sizeOf(scenario);
   const plot = {
     size,
     acknowledgements,

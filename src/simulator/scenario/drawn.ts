@@ -1,0 +1,17 @@
+import type { CoreConfig } from '../../../sentinel/index.js';
+import type { GroupSize, PlannedFault } from './fault-mix.js';
+
+/** The part of a scenario on which further settings and faults are built. */
+export interface Drawn {
+  readonly seed: number;
+  readonly monitors: number;
+  readonly servers: number;
+  readonly members?: number;
+  readonly settings: Partial<CoreConfig>;
+  readonly faults: readonly PlannedFault[];
+}
+
+/** The size of its world. */
+export function sizeOf({ monitors, servers, settings: { lease, downAfterMs = 1000 } }: Drawn): GroupSize {
+  return { monitors, servers, downAfterMs, lengthMs: lease?.lengthMs ?? 1000 };
+}
