@@ -21,6 +21,8 @@ export interface MemberOptions {
   readonly onAnswer?: () => void;
   /** The monitor does not answer. The member goes on trying, and leads until its lease ends. */
   readonly onProblem?: (error: unknown) => void;
+  /** Whether it serves in its present role. Until then its status is `not ready`. Default: always. */
+  readonly isReady?: (() => boolean) | undefined;
   /** The process group that does the work, if it could outlive this process. */
   readonly processGroup?: () => number | undefined;
 }
@@ -91,8 +93,8 @@ export class Member {
 
   /** Null if the monitor does not answer. */
   #ask(): Promise<unknown> {
-    const { name, role, fingerprint, processGroup, onProblem } = this.#options;
-    const statement = { instance: this.#instance, token: this.token, name, role, fingerprint };
+    const { name, role, fingerprint, processGroup, isReady, onProblem } = this.#options;
+    const statement = { instance: this.#instance, token: this.token, name, role, fingerprint, ready: isReady?.() };
     return this.#connection.ask({ ...statement, process_group: processGroup?.() }).catch((error: unknown) => {
       if (error instanceof Refusal) throw error;
       if (!this.#isLeaving) onProblem?.(error);

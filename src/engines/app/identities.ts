@@ -17,7 +17,7 @@ export function compareMembers(home: Home | undefined) {
     identities.set(server, own);
     const texts = [conflictOf(server, own, identities), fingerprintText(group, identities)];
     const concerns = texts.flatMap((text): Concern[] => (text === null ? [] : [{ word: null, text }]));
-    return concerns.length === 0 ? result : { ...result, concerns };
+    return concerns.length === 0 ? result : { ...result, concerns: [...(result.concerns ?? []), ...concerns] };
   };
 }
 

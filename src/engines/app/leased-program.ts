@@ -12,6 +12,7 @@ import { conflictOf } from './identities.js';
 const statementShape = z.object({
   instance: wordShape,
   token: z.nullable(z.int()),
+  ready: z.optional(z.boolean()),
   process_group: z.optional(z.int().check(z.gt(1), z.lt(2 ** 31))),
   ...identityFields,
 });
@@ -20,6 +21,9 @@ type Statement = z.output<typeof statementShape>;
 
 /** The lease of a program ends earlier by this part of the whole, so that it has time to stop. */
 const STOP_PART = 0.05;
+
+/** Programs have no data, so all have the same position. */
+const DONE = doneAt(0);
 
 /** The program of a group on this host. It works only while it has a lease, which ends before that of the monitor. */
 export class LeasedProgram implements OwnMember {
@@ -58,7 +62,7 @@ export class LeasedProgram implements OwnMember {
       this.#cancelHold = this.#place.timers.after(forMs, () => this.#endHold());
       return this.#awaitStop(limitMs);
     },
-    resume: () => Promise.resolve((this.#endHold(), doneAt(0))),
+    resume: () => Promise.resolve((this.#endHold(), DONE)),
   };
 
   constructor(place: MemberPlace) {
@@ -104,9 +108,13 @@ export class LeasedProgram implements OwnMember {
     if (this.#mayFormerWork()) return { kind: 'loading' };
     const { statement } = this.#socket;
     if (statement === null) return { kind: 'refused' };
-    const { instance, name, role, fingerprint } = statement;
+    const { instance, name, role, fingerprint, ready } = statement;
     const token = this.#token ?? undefined;
-    const state = { follows: this.#follows, isLinked: true, isFenced: token === undefined, offset: 0, token };
+    // What it has said as a standby does not count for the leader.
+    const isUnready = ready === false || (ready === true && token !== undefined && statement.token !== token);
+    // A standby copies nothing: its link is its connection to this monitor.
+    const upstream = this.#follows && { follows: this.#follows, isLinked: true, downMs: 0 };
+    const state = { upstream, isFenced: token === undefined, offset: 0, token, isUnready };
     return { kind: 'answered', instance, name, role, fingerprint, ...state };
   }
 
@@ -144,22 +152,22 @@ export class LeasedProgram implements OwnMember {
   }
 
   async #promote({ limitMs, isReturn }: PromoteOptions): Promise<ActionResult> {
-    if (isReturn === true && this.#follows === null) return doneAt(0);
+    if (isReturn === true && this.#follows === null) return DONE;
     const isThere = (await this.#socket.isHeard(limitMs)) && this.#socket.statement !== null;
     if (!isThere) return this.#failed('has no program that answers');
     this.#follows = null;
-    return doneAt(0);
+    return DONE;
   }
 
   #open({ token, isWanted }: UnfenceOptions): ActionResult {
-    if (this.#token !== null) return doneAt(0);
+    if (this.#token !== null) return DONE;
     if (this.#socket.statement === null || this.#follows !== null || this.#mayFormerWork())
       return this.#failed('has no program that could lead');
     if (token === undefined) return this.#failed('has no fencing token yet');
     if (isWanted?.() === false) return this.#failed('was fenced meanwhile');
     this.#token = token;
     this.#socket.tell();
-    return doneAt(0);
+    return DONE;
   }
 
   #fence(limitMs: number): Promise<ActionResult> {
@@ -173,7 +181,7 @@ export class LeasedProgram implements OwnMember {
     this.#socket.tell();
     const hasStopped = (): boolean => this.#place.timers.nowMs() >= this.#grantedUntilMs && !this.#mayFormerWork();
     return (await this.#socket.until(hasStopped, limitMs))
-      ? { ...doneAt(0), text: 'it has stopped its work, or its lease is over' }
+      ? { ...DONE, text: 'it has stopped its work, or its lease is over' }
       : this.#failed(`has not stopped its work within ${Math.round(limitMs)} ms`);
   }
 

@@ -8,7 +8,7 @@ import type { Timers } from '../../platform/timers.js';
 import { parseJson } from '../http/read-text.js';
 import type { CommandSettings } from './keys.js';
 import { agentAnswerShape, checkShape, positionShape } from './messages.js';
-import type { AgentStatement, Order, Sight } from './messages.js';
+import type { AgentStatement, Check, Order, Sight } from './messages.js';
 
 export interface CommandAgentOptions {
   readonly socket: string;
@@ -36,6 +36,8 @@ export class CommandAgent {
   #orderId = '';
   /** Cancels the program that runs, unless it is a fence. */
   #running = new AbortController();
+  /** When the server last was a linked replica; null if that is not known. */
+  #linkedAtMs: number | null = null;
   #untilMs = 0;
   #mayBeOpen = false;
   #isFencing = false;
@@ -127,23 +129,36 @@ export class CommandAgent {
     const { check: command, position } = this.#options.settings;
     const check = await this.#read('check', command, checkShape);
     const place =
-      'kind' in check || position.length === 0 ? { offset: 0 } : await this.#read('position', position, positionShape);
+      'kind' in check || position.length === 0
+        ? { offset: null }
+        : await this.#read('position', position, positionShape);
     // A check that was cancelled for a fence says nothing about the server.
     if (this.#running.signal.aborted) return;
-    this.#sight = 'kind' in check ? check : 'kind' in place ? place : { kind: 'seen', check, offset: place.offset };
+    // Without a position nothing shows whether a server has come back with its data.
+    if ('kind' in check && check.kind === 'down' && position.length === 0) this.#linkedAtMs = null;
+    if ('kind' in check) this.#sight = check;
+    else this.#sight = 'kind' in place ? place : { kind: 'seen', check, ...place, downMs: this.#downMs(check) };
     if (this.#sight.kind === 'seen') this.#mayBeOpen ||= this.#sight.check.writable;
     else this.#say(this.#sight.reason);
   }
 
+  #downMs(check: Check): number | null {
+    const nowMs = this.#options.timers.nowMs();
+    if (check.role === 'master') this.#linkedAtMs = null;
+    else if (check.linked) this.#linkedAtMs = nowMs;
+    else if (check.down_seconds !== undefined) this.#linkedAtMs = nowMs - 1000 * check.down_seconds;
+    return this.#linkedAtMs === null ? null : Math.round(nowMs - this.#linkedAtMs);
+  }
+
   async #read<T extends object>(
-    name: string,
+    name: keyof typeof EXPECTED,
     command: readonly string[],
     shape: z.ZodMiniType<T>,
   ): Promise<T | Trouble> {
     const { problem, exitCode, output = '' } = await this.#start(command);
     const isDown = name === 'check' && exitCode !== null && exitCode < NOT_STARTED;
     if (problem !== null) return { kind: isDown ? 'down' : 'unclear', reason: `its ${name} has failed: ${problem}` };
-    const reason = `its ${name} prints ${JSON.stringify(output.trim().slice(0, 60))}, which is not the JSON that it should print`;
+    const reason = `its ${name} prints ${JSON.stringify(output.trim().slice(0, 100))}, which is not ${EXPECTED[name]}`;
     return shape.safeParse(parseJson(output)).data ?? { kind: 'unclear', reason };
   }
 
@@ -165,6 +180,11 @@ export class CommandAgent {
     if (text !== this.#said) this.#options.say((this.#said = text));
   }
 }
+
+const EXPECTED = {
+  check: 'JSON with role and writable, and on a replica with follows and linked',
+  position: 'JSON with offset',
+};
 
 type Trouble = Exclude<Sight, { kind: 'seen' }>;
 

@@ -8,11 +8,11 @@ const argument = text('an argument');
 const command = z.strictObject({
   check: requiredList(
     argument,
-    'Prints the state of the server as JSON: `role`, `writable`, and on a replica `follows`. Fails if the server is down.',
+    'Prints the state of the server as JSON: `role`, `writable`, and on a replica `follows` and `linked`. Fails if the server is down.',
   ),
   position: optionalList(
     argument,
-    'Prints `{"offset": N}`: how many bytes of writes the server has. Without it all servers count as equal.',
+    'Prints `{"offset": N}`: how many bytes of writes the server has. Without it only `linked` shows that a replica is up to date.',
   ),
   promote: requiredList(argument, 'Makes the server a master that takes no writes yet.'),
   follow: requiredList(argument, 'Makes the server a replica of the one in `QUORATE_MASTER`.'),

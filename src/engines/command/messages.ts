@@ -1,6 +1,7 @@
 import * as z from 'zod/mini';
 import { addressShape, wordShape } from '../member/member-state.js';
 
+const count = z.int().check(z.gte(0));
 const reason = z.string().check(z.maxLength(500));
 
 /** What the program `check` prints. */
@@ -10,15 +11,19 @@ export const checkShape = z.union([
     role: z.literal('replica'),
     writable: z.boolean(),
     follows: addressShape,
-    linked: z.optional(z.boolean()),
+    linked: z.boolean(),
+    down_seconds: z.optional(z.number().check(z.gte(0), z.lte(1e9))),
   }),
 ]);
 
+export type Check = z.output<typeof checkShape>;
+
 /** What the program `position` prints. */
-export const positionShape = z.object({ offset: z.int().check(z.gte(0)) });
+export const positionShape = z.object({ offset: count });
 
 const sightShape = z.union([
-  z.object({ kind: z.literal('seen'), check: checkShape, offset: z.int().check(z.gte(0)) }),
+  /** `offset`: null without the program `position`. `downMs`: null unless it is known to have been linked. */
+  z.object({ kind: z.literal('seen'), check: checkShape, offset: z.nullable(count), downMs: z.nullable(count) }),
   /** `down`: the check has failed. `unclear`: a program hangs, or has printed nonsense. */
   z.object({ kind: z.enum(['down', 'unclear']), reason }),
 ]);

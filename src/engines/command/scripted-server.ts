@@ -37,7 +37,7 @@ export class ScriptedServer implements OwnMember {
   readonly actions: Actions = {
     promote: ({ limitMs, isReturn }) =>
       isReturn === true && this.#seen()?.check.role === 'master'
-        ? Promise.resolve(doneAt(this.#seen()?.offset ?? 0))
+        ? Promise.resolve(doneAt(this.#seen()?.offset ?? null))
         : this.#run({ kind: 'promote' }, limitMs),
     follow: (master, { limitMs }) => (this.#forgetHold(), this.#run({ kind: 'follow', master }, limitMs)),
     fence: async ({ limitMs }) => {
@@ -49,7 +49,7 @@ export class ScriptedServer implements OwnMember {
       if (isWanted?.() === false) return Promise.resolve(this.#failed('stays fenced: opening it is no longer wanted'));
       if (this.#hold === null) return this.#run({ kind: 'unfence' }, limitMs);
       this.#hold = { ...this.#hold, wasOpen: true };
-      return Promise.resolve(doneAt(this.#seen()?.offset ?? 0));
+      return Promise.resolve(doneAt(this.#seen()?.offset ?? null));
     },
     hold: (forMs, limitMs) => {
       const wasOpen = this.#forgetHold() || this.#seen()?.check.writable === true;
@@ -112,11 +112,11 @@ export class ScriptedServer implements OwnMember {
       return { kind: 'silent' };
     if (sight.kind !== 'seen') return { kind: 'faulty', fault: 'bad-script', detail: sight.reason };
     this.#hasSeen = true;
-    const { check, offset } = sight;
-    const link = check.role === 'replica' ? { follows: check.follows, isLinked: check.linked !== false } : null;
+    const { check, offset, downMs } = sight;
+    const upstream = check.role === 'replica' ? { follows: check.follows, isLinked: check.linked, downMs } : null;
     // A hold or a demotion is no fence: the monitor would end it.
     const isFenced = !check.writable && this.#hold?.wasOpen !== true && this.#wanted()?.kind !== 'follow';
-    return { kind: 'answered', instance, follows: null, isLinked: false, ...link, isFenced, offset };
+    return { kind: 'answered', instance, upstream, isFenced, offset };
   }
 
   #fence(limitMs: number): Promise<ActionResult> {
@@ -127,7 +127,7 @@ export class ScriptedServer implements OwnMember {
   #resume(limitMs: number): Promise<ActionResult> {
     return this.#forgetHold()
       ? this.#run({ kind: 'unfence' }, limitMs)
-      : Promise.resolve(doneAt(this.#seen()?.offset ?? 0));
+      : Promise.resolve(doneAt(this.#seen()?.offset ?? null));
   }
 
   /** @returns whether the hold has stopped an open server */
@@ -164,7 +164,7 @@ export class ScriptedServer implements OwnMember {
       );
     const problem = job.end.done?.problem ?? whyNotDone(job.order, job.end.sight);
     if (problem !== null) return this.#failed(`cannot ${wanted.kind}: ${problem}`);
-    return { ...doneAt(this.#seen()?.offset ?? 0), text: `its program ${wanted.kind} has succeeded` };
+    return { ...doneAt(this.#seen()?.offset ?? null), text: `its program ${wanted.kind} has succeeded` };
   }
 
   #wanted(): Order | null {

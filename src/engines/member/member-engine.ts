@@ -4,7 +4,7 @@ import { pause } from '../../platform/timers.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Caller, EngineSettings, Home } from '../contract/engine-kind.js';
 import type { Engine, EngineServer, GroupNote, LeaseNote } from '../contract/engine.js';
-import { memberStateShape, resultOf } from './member-state.js';
+import { memberStateShape, positionAt, resultOf } from './member-state.js';
 import type { MemberState } from './member-state.js';
 
 /** Everything that changes a server. */
@@ -71,7 +71,8 @@ export function createMemberEngine({ settings, caller, createOwn, complete }: Me
         if (timers.nowMs() - answeredAtMs < GAP_MS) await pause(timers, GAP_MS);
         const state = await lookAt(server, limitMs);
         answeredAtMs = timers.nowMs();
-        return complete?.(server, state, resultOf(state)) ?? resultOf(state);
+        const result = resultOf(state);
+        return complete?.(server, state, result) ?? result;
       };
       return {
         server,
@@ -97,8 +98,8 @@ export function createMemberEngine({ settings, caller, createOwn, complete }: Me
 }
 
 /** The end of an action that has succeeded. */
-export function doneAt(offset: number): Extract<ActionResult, { isDone: true }> {
-  return { isDone: true, position: { history: 'one', offset, ancestors: [] } };
+export function doneAt(offset: number | null): Extract<ActionResult, { isDone: true }> {
+  return { isDone: true, position: positionAt(offset) };
 }
 
 function refusedActions(server: ServerId): Actions {

@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import { healthyReport, serverId } from '../../../sentinel/index.js';
-import type { ProbeResult } from '../../../sentinel/index.js';
+import type { Position, ProbeResult } from '../../../sentinel/index.js';
 import { readAddress } from '../../endpoint/host-port.js';
 
 /** A short text that a program may give as its name. */
@@ -8,6 +8,11 @@ export const wordShape = z.string().check(z.regex(/^[\w.:,/@+=-]{1,100}$/));
 
 /** `host:port` of a server. */
 export const addressShape = z.string().check(z.refine((text) => readAddress(text) !== null));
+
+const count = z.int().check(z.gte(0));
+
+/** The concern of a program that runs, but does not serve. */
+export const NOT_READY = { word: 'not ready', text: null } as const;
 
 /** What a program may say of itself. */
 export const identityFields = {
@@ -27,10 +32,13 @@ export const memberStateShape = z.union([
   z.object({
     kind: z.literal('answered'),
     instance: wordShape,
-    follows: z.nullable(addressShape),
-    isLinked: z.boolean(),
+    /** Null on a master. `downMs`: null unless the link is known to have been up. */
+    upstream: z.nullable(z.object({ follows: addressShape, isLinked: z.boolean(), downMs: z.nullable(count) })),
     isFenced: z.boolean(),
-    offset: z.int().check(z.gte(0)),
+    /** Null where it is unknown. */
+    offset: z.nullable(count),
+    /** The program says that it does not serve yet. */
+    isUnready: z.optional(z.boolean()),
     token: z.optional(z.int()),
     ...identityFields,
   }),
@@ -38,17 +46,30 @@ export const memberStateShape = z.union([
 
 export type MemberState = z.output<typeof memberStateShape>;
 
-/** The same for the core. All servers count in one history. */
+/** The same for the core. */
 export function resultOf(state: MemberState): ProbeResult {
   if (state.kind !== 'answered') return state;
-  const { instance, isLinked, isFenced, offset, name, role, fingerprint, token } = state;
-  const master = state.follows === null ? null : serverId(state.follows);
+  const { instance, isFenced, offset, name, role, fingerprint, token } = state;
+  const link = state.upstream;
+  const upstream = link && {
+    master: serverId(link.follows),
+    isLinked: link.isLinked,
+    downMs: link.downMs,
+    isSyncing: false,
+  };
   const details = Object.entries({ name, member_role: role, fingerprint, token });
   return {
-    ...healthyReport(instance, master),
-    position: { history: 'one', offset, ancestors: [] },
-    isFenced: master === null ? isFenced : null,
-    upstream: master === null ? null : { master, isLinked, downMs: 0, isSyncing: false },
+    ...healthyReport(instance, upstream?.master ?? null),
+    // The offset of a replica that was never linked need not count the writes of this group.
+    position: upstream?.downMs === null ? null : positionAt(offset),
+    isFenced: upstream === null ? isFenced : null,
+    upstream,
     details: Object.fromEntries(details.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]))),
+    ...(state.isUnready === true ? { concerns: [NOT_READY] } : {}),
   };
+}
+
+/** All servers count in one history. */
+export function positionAt(offset: number | null): Position | null {
+  return offset === null ? null : { history: 'one', offset, ancestors: [] };
 }

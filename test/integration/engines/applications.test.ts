@@ -97,6 +97,19 @@ describe('application groups', () => {
     });
   }
 
+  it('are ok only while the health check of the leader works', async () => {
+    const gate = `${work.file}.gate`;
+    const slow = ['sh', '-c', `until [ -e ${gate} ]; do sleep 0.1; done; exec "$@"`, 'slow'];
+    running.push(await fleet.run(1, 'primary', '--health', url(1), '--', ...slow, ...work.command(1, 9100)));
+    await fleet.shows(3, 'primary', /\.5 leader .* not ready/);
+    running.push(await fleet.run(2, 'primary', ...plain(2)));
+    await fleet.shows(1, 'primary', /^degraded[^]*\.5 leader \.5 \.6 not ready.*\n\.6 standby \.5 - ok/);
+    expect(await fleet.get(1, '/v2/ping/net/primary/se/')).to.equal('down 503');
+    writeFileSync(gate, '');
+    expect(await fleet.settle('primary')).to.equal(1);
+    expect(await fleet.get(1, '/v2/ping/net/primary/se/')).to.equal('ok 200');
+  });
+
   it('run a job once for each slot, also across a failover', async () => {
     const job = (n: number) => [
       '--every',

@@ -84,6 +84,18 @@ describe('a pair of shared volumes with the engine command', () => {
     });
   }
 
+  it('does not promote a replica that its agent has never seen linked', async () => {
+    const master = await served();
+    const check = { role: 'replica', writable: false, follows: `${fleet.address(master)}:2049`, linked: false };
+    writeFileSync(trap(3 - master), `echo '${JSON.stringify(check)}'; exit`);
+    await agents[2 - master]?.stop(3000);
+    await agents[2 - master]?.restart();
+    await waitFor('the exclusion', async () => (await fleet.ts(3, 'why', '--json')).said.includes('never-synced'));
+    expect((await fleet.ts(3, 'failover')).code).to.not.equal(0);
+    rmSync(trap(3 - master));
+    expect(await served()).to.equal(master);
+  });
+
   it('is fenced by an agent that is started while the monitor is dead', async () => {
     const old = await served();
     for (const each of [fleet.monitors.get(old), agents[old - 1]]) each?.kill('SIGKILL');

@@ -1,5 +1,6 @@
 import { hostOf } from '../../../../sentinel/index.js';
 import type { Fault, GroupPicture, ServerPicture, View } from '../../../../sentinel/index.js';
+import { NOT_READY } from '../../../engines/member/member-state.js';
 import { groupState, isDrained } from '../group-state.js';
 
 /** The server on the host of the monitor that is asked. Load balancers ask each monitor about its own server. */
@@ -23,6 +24,7 @@ const OUT_OF_SERVICE: ReadonlySet<Fault> = new Set<Fault>(['unhealthy', 'paused'
 /** Whether the server answers. A server that is silent for a moment still counts, until the monitor finds it down. */
 export function isRunning({ view }: OwnServer): boolean {
   if (view.fault !== null && OUT_OF_SERVICE.has(view.fault)) return false;
+  if (view.concerns?.some(({ word }) => word === NOT_READY.word) === true) return false;
   if (view.answeredAgoMs === null || view.evidence === 'loading') return false;
   return !(view.isDown && (view.evidence === 'refused' || view.evidence === 'silent'));
 }

@@ -50,6 +50,8 @@ export class Wrapper {
   /** Whether the wrapper is ending the program. */
   #isStopping = false;
   #startedAtMs = 0;
+  /** When the last health check began, if it has worked; otherwise null. */
+  #healthyAtMs: number | null = null;
   #telling: Promise<unknown> = Promise.resolve();
   /** Kills a hook that is still promoting when the role is gone. */
   #promotion = new AbortController();
@@ -63,6 +65,7 @@ export class Wrapper {
       ...options.identity,
       socket: options.socket,
       processGroup: () => (this.#isWorking ? this.#program.processGroup : undefined),
+      isReady: options.health === undefined ? undefined : () => this.#isReady(),
       onLeader: (token) => this.#lead(token),
       onStandby: () => this.#standBy(),
       onAnswer: () => this.#onAnswer(),
@@ -187,12 +190,21 @@ export class Wrapper {
     this.#isStopping = false;
   }
 
+  #isReady(): boolean {
+    const { kind } = this.#options.manner;
+    if (this.#program.processGroup === undefined)
+      return kind === 'every' || (kind === 'leader-only' && !this.#isWorking);
+    return !this.#isStopping && this.#healthyAtMs !== null && this.#healthyAtMs > this.#startedAtMs;
+  }
+
   async #watchHealth(url: string): Promise<void> {
     const { timers } = this.#options;
-    for (let wellAtMs = 0; !this.#done.signal.aborted; await pause(timers, 1000)) {
+    for (let wellAtMs = 0; !this.#done.signal.aborted; await pause(timers, this.#isReady() ? 1000 : 200)) {
       if (this.#program.processGroup === undefined) continue;
+      const askedAtMs = timers.nowMs();
       const problem = await problemAt(url, 2000);
-      if (problem === null) wellAtMs = timers.nowMs();
+      this.#healthyAtMs = problem === null ? askedAtMs : null;
+      wellAtMs = this.#healthyAtMs ?? wellAtMs;
       const untilMs =
         wellAtMs > this.#startedAtMs ? wellAtMs + UNHEALTHY_MS.later : this.#startedAtMs + UNHEALTHY_MS.first;
       if (timers.nowMs() > untilMs) this.#end(EXIT.failed, `the program is not healthy: ${problem}`);
