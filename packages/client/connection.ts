@@ -9,17 +9,18 @@ export class Refusal extends Error {
 
 /** The one connection of a program to the monitor of its host. It is opened again when it was lost. */
 export class Connection {
-  readonly #socketPath: string;
+  readonly #socketPath: () => string;
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
 
-  constructor(socketPath: string) {
-    this.#socketPath = socketPath;
+  /** A function is asked before each request. */
+  constructor(socketPath: string | (() => string)) {
+    this.#socketPath = typeof socketPath === 'string' ? () => socketPath : socketPath;
   }
 
   /** Sends one request. It has no time limit: to close the connection would give the lease up. */
   async ask(statement: object): Promise<unknown> {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const target = { socketPath: this.#socketPath, agent: this.#agent, method: 'POST', path: '/lease' };
+      const target = { socketPath: this.#socketPath(), agent: this.#agent, method: 'POST', path: '/lease' };
       request(target, resolve).on('error', reject).end(JSON.stringify(statement));
     });
     const answer = await json(response);

@@ -5,8 +5,8 @@ import { Connection, Refusal, fieldOf } from './connection.js';
 
 /** How a program takes part in its group. */
 export interface MemberOptions {
-  /** The socket of the group on this host: `/var/lib/quorate/GROUP.sock`. */
-  readonly socket: string;
+  /** The socket of the group on this host: `/run/quorate-members/GROUP/socket`; or a function that finds it. */
+  readonly socket: string | (() => string);
   /** No other program, in any group, may have this name. */
   readonly name?: string | undefined;
   /** What the program is for. All members of a group must have the same role. */

@@ -190,11 +190,11 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     for (const host of site.hosts) {
       await host.run(`cat >> /etc/quorate/quorate.yaml <<'END'\n${groupsIn('applications')}${groupsIn('commands')}END
         mkdir -p /srv/volumes/10.0.0.5/data /srv/volumes/10.0.0.6/data && echo 10.0.0.5:2049 > /srv/volumes/10.0.0.6/follows
-        systemctl restart quorated`);
+        groupadd --system quorate-app-reports && systemctl restart quorated`);
     }
     for (const host of pair) {
       await host.run(`systemctl enable --now quorate-command@volume
-        systemd-run --unit reports -p User=nobody -p SupplementaryGroups=quorate ts run --group reports -- sleep 1000`);
+        systemd-run --unit reports -p User=nobody -p Delegate=yes -p SupplementaryGroups=quorate-app-reports ts run --group reports -- sleep 1000`);
       await waitFor('a leader', async () => (await pair[0].attempt('pidof sleep')).code === 0);
     }
     await site.settle();
@@ -202,6 +202,33 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     expect((await pair[0].attempt('pidof sleep')).code).to.equal(1);
     await pair[1].run('pidof sleep && test -L /srv/volumes/10.0.0.6/export && ip address | grep 10.0.0.101');
     await pair[0].run('ts undrain 10.0.0.5');
+  });
+
+  it('give an application its own socket and nothing else, and the monitor no file of root', async () => {
+    const host = site.host('10.0.0.6');
+    const rights = ['block', 'process', 'wire'].map((name) => `/run/quorate-rights/quorate-${name}`);
+    const [own, other] = ['/run/quorate-members/reports/socket', '/run/quorate-members/volume/socket'];
+    const secrets = ['/etc/quorate/secret', '/etc/quorate/redis-password'];
+    const state = '/var/lib/quorate/state.json';
+    const roots = [
+      '/etc/quorate/quorate.yaml',
+      '/run/quorate-rights/allowed',
+      '/run/quorate-members',
+      '/opt/quorate/bin',
+    ];
+    const openTo = async (user: string, group: string): Promise<readonly string[]> => {
+      const as = `setpriv --reuid=${user} --regid=${group} --clear-groups`;
+      const said = await host.run(`
+        for each in ${[...rights, own, other].join(' ')}; do
+          if ${as} perl -MIO::Socket::UNIX -e 'exit !IO::Socket::UNIX->new(shift)' $each; then echo $each; fi; done
+        for each in ${[...secrets, state].join(' ')}; do if ${as} test -r $each; then echo $each; fi; done
+        for each in ${roots.join(' ')}; do test -e $each; if ${as} test -w $each; then echo $each; fi; done`);
+      return said.split('\n').slice(0, -1);
+    };
+    expect(await openTo('quorate', 'quorate')).to.deep.equal([...rights, own, other, ...secrets, state]);
+    expect(await openTo('nobody', 'quorate-app-reports')).to.deep.equal([own]);
+    expect(await openTo('nobody', 'nogroup')).to.deep.equal([]);
+    expect((await openTo('nobody', 'quorate')).filter((path) => path.startsWith('/run/'))).to.deep.equal([]);
   });
 });
 

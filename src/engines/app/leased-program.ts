@@ -154,7 +154,7 @@ export class LeasedProgram implements OwnMember {
   async #promote({ limitMs, isReturn }: PromoteOptions): Promise<ActionResult> {
     if (isReturn === true && this.#follows === null) return DONE;
     const isThere = (await this.#socket.isHeard(limitMs)) && this.#socket.statement !== null;
-    if (!isThere) return this.#failed('has no program that answers');
+    if (!isThere) return this.#failed(`has no program that answers within ${Math.round(limitMs)} ms`);
     this.#follows = null;
     return DONE;
   }

@@ -11,7 +11,9 @@ import { agentAnswerShape, checkShape, positionShape } from './messages.js';
 import type { AgentStatement, Check, Order, Sight } from './messages.js';
 
 export interface CommandAgentOptions {
-  readonly socket: string;
+  readonly socket: string | (() => string);
+  /** Whether the configuration of this host has the server in this group. May throw. */
+  readonly isListed: (server: string) => boolean;
   readonly settings: CommandSettings;
   readonly leaseMs: number;
   /** The environment of the programs. */
@@ -110,6 +112,8 @@ export class CommandAgent {
 
   /** @returns why it has failed */
   async #carryOut({ kind, master }: Omit<Order, 'id'>): Promise<string | null> {
+    const refusal = kind === 'follow' || master !== undefined ? this.#whyNotListed(master ?? '') : null;
+    if (refusal !== null) return refusal;
     if (kind === 'unfence' && this.#options.timers.nowMs() >= this.#untilMs) return 'it has no lease';
     if (kind === 'unfence' && (this.#sight.kind !== 'seen' || this.#sight.check.role !== 'master'))
       return 'its check does not say that it is a master';
@@ -123,6 +127,18 @@ export class CommandAgent {
     if (kind === 'fence' && problem === null) this.#mayBeOpen = false;
     this.#say(`${[kind, master ?? []].flat().join(' ')}: ${problem ?? 'done'}`);
     return problem;
+  }
+
+  /** The programs have more rights than the monitor, so they get no address on its word alone. */
+  #whyNotListed(master: string): string | null {
+    let refusal = `${master.slice(0, 300)} is not in servers of this group: add it to quorate.yaml on that host`;
+    try {
+      if (this.#options.isListed(master)) return null;
+    } catch {
+      refusal += ', and correct what ts check config reports';
+    }
+    this.#say(refusal);
+    return refusal;
   }
 
   async #look(): Promise<void> {

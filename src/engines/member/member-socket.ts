@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -10,9 +11,12 @@ import { pause } from '../../platform/timers.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import { parseJson, readText } from '../http/read-text.js';
 
-/** Where the program of a group reaches the monitor of its host. */
-export function memberSocketOf(directory: string, group: string): string {
-  return join(directory, `${group}.sock`);
+/** Where root makes a directory for each group; it is also named in conf/systemd/quorated.service. */
+const MEMBERS = '/run/quorate-members';
+
+/** Where the program of a group reaches the monitor of its host: in the group's own directory, or else in `data_dir`. */
+export function memberSocketOf(dataDir: string, group: string): string {
+  return existsSync(join(MEMBERS, group)) ? join(MEMBERS, group, 'socket') : join(dataDir, `${group}.sock`);
 }
 
 export interface MemberSocketOptions<Statement> {
@@ -64,7 +68,7 @@ export class MemberSocket<Statement> {
     return this.#session?.statement ?? null;
   }
 
-  /** The owner and the group of the monitor may connect. Throws AppError E_LISTEN. */
+  /** In `data_dir` the owner and the group of the monitor may connect. Elsewhere the directory decides. Throws AppError E_LISTEN. */
   async listen(): Promise<void> {
     const { path } = this.#options;
     try {
@@ -72,7 +76,7 @@ export class MemberSocket<Statement> {
       await mkdir(dirname(path), { recursive: true });
       await rm(path, { force: true });
       await once(this.#server.listen(path), 'listening');
-      await chmod(path, 0o660);
+      await chmod(path, path.startsWith(`${MEMBERS}/`) ? 0o666 : 0o660);
     } catch (cause) {
       throw new AppError('E_LISTEN', `cannot listen at ${path}: ${String(cause)}`, {
         hint: 'Choose a short monitor.data_dir to which the monitor may write.',

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { constants } from 'node:os';
+import { constants, hostname } from 'node:os';
 import { Refusal } from 'quorate-client';
 import type { CommandSettings } from '../../../engines/command/keys.js';
 import { memberSocketOf } from '../../../engines/member/member-socket.js';
@@ -26,7 +26,8 @@ export async function run(io: Io, command: readonly string[], options: RunOption
   const stop = new AbortController();
   io.onStop?.(() => stop.abort());
   const place = {
-    socket: memberSocketOf(dataDir, group),
+    // At a boot the directory of the socket may come after this program.
+    socket: () => memberSocketOf(dataDir, group),
     env: { ...io.env, QUORATE_GROUP: group },
     timers: io.timers ?? systemTimers,
     say: (text: string): void => void io.stderr.write(`ts run: ${text}\n`),
@@ -45,13 +46,19 @@ export async function run(io: Io, command: readonly string[], options: RunOption
 type Place = Omit<ConstructorParameters<typeof Wrapper>[0], 'command' | 'manner' | 'identity' | 'health'>;
 
 async function runAgent(io: Io, options: RunOptions, place: Place): Promise<number> {
-  const { groupsNamed, readOwnConfig } = await import('../host/own-config.js');
+  const { groupsNamed, ownConfigFile, readOwnConfig } = await import('../host/own-config.js');
+  const { readConfig } = await import('../../../config/read.js');
   const { CommandAgent } = await import('../../../engines/command/agent.js');
   const config = readOwnConfig(io, options);
   const [group] = groupsNamed(config.groups, options.group);
   const settings = group?.engineKeys['command'] as CommandSettings;
   const env = { ...place.env, QUORATE_HOST: config.address };
-  await new CommandAgent({ ...place, env, settings, leaseMs: group?.lease?.lengthMs ?? 0 }).run();
+  const lists = ({ groups }: typeof config, server: string): boolean =>
+    groups.some(({ name, servers }) => name === options.group && servers.some((each) => each === server));
+  // A host that has joined since the start needs no restart of the agent.
+  const isListed = (server: string): boolean =>
+    lists(config, server) || lists(readConfig(ownConfigFile(io, options), { hostName: hostname() }), server);
+  await new CommandAgent({ ...place, env, settings, isListed, leaseMs: group?.lease?.lengthMs ?? 0 }).run();
   return EXIT.ok;
 }
 

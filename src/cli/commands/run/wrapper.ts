@@ -23,7 +23,7 @@ export interface WrapperOptions {
   readonly identity: Pick<MemberOptions, 'name' | 'role' | 'fingerprint'>;
   /** The URL that shows whether the program is well. */
   readonly health: string | undefined;
-  readonly socket: string;
+  readonly socket: MemberOptions['socket'];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly timers: Timers;
   readonly say: (text: string) => void;
