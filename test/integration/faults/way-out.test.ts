@@ -51,16 +51,15 @@ describe('the way out when Quorate cannot decide', function () {
   });
 
   it('ts reset-cluster goes on with one host of three, and the old hosts take no write when they return', async () => {
-    await cutPower(2, 3);
-    await powerOn(1);
-    await site.waitFor('the way out', 1, ({ notes }) => notes.some(({ text }) => text.includes('ts reset-cluster')));
+    await cutPower(3);
+    await site.waitFor('the way out', 2, ({ notes }) => notes.some(({ text }) => text.includes('ts reset-cluster')));
     await waitFor('a preview', async () =>
-      (await site.ts(1, 'reset-cluster', '--dry-run')).stdout.includes('promoted'),
+      (await site.ts(2, 'reset-cluster', '--dry-run')).stdout.includes('promoted'),
     );
-    const { stdout, stderr } = await site.ts(1, 'reset-cluster', '--yes');
-    expect(stdout, stderr).to.include(`${site.address(1)}:6379 takes writes`);
-    await write(1, 'alone');
-    await powerOn(2, 3);
+    const { stdout, stderr } = await site.ts(2, 'reset-cluster', '--yes');
+    expect(stdout, stderr).to.include(`${site.address(2)}:6379 takes writes`);
+    await write(2, 'alone');
+    await powerOn(1, 3);
     const isRemoved = async (n: number): Promise<boolean> => {
       expect(await site.server(n).cli('SET', 'second master', 'x')).to.not.equal('OK');
       const { notes } = await site.document(n).catch(() => ({ notes: [] }));
@@ -68,9 +67,9 @@ describe('the way out when Quorate cannot decide', function () {
     };
     await waitFor(
       'both old hosts know it',
-      async () => (await Promise.all([2, 3].map(isRemoved))).every(Boolean),
+      async () => (await Promise.all([1, 3].map(isRemoved))).every(Boolean),
       30_000,
     );
-    expect(await site.server(1).cli('SET', 'still', 'x')).to.equal('OK');
+    expect(await site.server(2).cli('SET', 'still', 'x')).to.equal('OK');
   });
 });
