@@ -1,5 +1,8 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { waitFor } from '../../kit/wait-for.js';
+import { ROOT } from '../programs.js';
 import { Site } from '../site.js';
 
 describe('the way out when Quorate cannot decide', function () {
@@ -23,7 +26,9 @@ describe('the way out when Quorate cannot decide', function () {
 
   before(async () => {
     site = new Site(164);
-    await site.startServers({ args: ['appendonly yes', 'appendfsync always'] });
+    const managed = readFileSync(join(ROOT, 'conf/redis-managed.conf'), 'utf8').split('\n');
+    const fence = managed.filter((line) => line.startsWith('min-replicas-'));
+    await site.startServers({ args: ['appendonly yes', 'appendfsync always', ...fence] });
     await site.startMonitors();
     await site.settle();
   });
