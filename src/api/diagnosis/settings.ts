@@ -15,6 +15,7 @@ export function sharedSettings(group: GroupConfig): Settings {
     quorum: group.quorum,
     down_after: toSeconds(group.downAfterMs),
     lease: toSeconds(group.lease?.lengthMs ?? null),
+    watchdog: group.hasWatchdog === true,
     min_healthy_replicas: group.minHealthyReplicas,
     reboot_after: toSeconds(group.rebootAfterMs),
     max_lag: group.maxLagBytes,

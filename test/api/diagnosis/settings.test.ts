@@ -22,6 +22,7 @@ describe('the settings that monitors compare', () => {
     ['engine: http, http: { path: /up, min_working: 2 }', 'engine: http', ['http.path', 'http.min_working']],
     ['engine: mongodb, mongodb: { max_delay: 30s }', 'engine: mongodb', []],
     ['tls: {}, labels: { master: main }', 'engine: redis', ['tls.verify', 'labels.master']],
+    ['watchdog: false', 'engine: redis', ['watchdog']],
     ['replica_timeout: 3s', 'engine: redis', ['replica_timeout']],
   ] as const) {
     it(`differ in [${names.join(', ')}] with ${one.slice(-50)}`, () => {
