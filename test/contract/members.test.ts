@@ -17,9 +17,9 @@ import { systemTimers as timers } from '../../src/platform/timers.js';
 import { freshHost } from '../kit/servers/loopback.js';
 import { ROOT } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
-import { answered, describeEngine, done, notDone } from './engine-contract.js';
+import { describeContracts } from './contracts.js';
+import { answered, done, notDone } from './engine-contract.js';
 import type { ContractServer, EngineFixture } from './engine-contract.js';
-import { describeFence } from './fence-contract.js';
 
 const LIMIT_MS = 5000;
 const LEASE_MS = 60_000;
@@ -52,13 +52,15 @@ const EXCEPTIONS = {
 
 const CHECK_ONLY = 'the agent knows the server only by its check: integration/engines/commands.test.ts';
 
-describe('the contracts, with the protocol lease', () => {
+describe('programs with the protocol lease', () => {
   // A program that is held is a standby for that time.
-  describeContracts({ ...appKind, heldWrites: 'fail' }, startProgram, EXCEPTIONS);
+  const kind = { ...appKind, heldWrites: 'fail' } as const;
+  describeContracts(kind, fixtureOf(kind, startProgram), EXCEPTIONS);
 });
 
-describe('the contracts, with scripts', () => {
-  const fixture = describeContracts(commandKind, startVolume, {
+describe('servers with scripts', () => {
+  const fixture = fixtureOf(commandKind, startVolume);
+  describeContracts(commandKind, fixture, {
     ...EXCEPTIONS,
     'reports `refused` if no process listens': CHECK_ONLY,
     'reports `silent` for a stopped process within the limit, and a normal answer when the process continues':
@@ -90,16 +92,6 @@ describe('the contracts, with scripts', () => {
     expect(await master.write('after')).to.equal(true);
   });
 });
-
-function describeContracts(kind: LedKind, start: (host: Host) => Promise<Started>, exceptions: object): EngineFixture {
-  const fixture = fixtureOf(kind, start);
-  beforeEach(function () {
-    if ((this.currentTest?.title ?? '') in exceptions) this.skip();
-  });
-  describeEngine(kind, fixture);
-  describeFence(kind, fixture);
-  return fixture;
-}
 
 /** Each server has the engine of its own host. The fixture does what the core does there: it gives leases and tokens. */
 function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): EngineFixture {

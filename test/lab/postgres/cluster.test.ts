@@ -6,7 +6,6 @@ import { tsOn } from './kit/postgres-lab.js';
 import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
 
-// The main ways. `npm run test:postgres` has all other faults.
 describe('one PostgreSQL with stock settings, and two empty directories', () => {
   let lab: PostgresLab;
   let master: PostgresLabHost;

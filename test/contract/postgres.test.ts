@@ -1,11 +1,10 @@
 import { postgresKind } from '../../src/engines/postgres/postgres-kind.js';
 import { systemTimers as timers } from '../../src/platform/timers.js';
-import { describeEngine } from '../contract/engine-contract.js';
-import type { EngineFixture } from '../contract/engine-contract.js';
-import { describeFence } from '../contract/fence-contract.js';
-import { AgentGroup } from './kit/agent-group.js';
+import { describeContracts } from './contracts.js';
+import type { EngineFixture } from './engine-contract.js';
+import { AgentGroup } from '../postgres/kit/agent-group.js';
 
-/** The clauses that cannot apply, and why. `agent.test.ts` has what PostgreSQL does in their place. */
+/** The clauses that cannot apply, and why. `test/postgres/agent.test.ts` has what PostgreSQL does in their place. */
 const EXCEPTIONS: Readonly<Record<string, string>> = {
   'makes a replica follow another master, and does nothing the second time':
     'a standby follows only a copy of its own database, and the two masters of this clause are strangers',
@@ -42,10 +41,4 @@ const fixture: EngineFixture = {
   },
 };
 
-describe('the contracts', () => {
-  beforeEach(function () {
-    if ((this.currentTest?.title ?? '') in EXCEPTIONS) this.skip();
-  });
-  describeEngine(postgresKind, fixture);
-  describeFence(postgresKind, fixture);
-});
+describeContracts(postgresKind, fixture, EXCEPTIONS);

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
-import { firstValue } from '../../src/engines/postgres/sql/session.js';
-import { APP } from '../../src/local-hosts/postgres/postgres-host.js';
-import { signal } from '../../src/postgres-agent/server/processes.js';
-import { waitFor } from '../kit/wait-for.js';
-import { sharedNowMs } from '../lab/clients/client-plan.js';
-import { between } from '../lab/hosts/cut.js';
-import { awaitFork, closePort, dropNewConnections } from '../lab/postgres/kit/faults.js';
-import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
-import { expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
+import { firstValue } from '../../../src/engines/postgres/sql/session.js';
+import { APP } from '../../../src/local-hosts/postgres/postgres-host.js';
+import { signal } from '../../../src/postgres-agent/server/processes.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { sharedNowMs } from '../clients/client-plan.js';
+import { between } from '../hosts/cut.js';
+import { awaitFork, closePort, dropNewConnections } from './kit/faults.js';
+import { tsOn } from './kit/postgres-lab.js';
+import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
+import { expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
 
 let lab: PostgresLab;
 let master: PostgresLabHost;

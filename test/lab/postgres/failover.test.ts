@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { APP, POSTGRES_PORT } from '../../src/local-hosts/postgres/postgres-host.js';
-import { waitFor } from '../kit/wait-for.js';
-import { sharedNowMs } from '../lab/clients/client-plan.js';
-import { closePort, isTraced, signalOne, slowDisk } from '../lab/postgres/kit/faults.js';
-import { CLIENT_HOST, tsOn } from '../lab/postgres/kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
-import { expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
+import { APP, POSTGRES_PORT } from '../../../src/local-hosts/postgres/postgres-host.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { sharedNowMs } from '../clients/client-plan.js';
+import { closePort, isTraced, signalOne, slowDisk } from './kit/faults.js';
+import { CLIENT_HOST, tsOn } from './kit/postgres-lab.js';
+import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
+import { expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
 
 describe('a master of PostgreSQL, with a client that tries to get around the fence,', () => {
   let lab: PostgresLab;
