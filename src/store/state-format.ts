@@ -16,9 +16,9 @@ export interface StoredState {
 }
 
 const FORMAT = 'quorate-state';
-const VERSION = 5;
+const VERSION = 6;
 /** The versions that this program can read. */
-const READABLE: readonly number[] = [1, 2, 3, 4, VERSION];
+const READABLE: readonly number[] = [1, 2, 3, 4, 5, VERSION];
 
 /** JSON for people to read, with a checksum over everything else in it. */
 export function formatState({ runId, sequence, records }: StoredState): string {

@@ -75,13 +75,13 @@ describe('openStore', () => {
     expect(second.records.get('telemetry')).to.deep.equal(record(7));
   });
 
-  it('reads a file of version 1, and saves it as version 5', async () => {
+  it('reads a file of version 1, and saves it as version 6', async () => {
     copyFileSync(new URL('state-version-1.json', import.meta.url), file());
     const store = await open();
     const table = store.records.get('telemetry')?.table;
     expect(table).to.deep.include({ former: [], next: null, version: 3 });
     await store.write(store.records);
-    expect(readFileSync(file(), 'utf8')).to.include('"version": 5').and.to.include('"former": []');
+    expect(readFileSync(file(), 'utf8')).to.include('"version": 6').and.to.include('"former": []');
   });
 
   it('reads the single ancestor of a position in version 3', async () => {
@@ -147,9 +147,9 @@ describe('openStore', () => {
       ['a list', '[]', 'E_STATE_FOREIGN', /does not say "format"/],
       [
         'a newer version',
-        changed((state) => (state['version'] = 6)),
+        changed((state) => (state['version'] = 7)),
         'E_STATE_FOREIGN',
-        /has format version 6, and this program knows only version 5/,
+        /has format version 7, and this program knows only version 6/,
       ],
     ];
     for (const [title, content, code, text] of cases) {
