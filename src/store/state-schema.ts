@@ -68,7 +68,7 @@ export const groupsSchema = z.pipe(
 /** The state file without its checksum; versions 1 and 2, which had no journal beside them, are read, too. */
 export const stateSchema = z.strictObject({
   format: z.literal('quorate-state'),
-  version: z.literal([1, 2, 3, 4, 5]),
+  version: z.literal([1, 2, 3, 4, 5, 6]),
   run_id: z.string().check(z.regex(/^[0-9a-f]{40}$/)),
   sequence: z._default(COUNT, 0),
   groups: groupsSchema,
