@@ -18,7 +18,9 @@ export function whyNotForcible(state: State, server: ServerId): Unfit | null {
 /** The server that probably loses least in a forced promotion; null if none of them can be promoted. */
 export function bestForcible(state: State, servers: readonly ServerId[] = serversOf(state)): ServerId | null {
   const isEmpty = (server: ServerId): number => Number(healthOf(state, server).report?.hasData === false);
-  const lack = (server: ServerId): number => knownLack(state, server) ?? Number.MAX_SAFE_INTEGER;
+  // The last master took the latest writes, so it has them unless its position shows that it has lost some.
+  const lack = (server: ServerId): number =>
+    knownLack(state, server) ?? (server === state.record.table?.master ? 0 : Number.MAX_SAFE_INTEGER);
   const offset = (server: ServerId): number => healthOf(state, server).report?.position?.offset ?? 0;
   const possible = servers.filter((server) => whyNotForcible(state, server) === null);
   return possible.toSorted((a, b) => isEmpty(a) - isEmpty(b) || lack(a) - lack(b) || offset(b) - offset(a))[0] ?? null;
