@@ -90,7 +90,7 @@ describe('a pair of shared volumes with the engine command', () => {
     writeFileSync(trap(3 - master), `echo '${JSON.stringify(check)}'; exit`);
     await agents[2 - master]?.stop(3000);
     await agents[2 - master]?.restart();
-    await waitFor('the exclusion', async () => (await fleet.ts(3, 'why', '--json')).said.includes('never-synced'));
+    await waitFor('the exclusion', async () => (await fleet.ts(3, 'why', '--json')).said.includes('unknown-age'));
     expect((await fleet.ts(3, 'failover')).code).to.not.equal(0);
     rmSync(trap(3 - master));
     expect(await served()).to.equal(master);
