@@ -144,6 +144,8 @@ describe('the traps of PostgreSQL that its agent avoids alone', () => {
     await targeted.reports('its target', ({ isUnpromotable }) => isUnpromotable === true);
     expect(JSON.stringify(await targeted.ask({ kind: 'promote' }))).to.include('has recovery_target_name set');
     await targeted.restart();
+    const left = "select from pg_file_settings where name like 'recovery_target%'";
+    expect(await targeted.files.sql(left), 'lines that would spoil a later restore').to.deep.equal([]);
     await master.close();
     for (const host of [paused, targeted]) {
       await promote(host);

@@ -46,14 +46,16 @@ export function wasStartedAsStandby(site: Site): boolean {
   return writtenMs(standbySignal(site)) < writtenMs(join(site.dataDir, 'postmaster.opts'));
 }
 
-/** Sets parameters of a server that does not run, as `ALTER SYSTEM` would. */
-export async function setOffline({ dataDir }: Site, values: Readonly<Record<string, string>>): Promise<void> {
+/** Sets parameters of a server that does not run, as `ALTER SYSTEM` would. Null resets one. */
+export async function setOffline({ dataDir }: Site, values: Readonly<Record<string, string | null>>): Promise<void> {
   if (Object.keys(values).length === 0) return;
   const file = join(dataDir, 'postgresql.auto.conf');
   const kept = readOrEmpty(file)
     .split('\n')
     .filter((line) => line !== '' && !Object.hasOwn(values, /^\s*(\w*)/.exec(line)?.[1] ?? ''));
-  const added = Object.entries(values).map(([name, value]) => `${name} = '${value.replace(/['\\]/g, '$&$&')}'`);
+  const added = Object.entries(values).flatMap(([name, value]) =>
+    value === null ? [] : `${name} = '${value.replace(/['\\]/g, '$&$&')}'`,
+  );
   await replaceFile(file, `${[...kept, ...added].join('\n')}\n`);
 }
 

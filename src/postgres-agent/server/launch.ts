@@ -50,16 +50,24 @@ export async function clearTheWay(site: Site): Promise<void> {
 
 /** Rejects for a restore that an operator has begun: as a standby the server would not end it as it was meant. */
 async function clearRecoveryTargets(site: Site): Promise<void> {
-  // If the files cannot be read, the start fails, too, and tells why.
-  const read = Object.entries(NO_RECOVERY_TARGET).map(async ([name, off]) =>
-    (await readSetting(site, name).catch(() => off)) === off ? [] : [[name, off] as const],
-  );
-  const values = (await Promise.all(read)).flat();
+  const values = await recoveryTargetsIn(site);
   if (values.length > 0 && isBeingRestored(site))
     throw new Error(
       `it has recovery.signal and a recovery target. To finish that restore, start the server yourself. To give it up, remove ${join(site.dataDir, 'recovery.signal')}`,
     );
-  await setOffline(site, Object.fromEntries(values));
+  if (values.length === 0) return;
+  // An empty value would spoil a later restore, so it only overrides a line in the operator's own files.
+  await setOffline(site, Object.fromEntries(values.map(([name]) => [name, null])));
+  await setOffline(site, Object.fromEntries(await recoveryTargetsIn(site)));
+}
+
+/** The targets that are set, each with the value that switches it off. */
+async function recoveryTargetsIn(site: Site): Promise<readonly (readonly [string, string])[]> {
+  // If the files cannot be read, the start fails, too, and tells why.
+  const read = Object.entries(NO_RECOVERY_TARGET).map(async ([name, off]) =>
+    (await readSetting(site, name).catch(() => off)) === off ? [] : [[name, off] as const],
+  );
+  return (await Promise.all(read)).flat();
 }
 
 /** Fits the settings of a standby that is down to this host, and to its master. They may have been copied with the data. */

@@ -153,8 +153,10 @@ export class Chores {
     const fresh = changes.filter(
       ({ name, value, needsRestart }) => !needsRestart || !this.#written.has(`${facts.started} ${name} ${value}`),
     );
-    for (const { name, value, needsRestart, why } of fresh) {
-      await sessions.slow().query(`alter system set ${name} = ${literal(value)}`);
+    for (const { name, value, needsRestart, why, isReset = false } of fresh) {
+      await sessions
+        .slow()
+        .query(isReset ? `alter system reset ${name}` : `alter system set ${name} = ${literal(value)}`);
       if (needsRestart) this.#written.add(`${facts.started} ${name} ${value}`);
       log.info({ name, value, needsRestart, why }, 'a setting is changed');
     }

@@ -13,6 +13,8 @@ export interface Change {
   readonly needsRestart: boolean;
   /** What it is good for. */
   readonly why: string;
+  /** Its line is removed from postgresql.auto.conf. An empty recovery target there would spoil a later restore. */
+  readonly isReset?: boolean;
 }
 
 const shape = z.object({
@@ -86,12 +88,14 @@ const targetsShape = z.object({
   is_standby: z.boolean(),
   in_force: z.record(z.string(), z.string()),
   in_files: z.record(z.string(), z.string()),
+  in_own_files: z.array(z.string()),
 });
 
 /** Of two lines for one setting the later one counts. */
 const TARGETS_QUERY = `select json_build_object('is_standby', pg_is_in_recovery(),
   'in_force', (select json_object_agg(name, current_setting(name)) from unnest('{${Object.keys(NO_RECOVERY_TARGET).join()}}'::text[]) as name),
-  'in_files', (select coalesce(json_object_agg(lower(name), setting order by seqno), '{}') from pg_file_settings where name ~* '^recovery_target'))`;
+  'in_files', (select coalesce(json_object_agg(lower(name), setting order by seqno), '{}') from pg_file_settings where name ~* '^recovery_target'),
+  'in_own_files', (select coalesce(json_agg(lower(name)), '[]') from pg_file_settings where name ~* '^recovery_target' and sourcefile !~ 'postgresql.auto.conf$'))`;
 
 /** The recovery targets that a restore has left. A primary needs no restart: they count only at its next start. */
 export async function leftRecoveryTargets(site: Site, session: Session): Promise<readonly Change[]> {
@@ -99,12 +103,14 @@ export async function leftRecoveryTargets(site: Site, session: Session): Promise
     is_standby: isStandby,
     in_force: inForce,
     in_files: inFiles,
+    in_own_files: inOwnFiles,
   } = await session.json(TARGETS_QUERY, targetsShape);
   if (isStandby && isBeingRestored(site)) return [];
   return Object.entries(NO_RECOVERY_TARGET).flatMap(([name, value]) => {
     const needsRestart = isStandby && inForce[name] !== value;
     const why = 'a standby must replay all that it receives';
-    return needsRestart || (inFiles[name] ?? value) !== value ? { name, value, needsRestart, why } : [];
+    const isReset = !inOwnFiles.includes(name);
+    return needsRestart || (inFiles[name] ?? value) !== value ? { name, value, needsRestart, why, isReset } : [];
   });
 }
 
