@@ -1,6 +1,6 @@
 import type { ServerId } from '../../sentinel/index.js';
 import type { Answer } from '../engines/postgres/agent-link/messages.js';
-import { DETACHED, followedBy, hasReadOwnWal, isReplaying } from '../engines/postgres/sql/facts.js';
+import { DETACHED, followedBy, hasReadOwnWal, isReplaying, senderOf } from '../engines/postgres/sql/facts.js';
 import type { Facts } from '../engines/postgres/sql/facts.js';
 import { firstValue } from '../engines/postgres/sql/session.js';
 import { within } from '../platform/limit.js';
@@ -53,9 +53,11 @@ const RECEIVER_MS = 1000;
 /** Resolves when the server acknowledges nothing more to the lost master. Only `follow` and `promote` end that. */
 export async function detach(parts: Parts, lost: ServerId): Promise<void> {
   const { site, sessions } = parts;
-  if (followedBy(await sessions.facts()) !== lost) return;
-  await sessions.set({ primary_conninfo: `${conninfoTo(site, lost)} ${DETACHED}` });
-  await endReceiver(parts, RECEIVER_MS);
+  const facts = await sessions.facts();
+  const isFollowing = followedBy(facts) === lost;
+  if (isFollowing) await sessions.set({ primary_conninfo: `${conninfoTo(site, lost)} ${DETACHED}` });
+  // While the replay is held up, the receiver stays with its former master, whatever the setting says.
+  if (isFollowing || senderOf(facts) === lost) await endReceiver(parts, RECEIVER_MS);
 }
 
 /** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */

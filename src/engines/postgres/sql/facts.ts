@@ -154,7 +154,12 @@ export function followedBy({ is_standby, conninfo }: Pick<Facts, 'is_standby' | 
 
 /** Whether a standby receives WAL from the server that it is told to follow. */
 export function isStreaming(facts: Facts): boolean {
-  return facts.sender !== null && joinAddress(facts.sender.host, facts.sender.port) === followedBy(facts);
+  return facts.sender !== null && senderOf(facts) === followedBy(facts);
+}
+
+/** `host:port` of the server from which a standby receives WAL at this moment; null if there is none. */
+export function senderOf({ sender }: Facts): string | null {
+  return sender === null ? null : joinAddress(sender.host, sender.port);
 }
 
 /** Whether a standby has replayed all WAL that it found at its start. Until then it has more than it reports. */
