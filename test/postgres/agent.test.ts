@@ -219,6 +219,19 @@ describe('the agent', () => {
     expect([await master.ask({ kind: 'unfence' }), await master.write('open')]).to.deep.equal([DONE, true]);
   });
 
+  it('does not call a server open whose commits still wait for the fence of the agent before it', async () => {
+    const master = await groupOf().startMaster();
+    expect(await master.ask({ kind: 'fence' })).to.deep.equal(DONE);
+    const waits = "select where current_setting('synchronous_standby_names') <> ''";
+    await waitFor('commits to wait', async () => (await master.files.sql(waits)).length > 0);
+    await master.killAgent();
+    writeFileSync(master.files.hbaFile, 'local all all peer\nhost all all all trust\n');
+    await master.files.sql('select pg_reload_conf()');
+    await master.startAgent();
+    await master.reports('its fence', ({ isFenced }) => isFenced === true);
+    expect([await master.ask({ kind: 'unfence' }), await master.write('open')]).to.deep.equal([DONE, true]);
+  });
+
   it('fences a server whose clients have taken all its connections', async () => {
     const master = await groupOf({ lines: ['max_connections = 8'] }).startMaster();
     const clients = Array.from({ length: 12 }, () => master.connect('postgres', 'template1'));

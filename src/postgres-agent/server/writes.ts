@@ -83,6 +83,11 @@ export class Writes {
     );
   }
 
+  /** Whether an earlier agent has made the commits wait for a fence. Only an opening ends that, and it needs a fence before. */
+  isLeftSealed(facts: Facts): boolean {
+    return facts.sync_names === NO_STANDBY && this.#openings === 0 && this.fencedMs() === null;
+  }
+
   /** What the monitors are told. A hold is no fence: they would end it. */
   words(): readonly AgentWord[] {
     const { gate, site } = this.#options;

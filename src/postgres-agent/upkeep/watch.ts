@@ -130,7 +130,7 @@ export class Watch {
     const { site, postmaster, gate, writes, group } = this.#options;
     if (postmaster.isRestarting) return;
     if (!writes.isPrimary(facts)) return gate.isClosed ? gate.open() : undefined;
-    if (writes.isLeftClosed()) await writes.fence();
+    if (writes.isLeftClosed() || writes.isLeftSealed(facts)) await writes.fence();
     const fencedMs = writes.fencedMs();
     const isReplaced = (group().master ?? site.server) !== site.server;
     if (fencedMs !== null && (isReplaced || fencedMs > FENCED_MS)) await writes.demote(null);
