@@ -48,6 +48,9 @@ describe('ts failover', () => {
     bed.supervisor.host.check = leading(false);
     expect((await ts(['failover', '--here', ...asked])).stdout).to.equal('No master is beside 10.0.0.5:26379.\n');
     bed.supervisor.host.check = leading(true);
+    expect((await ts(['failover', '--here', ...asked])).stdout, 'without a lease').to.match(/^No master/);
+    const picture = bed.supervisor.picture('telemetry') ?? expect.fail('no group');
+    bed.supervisor.picture = () => ({ ...picture, lease: { ...picture.lease, isOn: true } });
     expect((await ts(['failover', '--here', '--monitor', '127.0.0.1:1', ...asked])).exitCode).to.equal(3);
     expect(bed.supervisor.requests).to.deep.equal([]);
     expect((await ts(['failover', '--here', ...asked])).exitCode).to.equal(0);

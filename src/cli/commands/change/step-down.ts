@@ -18,7 +18,9 @@ export async function stepDown(io: Io, options: FailoverOptions): Promise<number
   return askMonitors(io, { ...options, monitor }, async (client) => {
     const host = await checkHost(client);
     const leading = host.groups.filter(({ leads }) => leads).map(({ group }) => group);
-    const groups = (await askGroups(client, options.group)).filter(({ group }) => leading.includes(group));
+    // The master of a watched group does not need its monitor. Only a led one has a lease.
+    const all = await askGroups(client, options.group);
+    const groups = all.filter(({ group, lease }) => leading.includes(group) && lease.is_on);
     if (groups.length === 0) io.stdout.write(`No master is beside ${host.monitor}.\n`);
     const moves = groups.map(async ({ group, notes }) => {
       try {
