@@ -1,6 +1,7 @@
 // The watchdog: the kernel stops the traffic of a master whose monitor no longer renews its lease. It works when the
 // monitor is dead or hangs. The rules are in bin/quorate-block, and the decisions in sentinel/fencing/guard.ts.
 import type { Concern, ServerId, WatchdogOrder } from '../../sentinel/index.js';
+import { within } from '../platform/limit.js';
 import type { Log } from '../platform/log.js';
 import type { AskedProgram } from '../platform/processes/asked-program.js';
 import { uptimeAfter } from '../platform/processes/uptime.js';
@@ -62,9 +63,10 @@ export class Watchdog {
     if (this.#sending === null && this.#due() !== null) this.#sending = this.#sendAll();
   }
 
-  /** Resolves when the program has answered every order so far, or has failed to. Never rejects. */
+  /** Resolves when the program has answered every order so far, or has not answered in time. Never rejects. */
   async settled(): Promise<void> {
-    await this.#sending;
+    if (this.#sending === null) return;
+    await within({ timers: this.#options.timers, limitMs: REQUEST_MS, work: this.#sending, onLimit: () => undefined });
   }
 
   /** Whether the kernel has stopped the traffic, so that this monitor reaches the server only after `settled`. */
