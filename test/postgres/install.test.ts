@@ -227,6 +227,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   it('keep their master when Quorate is switched off as the guide says', async () => {
     await moveTo({ address: '10.0.0.5' });
     isSupervised = false;
+    await site.host('10.0.0.5').run("ts pause --for 10m --reason 'without Quorate'");
     for (const host of site.hosts) await host.run('systemctl disable --now quorated quorate-postgres && sleep 5');
     await site.host('10.0.0.5').run(`rm ${DATA}/standby.signal && systemctl restart postgresql@15-main`);
     await sql('host=10.0.0.5', "insert into orders (item) values ('without')");
