@@ -115,6 +115,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     lab.host(old).monitor.kill('SIGKILL');
     await watch.waitFor(null, 3000);
     await lab.mend();
+    await lab.settle();
     await masterWithAddress(lab, watch);
     expectOneHolder(watch);
   });
