@@ -37,6 +37,9 @@ monitor:
   #password: "change me"
   #password_file: /etc/quorate/password
 
+  # Resets this host if the monitor of a master is dead or hangs for a whole lease: docs/reference/watchdog.md
+  #watchdog_device: /dev/watchdog
+
   # Writes that only a returning master has are saved below data_dir before it becomes a replica: how long they are kept,
   # and how much space they may take.
   lost_and_found:
@@ -109,6 +112,12 @@ groups:
 
     # The kernel stops the traffic of a master whose monitor is dead or hangs for a whole lease. A failover follows.
     watchdog: true
+
+    # If no monitor confirms that a lost master is fenced, its host is switched off before the failover.
+    #power_fence:
+      #command: [/etc/quorate/power, 'off', '{host}']
+      #check: [/etc/quorate/power, status, '{host}']
+      #timeout: 30s
 
     # If the master has fewer healthy replicas than this, it refuses writes. 0 switches this off.
     #min_healthy_replicas: 1           # default: half of the servers, rounded down; 0 with two

@@ -4,14 +4,14 @@ import type { JudgedReplica, Unfit } from '../model/outcome.js';
 import { furthest, sharedHistory } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { forcedTarget } from '../model/table.js';
-import { canActOn, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
+import { canActOn, isHeardByOthers, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
 import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { isTooLate, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { exclusion, isRefusing, missingBytes, rank, rulesAmong } from './selection.js';
 import type { Candidate, Exclusion, Rules } from './selection.js';
-import type { Peer, State } from '../state/state.js';
+import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { troubleOf } from './trouble.js';
 import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
@@ -305,9 +305,5 @@ function canBeFinal(state: State, server: ServerId): boolean {
   const master = state.record.table?.master ?? server;
   if (server === master || (canActOn(state, server) && !isFaultyAtHome(state, server))) return true;
   const keeper = keeperOf(state, master);
-  const hearsKeeper = ([voter, peer]: readonly [MonitorId, Peer]): boolean =>
-    isPresent(state, voter) &&
-    peer.heartbeat?.echoes.some(({ monitor, heldMs }) => monitor === keeper && heldMs < livenessMs(state, peer)) ===
-      true;
-  return canActOn(state, master) || [...state.peers].some(hearsKeeper);
+  return canActOn(state, master) || (keeper !== null && isHeardByOthers(state, keeper));
 }

@@ -51,7 +51,11 @@ export function masterFence(state: State): NonNullable<Heartbeat['masterFence']>
  * monitor. Then no write is acknowledged any more, and a witness counts without being detached.
  */
 export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
-  if (!isRuleOn(state.config, 'detach-witnesses')) return true;
+  return !isRuleOn(state.config, 'detach-witnesses') || isFenceSaid(state, epoch);
+}
+
+/** The same, whichever rules a simulation has switched off. */
+export function isFenceSaid(state: State, epoch: Epoch): boolean {
   return state.record.table?.epoch === epoch && (masterFence(state) !== null || isSaid(state, 'heard', epoch));
 }
 

@@ -29,8 +29,8 @@ export function askKeepers(state: State): void {
   );
 }
 
-/** What a leader does to servers. Only the keeper of a server fences it and keeps its history. */
-type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'keepHistory' }>;
+/** What a leader does to servers. Only the keeper of a server fences it and keeps its history; a power fence needs no keeper. */
+type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'keepHistory' | 'powerOff' }>;
 
 /** Whether a leader can ask another monitor for an action. */
 const IS_ASKED: Readonly<Record<LeadersAction['kind'], boolean>> = {

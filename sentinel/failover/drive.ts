@@ -3,6 +3,7 @@ import { causeToLead, isMyTurn } from '../consensus/candidacy.js';
 import type { Campaigning, Leadership, Looking, Underway } from '../state/leadership.js';
 import { isBeingWon, isVoid, tally } from '../consensus/election.js';
 import { LEAVE_MS, maybeMarkLeave, whyNotLeave } from './data-quorum.js';
+import { confirmByMs, needsPowerFence } from './power-fence.js';
 import { fire } from './transitions.js';
 import type { LeadershipEvent } from './transitions.js';
 import { TELL_LIMIT_MS, isKeeperOpening, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
@@ -76,6 +77,7 @@ function refusedVotes({ votes }: Campaigning): readonly RefusedVote[] {
 
 function whileUnderway(state: State, leadership: Underway): LeadershipEvent | null {
   if (leadership.write !== null) return whileWriting(state, leadership, leadership.write);
+  if (leadership.state === 'confirming') return whileConfirming(state, leadership);
   if (leadership.state === 'opening') return whileOpening(state, leadership);
   if (leadership.promoted !== undefined && leadership.state === 'promoting') {
     if (isVirtualAddressFree(state)) return { kind: 'done', position: leadership.promoted.position };
@@ -84,6 +86,11 @@ function whileUnderway(state: State, leadership: Underway): LeadershipEvent | nu
   return leadership.state === 'nearing' || leadership.state === 'equalising'
     ? whileCatchingUp(state, leadership)
     : null;
+}
+
+function whileConfirming(state: State, leadership: Underway): LeadershipEvent | null {
+  if (!needsPowerFence(state, leadership)) return { kind: 'fenced' };
+  return state.now >= confirmByMs(state, leadership) ? { kind: 'late' } : null;
 }
 
 function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | null {

@@ -13,7 +13,7 @@ type End = Extract<LeadershipEvent, { readonly kind: 'done' | 'failed' }>;
 
 /** Lets this monitor go on with what it leads, if it waits for this action. */
 export function endAction(state: State, { action, server }: { action: Action; server: ServerId }, end: End): void {
-  const awaited = awaitedAction(state.leadership);
+  const awaited = awaitedAction(state);
   if (awaited?.action !== action || awaited.server !== server) return;
   if (end.kind === 'done' && action === 'promote' && hasLostWrites(state, server, end.position)) {
     fire(state, { kind: 'failed', setback: { kind: 'notPromoted', server } });

@@ -1,5 +1,6 @@
 import type { Leadership, Task, Idle, Leading, Underway } from '../state/leadership.js';
 import { approach, goBack } from './handover.js';
+import { needsPowerFence } from './power-fence.js';
 import { begin } from './after-election.js';
 import { noteSuccess, restAfterFailure } from '../members/pace.js';
 import { nextTable } from '../consensus/table-write.js';
@@ -23,6 +24,7 @@ const TRIES = 2;
 /** The plan is on the disks of a majority: carries it out. */
 export function afterRecording(state: State, leadership: Underway): Leadership {
   const { task } = leadership;
+  if (needsPowerFence(state, leadership)) return proceed(state, leadership, 'confirming');
   if (task.kind === 'failover') return proceedPromoting(state, leadership, task.target);
   if (task.kind === 'handover') return approach(state, leadership);
   if (task.kind === 'members') return enterMembers(state, leadership, task);

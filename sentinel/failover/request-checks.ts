@@ -225,6 +225,7 @@ function settled(state: State, change: Change): Outcome | null {
 function busy(state: State, change: Change, asId = ''): Outcome | null {
   const { leadership } = state;
   if (leadership.state === 'looking' && leadership.hasDespaired) return null;
+  if (leadership.state === 'fencing' && change.kind === 'force') return null;
   if (leadership.state === 'idle' || leadership.state === 'leading') {
     const { table } = state.record;
     return table === null || isAtRest(table) || change.kind === 'force' ? null : { kind: 'changeEnding' };

@@ -9,8 +9,8 @@ import { isAnswering } from '../detection/successor.js';
 import { viewsOf } from '../detection/verdict.js';
 import {
   hasQuorum,
+  isHeardByOthers,
   isPresent,
-  livenessMs,
   liveVoters,
   promiseLack,
   serversOf,
@@ -117,14 +117,6 @@ function lostHosts(state: State, lost: readonly MonitorId[]): { monitor: Monitor
   }));
   const others = unwatched.filter((each) => !isAnswering(state, each) && hosts.every(({ server }) => server !== each));
   return [...hosts, ...others.map((server) => ({ monitor: null, server }))];
-}
-
-function isHeardByOthers(state: State, lost: MonitorId): boolean {
-  return liveVoters(state).some((voter) => {
-    const peer = state.peers.get(voter);
-    const echo = peer?.heartbeat?.echoes.find(({ monitor }) => monitor === lost);
-    return peer !== undefined && echo !== undefined && echo.heldMs < livenessMs(state, peer);
-  });
 }
 
 function isSeen(state: State, server: ServerId): boolean {

@@ -33,6 +33,8 @@ import {
   onPromotionFailed,
   openUnkept,
 } from './promotion.js';
+import { onPoweredOff, onPowerFenceFailed, powerOff } from './power-fence.js';
+import { masterAfter, proceedPromoting } from './underway.js';
 import { restAfterFailure } from '../members/pace.js';
 import { promisesLeftMs, restAfterDefeatMs } from '../consensus/candidacy.js';
 import { whyNotLeave } from './data-quorum.js';
@@ -56,6 +58,7 @@ export type LeadershipEvent =
   | { readonly kind: 'unanswered' }
   | { readonly kind: 'done'; readonly position: Position | null }
   | { readonly kind: 'failed'; readonly setback: Setback }
+  | { readonly kind: 'fenced' }
   | { readonly kind: 'near' }
   | { readonly kind: 'open' }
   | { readonly kind: 'unkept' }
@@ -75,6 +78,8 @@ export interface Transition {
 
 const UNDERWAY = [
   'recording',
+  'confirming',
+  'fencing',
   'nearing',
   'holding',
   'equalising',
@@ -128,7 +133,7 @@ export const TRANSITIONS: readonly Transition[] = [
     act: becomeIdle,
   }),
   row('recording', 'unanswered', ['recording'], { why: 'no majority has answered yet: ask again', act: writeAgain }),
-  row('recording', 'recorded', ['promoting', 'nearing', 'settling', 'leading'], {
+  row('recording', 'recorded', ['promoting', 'confirming', 'nearing', 'settling', 'leading'], {
     why: 'a majority has the plan on disk',
     act: afterRecording,
   }),
@@ -136,6 +141,14 @@ export const TRANSITIONS: readonly Transition[] = [
     why: 'no majority stored the plan in time, or a removal did not get its data quorum',
     act: giveUpPlan,
   }),
+  row('confirming', 'fenced', ['promoting'], {
+    why: 'the keeper of the lost master has confirmed its fence',
+    act: (state, leadership) => proceedPromoting(state, leadership, masterAfter(leadership.task)),
+  }),
+  row('confirming', 'late', ['fencing'], { why: 'no fence is confirmed, so the host is switched off', act: powerOff }),
+  row('fencing', 'done', ['promoting'], { why: 'the host of the lost master is off', act: onPoweredOff }),
+  row('fencing', 'failed', ['idle'], { why: 'the host could not be switched off', act: onPowerFenceFailed }),
+  row('fencing', 'asked', ['campaigning'], { why: 'an operator forces the promotion', act: standForRequest }),
   row('nearing', 'near', ['holding'], { why: 'the successor receives the stream of writes', act: hold }),
   row('nearing', 'late', ['returning'], { why: 'the successor is too far behind', act: goBackLate }),
   row('nearing', 'failed', ['returning'], { why: 'the master is down', act: goBack }),
@@ -224,7 +237,7 @@ function stand(state: State, leadership: Looking): Campaigning {
   return campaign(state, { kind: leadership.cause });
 }
 
-function standForRequest(state: State, _leadership: Idle | Looking, event: On<'asked'>): Campaigning {
+function standForRequest(state: State, _leadership: Leadership, event: On<'asked'>): Campaigning {
   return campaign(state, { kind: 'request', id: event.id });
 }
 

@@ -1,4 +1,4 @@
-import type { Leadership, Task, Underway, Write } from '../state/leadership.js';
+import type { Task, Underway, Write } from '../state/leadership.js';
 import type { ServerId } from '../model/ids.js';
 import type { Action } from '../model/action.js';
 import { startWrite } from '../consensus/table-write.js';
@@ -49,9 +49,10 @@ export function emitPromote(state: State, server: ServerId, witnesses = 0): void
 }
 
 /** The action that the leadership waits for. The end of any other action does not matter to it. */
-export function awaitedAction(leadership: Leadership): { readonly action: Action; readonly server: ServerId } | null {
+export function awaitedAction({ leadership, record }: State): { action: Action; server: ServerId } | null {
   if (!('task' in leadership)) return null;
   const { state, task } = leadership;
+  if (state === 'fencing') return record.table && { action: 'powerOff', server: record.table.master };
   if (state === 'unfencing') return { action: 'unfence', server: masterAfter(task) };
   if (state === 'returning') return task.kind === 'return' ? { action: 'promote', server: task.master } : null;
   if (task.kind === 'failover') return state === 'promoting' ? { action: 'promote', server: task.target } : null;

@@ -91,12 +91,12 @@ export type WatchdogOrder =
 /** Null where this host has no server, or leases are off. The traffic stops before the promises of the voters end. */
 export function watchdogOrder(state: State): WatchdogOrder | null {
   const server = keptServer(state);
-  if (server === null) return null;
+  if (server === null || !isRuleOn(state.config, 'watchdog')) return null;
   if (state.guard.state === 'fenced') return { kind: 'disarm', server };
   if (holdsLease(state)) return { kind: 'renew', server, untilMs: state.lease.heldUntilMs };
   const { report } = healthOf(state, server);
-  const isHarmless = report !== null && (report.role === 'replica' || awaitsFirstTable(state, server));
-  return { kind: isHarmless ? 'disarm' : 'expire', server };
+  const needsNoLease = report !== null && (report.role === 'replica' || awaitsFirstTable(state, server));
+  return { kind: needsNoLease ? 'disarm' : 'expire', server };
 }
 
 /**

@@ -143,6 +143,15 @@ export function liveVoters(state: State): readonly MonitorId[] {
   return votersOf(state).filter((voter) => isPresent(state, voter));
 }
 
+/** Whether another voter that is present says that it hears the monitor. */
+export function isHeardByOthers(state: State, monitor: MonitorId): boolean {
+  return liveVoters(state).some((voter) => {
+    const peer = state.peers.get(voter);
+    const echo = peer?.heartbeat?.echoes.find((each) => each.monitor === monitor);
+    return peer !== undefined && echo !== undefined && echo.heldMs < livenessMs(state, peer);
+  });
+}
+
 /** Whether the monitor is this one, or is heard at this moment. */
 export function isPresent(state: State, monitor: MonitorId): boolean {
   if (monitor === state.config.self) return true;

@@ -54,6 +54,8 @@ export type ServerAction =
       readonly master: ServerId;
       readonly reference: Position | null;
     }
+  /** Switch the server's host off, and confirm that it is off. */
+  | { readonly kind: 'powerOff'; readonly server: ServerId }
   /** Take no write for at most `limitMs`, then read the position. */
   | { readonly kind: 'hold'; readonly server: ServerId; readonly limitMs: number }
   /** Take writes again, and answer those that have waited; afterwards, on a former master, disconnect the clients. */

@@ -125,6 +125,9 @@ type FailoverEvent =
   | {
       readonly kind:
         | 'successorChosen'
+        /** Of the host of this lost master. */
+        | 'powerFenceStarted'
+        | 'powerFenceDone'
         | 'promotionStarted'
         | 'promotionAwaited'
         | 'serverPromoted'
@@ -140,6 +143,13 @@ type FailoverEvent =
   | { readonly kind: 'noSuccessor' }
   /** This server could not be promoted, and there is no other one to try. */
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
+  /** The host of this lost master could not be switched off, so `target` is not promoted yet. */
+  | {
+      readonly kind: 'powerFenceFailed';
+      readonly server: ServerId;
+      readonly target: ServerId;
+      readonly setback: Setback;
+    }
   /** The master answers, but gives its role away: it refuses writes, or its keeper is overloaded. */
   | { readonly kind: 'reliefStarted'; readonly server: ServerId; readonly cause: WriteRefusal | 'monitor-late' }
   /** A planned move to this server was undone. */

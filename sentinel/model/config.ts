@@ -26,6 +26,8 @@ export interface CoreConfig {
   readonly actsFrom?: 'anywhere' | 'own-host';
   /** Leases and fences; null where they are off and any majority may replace the master at once. */
   readonly lease: LeaseLength | null;
+  /** Before a failover promotes, the keeper of the lost master confirms its fence, or its host is switched off. */
+  readonly hasPowerFence?: boolean;
   /** Whether the group has virtual addresses, at which its master takes writes. */
   readonly hasVirtualAddress: boolean;
   /** With fewer linked replicas the master itself refuses writes; null: half of the servers, however many there are. */

@@ -136,6 +136,12 @@ export type NoMove =
   /** The master was lost during a planned move, and nobody can take its place. */
   | { readonly kind: 'noReplicaLeft' }
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
+  | {
+      readonly kind: 'powerFenceFailed';
+      readonly server: ServerId;
+      readonly target: ServerId;
+      readonly setback: Setback;
+    }
   | { readonly kind: 'serverSilent'; readonly server: ServerId }
   | { readonly kind: 'serverUnfit'; readonly server: ServerId; readonly unfit: Unfit }
   /** The master takes writes, and these servers would not. */

@@ -11,6 +11,9 @@ export type Rule =
   | 'margin'
   | 'fence-before-lease-ends'
   | 'fence-before-promote'
+  /** The kernel stops the traffic of a master when its lease has ended. */
+  | 'watchdog'
+  | 'power-fence'
   /** The virtual addresses leave a host before its master can be replaced. */
   | 'release-address'
   | 'table-on-majority'

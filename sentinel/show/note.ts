@@ -50,6 +50,8 @@ export type Note =
   | { readonly kind: 'noMaster'; readonly servers: readonly ServerId[] }
   /** The servers elect their master themselves. None of them claims to be master, or several do. */
   | { readonly kind: 'mastersElected'; readonly masters: readonly ServerId[] }
+  /** With power fencing: nobody has confirmed the fence of `master`, so `target` waits until its host is off. */
+  | { readonly kind: 'powerFenceAwaited'; readonly target: ServerId; readonly master: ServerId }
   | { readonly kind: 'promotionUnderway'; readonly target: ServerId | null; readonly master: ServerId }
   /** The master is down, and is replaced if it stays down for `delayMs`. */
   | { readonly kind: 'lossUnconfirmed'; readonly master: ServerId; readonly delayMs: number }

@@ -11,7 +11,8 @@ import { strangersOf } from '../members/strangers.js';
 import { isTooLate, lateMs } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
 import { witnessesNeeded } from '../model/quorum.js';
-import { MOST_MEMBERS } from '../model/table.js';
+import { masterFence } from '../detection/witnesses.js';
+import { MOST_MEMBERS, forcedTarget } from '../model/table.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
 import {
@@ -174,7 +175,11 @@ function startNotes(state: State): readonly Note[] {
 function failoverNotes(state: State): readonly Note[] {
   const { table } = state.record;
   if (table?.phase === 'promoting') {
-    return [{ kind: 'promotionUnderway', target: table.target, master: table.master }];
+    const { target, master } = table;
+    const isUnfenced =
+      state.config.hasPowerFence === true && forcedTarget(table) === null && masterFence(state) === null;
+    if (isUnfenced && target !== null) return [{ kind: 'powerFenceAwaited', target, master }];
+    return [{ kind: 'promotionUnderway', target, master }];
   }
   if (table === null || !state.isOdown || !hasQuorum(state) || successors(state).length > 0) return [];
   const { master, order } = table;

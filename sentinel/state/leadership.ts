@@ -52,6 +52,8 @@ export interface Leading {
 export interface Underway {
   readonly state:
     | 'recording'
+    | 'confirming'
+    | 'fencing'
     | 'nearing'
     | 'holding'
     | 'equalising'

@@ -209,6 +209,7 @@ export const COMMANDS = [
       'leases',
       'clocks',
       'acts',
+      'fence',
       'without',
       'exhaustive',
       'budget',

@@ -57,6 +57,10 @@ export const OPTIONS = {
     flags: '--acts <anywhere|own-host>',
     summary: "promotions by any monitor, or only by the one on the server's host; default anywhere",
   },
+  fence: {
+    flags: '--fence <none|watchdog|power>',
+    summary: 'what stops a master whose monitor is dead; default none',
+  },
   without: { flags: '--without <rule...>', summary: 'switch rules off, to test the checkers' },
   exhaustive: { flags: '--exhaustive', summary: 'all interleavings of a small world instead of seeds' },
   budget: { flags: '--budget <states>', summary: 'how many states the exhaustive run may see; default 100000' },

@@ -4,17 +4,18 @@ import { isOwnAddress } from '../endpoint/own-address.js';
 import type { Interfaces } from '../endpoint/own-address.js';
 
 /**
- * What privileged programs may change on this host, one item per line: the configured servers on this host, and the
- * virtual addresses that may come here. Root writes the list before the monitor starts (conf/systemd/quorated.service),
+ * What privileged programs may change on this host, one item per line: the configured servers on this host, the
+ * virtual addresses that may come here, and the watchdog device. Root writes the list before the monitor starts (conf/systemd/quorated.service),
  * so a faulty or hijacked monitor can harm nothing else.
  */
 export function allowanceOf({ address, groups }: MonitorConfig, interfaces: Interfaces | null): string {
   const isHere = (host: string): boolean => host === address || isOwnAddress(host, interfaces);
-  const lines = groups.flatMap(({ servers, isWatched, addressMode, virtualAddresses }) => {
+  const lines = groups.flatMap(({ servers, isWatched, addressMode, virtualAddresses, watchdogDevice }) => {
     const own = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
     const moved = own.length > 0 && addressMode === 'quorate' ? virtualAddresses : [];
     return [
       ...own.map((server) => `server ${server}`),
+      ...(own.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
       ...moved.map(({ interfaceName, address: ip, prefix }) => `address ${interfaceName} ${ip}/${prefix}`),
     ];
   });

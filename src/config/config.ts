@@ -76,6 +76,10 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
   readonly lease: CoreConfig['lease'];
   /** The kernel stops the traffic of a master whose monitor no longer renews its lease. Absent: it does not. */
   readonly hasWatchdog?: true;
+  /** A device that resets the host in that case. Absent: there is none. */
+  readonly watchdogDevice?: string;
+  /** Absent: no host is switched off. */
+  readonly powerFence?: PowerFenceConfig;
   /** The watched group through which the servers are reached. */
   readonly dependsOn?: string;
   readonly labels?: Labels;
@@ -91,6 +95,13 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
   readonly keepalived: KeepalivedConfig | null;
   /** Only shown, in drop-in mode; Quorate itself does not wait for it. Null in quorate.yaml, which has no such key. */
   readonly failoverTimeoutMs: number | null;
+}
+
+/** Commands that switch a host off, and that verify that beforehand. `{host}` in an argument stands for its address. */
+export interface PowerFenceConfig {
+  readonly command: readonly string[];
+  readonly check: readonly string[];
+  readonly timeoutMs: number;
 }
 
 /** Commands that move an address where a host cannot do it by itself, for example in a cloud. */

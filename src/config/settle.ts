@@ -54,7 +54,7 @@ export function settle(tree: ConfigTree, outside: OutsideValues): MonitorConfig 
     logLevel: monitor.log_level,
     logFile: null,
     groups: tree.groups.map((group, place) =>
-      settleGroup(group, { voters: [self, ...peers], texts: textsUnder(outside.texts, place) }),
+      settleGroup(group, { voters: [self, ...peers], texts: textsUnder(outside.texts, place), monitor }),
     ),
   };
   return { ...config, warnings: [...outside.warnings, ...warningsAbout(config)] };
@@ -75,8 +75,12 @@ function textsUnder(texts: OutsideValues['texts'], place: number): TextOf {
   return (key) => texts.get(`groups[${place}].${key}`) ?? null;
 }
 
-function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; texts: TextOf }): GroupConfig {
+function settleGroup(
+  group: GroupTree,
+  around: { voters: readonly MonitorId[]; texts: TextOf; monitor: ConfigTree['monitor'] },
+): GroupConfig {
   const { voters } = around;
+  const watchdogDevice = around.monitor.watchdog_device;
   const kind = engineOf(group.engine);
   const isWatched = kind.elects === 'servers' || group.watch_only;
   const led = kind.elects === 'monitors' ? kind : null;
@@ -102,6 +106,7 @@ function settleGroup(group: GroupTree, around: { voters: readonly MonitorId[]; t
     lease: isWatched ? null : settleLease(group, kind.unguardedMs(engineKeys)),
     // A program without data stops by itself when its lease ends.
     ...(!isWatched && led?.hasData === true && group.watchdog ? { hasWatchdog: true } : {}),
+    ...(!isWatched && group.watchdog && watchdogDevice !== undefined ? { watchdogDevice } : {}),
     hasVirtualAddress: group.virtual_addresses.length > 0,
     virtualAddresses: group.virtual_addresses.map(({ address, interface: interfaceName }) => ({
       ...address,
@@ -128,7 +133,7 @@ function serverIdsOf(listed: GroupTree['servers'], defaultPort: number): GroupCo
 function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Partial<GroupConfig> {
   const kind = engineOf(group.engine);
   const neverPromoted = serverIdsOf(group.never_promote, kind.defaultPort);
-  const { confirm_delay, rejoin, depends_on, labels, servers } = group;
+  const { confirm_delay, rejoin, depends_on, labels, servers, power_fence: power } = group;
   return {
     ...(kind.elects === 'servers'
       ? { leastWorking: kind.leastWorking(engineKeys, servers.length), isActiveActive: kind.isActiveActive }
@@ -137,6 +142,7 @@ function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Pa
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
     ...(rejoin === 'manual' ? { rejoin } : {}),
     ...(neverPromoted.length === 0 ? {} : { neverPromoted }),
+    ...(power && { powerFence: { command: power.command, check: power.check, timeoutMs: power.timeout } }),
     ...(depends_on === undefined ? {} : { dependsOn: depends_on }),
     ...(labels === undefined ? {} : { labels }),
   };

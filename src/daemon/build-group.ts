@@ -12,6 +12,7 @@ import type { Fencer } from '../fence/fencer.js';
 import { createLimitsFile } from '../fence/limits-file.js';
 import { createPortBlock } from '../fence/port-block.js';
 import type { PortBlock } from '../fence/port-block.js';
+import { PowerFence } from '../fence/power-fence.js';
 import type { RungReport } from '../fence/rung.js';
 import { prepareWatchdogs, Watchdog } from '../fence/watchdog.js';
 import type { WatchdogOptions } from '../fence/watchdog.js';
@@ -32,7 +33,8 @@ export interface GroupParts {
   readonly engine: Engine;
   /** Null where leases are off. */
   readonly fencer: Fencer | null;
-  readonly watchdog: Watchdog | undefined;
+  readonly watchdogs: readonly Watchdog[];
+  readonly powerFence: PowerFence | undefined;
   /** Null where lost histories are not kept. */
   readonly lostAndFound: LostAndFound | null;
   /** Null where the group has no virtual addresses. */
@@ -91,10 +93,17 @@ export async function buildGroupParts(
     const home = { address: config.address, directory: dirname(config.stateFile), group: group.name };
     const engine = kind.open(group, { ...caller, home: { ...home, relay: options.relayOf(group.name), identities } });
     await engine.start?.();
-    const watchdog = group.hasWatchdog === true && forWatchdogs !== null ? new Watchdog(forWatchdogs) : undefined;
-    const fencer = await fencerOf(options, group, { engine, portBlock, programs, watchdog });
+    const { hasWatchdog, watchdogDevice: device } = group;
+    const watchdogs = [
+      ...(hasWatchdog === true && forWatchdogs !== null ? [new Watchdog(forWatchdogs)] : []),
+      ...(device === undefined ? [] : [new Watchdog({ program: programs('quorate-watchdog'), device, timers, log })]),
+    ];
+    const powerFence =
+      group.powerFence &&
+      new PowerFence({ ...group.powerFence, address: config.address, run: createRunCommand({ timers }), timers, log });
+    const fencer = await fencerOf(options, group, { engine, portBlock, programs, watchdogs });
     const lostAndFound = kind.hasData ? lostAndFoundOf(options, group, store) : null;
-    parts.set(group.name, { engine, fencer, watchdog, mover, lostAndFound });
+    parts.set(group.name, { engine, fencer, watchdogs, powerFence, mover, lostAndFound });
   }
   return parts;
 }
@@ -169,7 +178,7 @@ interface FenceMeans {
   readonly engine: Engine;
   readonly portBlock: PortBlock;
   readonly programs: AskedPrograms;
-  readonly watchdog: Watchdog | undefined;
+  readonly watchdogs: readonly Watchdog[];
 }
 
 async function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: FenceMeans): Promise<Fencer | null> {
@@ -180,7 +189,7 @@ async function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: F
     limitsFile,
     engine: means.engine,
     portBlock: means.portBlock,
-    watchdog: means.watchdog,
+    watchdogs: means.watchdogs,
     openProcesses: () => means.programs('quorate-process'),
     timers,
     log,

@@ -8,6 +8,7 @@ import {
   isFenceConfirmed,
   isLeftBehind,
   lastWatchdogOrder,
+  MOST_CONCERNS,
   newPipeline,
   previewOf,
   pushEffects,
@@ -28,6 +29,7 @@ import type {
   GroupPicture,
   Input,
   Message,
+  ProbeResult,
   MonitorId,
   Outcome,
   OutgoingEffect,
@@ -39,6 +41,7 @@ import type {
 import type { VirtualAddressMover, VirtualAddressReport } from '../virtual-address/mover.js';
 import type { Caution, Engine, EngineServer, MasterChange, Steering } from '../engines/contract/engine.js';
 import type { Fencer } from '../fence/fencer.js';
+import type { PowerFence } from '../fence/power-fence.js';
 import type { Watchdog } from '../fence/watchdog.js';
 import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
 import type { Cancel, Timers } from '../platform/timers.js';
@@ -56,7 +59,9 @@ export interface GroupOptions {
   /** Null where leases are off. */
   readonly fencer: Fencer | null;
   /** Absent where the kernel does not stop a master whose monitor is dead. */
-  readonly watchdog?: Watchdog | undefined;
+  readonly watchdogs?: readonly Watchdog[];
+  /** Absent where no host is switched off. */
+  readonly powerFence?: PowerFence | undefined;
   /** Null where an old master may follow at once. */
   readonly lostAndFound: LostAndFound | null;
   /** Null where the group has no virtual addresses. */
@@ -124,7 +129,11 @@ class RunningGroup implements Group {
     const { seed, record, timers } = options;
     this.#unixOffsetMs = options.unixOffsetMs();
     this.#noteGroup = groupTeller(options.engine);
-    const config = { ...options.config, unixOffsetMs: this.#unixOffsetMs };
+    const config = {
+      ...options.config,
+      unixOffsetMs: this.#unixOffsetMs,
+      hasPowerFence: options.powerFence !== undefined,
+    };
     this.#state = create(config, { seed, now: timers.nowMs(), record });
     this.#turn();
   }
@@ -163,12 +172,13 @@ class RunningGroup implements Group {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelTick();
-    this.#options.watchdog?.follow(lastWatchdogOrder(this.#state));
+    const { watchdogs = [] } = this.#options;
+    for (const watchdog of watchdogs) watchdog.end(lastWatchdogOrder(this.#state));
     this.#options.lostAndFound?.close();
     await this.#options.mover?.close();
     while (this.#pipeline.writing !== null) await this.#writing;
     await this.#options.fencer?.close();
-    await this.#options.watchdog?.settled();
+    for (const watchdog of watchdogs) await watchdog.settled();
     await Promise.all([...this.#servers.values()].map((server) => server.close()));
     await this.#options.engine.close?.();
   }
@@ -184,7 +194,7 @@ class RunningGroup implements Group {
     }
     this.#isStepping = false;
     this.#noteGroup(this.#state);
-    this.#options.watchdog?.follow(watchdogOrder(this.#state));
+    for (const watchdog of this.#options.watchdogs ?? []) watchdog.follow(watchdogOrder(this.#state));
     pushEffects(this.#pipeline, takeEffects(this.#state), this.#performer);
     this.#planTick();
   }
@@ -254,7 +264,17 @@ class RunningGroup implements Group {
     if (result.kind === 'answered' && result.position !== null) lostAndFound?.note(server, result.position);
     if (result.kind === 'answered' && isLeftBehind(this.#state, server, result)) void reached.leave?.(limitMs);
     const seen = this.#options.fencer?.completeProbe(server, result);
-    this.feed({ kind: 'probed', server, result: seen ?? result });
+    this.#options.powerFence?.maybeCheck(server);
+    this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen ?? result) });
+  }
+
+  /** Adds what is wrong with the fences that outlive this monitor. */
+  #withConcerns(server: ServerId, result: ProbeResult): ProbeResult {
+    if (result.kind !== 'answered') return result;
+    const { watchdogs = [], powerFence } = this.#options;
+    const found = [...watchdogs, powerFence].flatMap((fence) => fence?.concerns(server) ?? []);
+    if (found.length === 0) return result;
+    return { ...result, concerns: [...(result.concerns ?? []), ...found].slice(0, MOST_CONCERNS) };
   }
 
   async #moveAddress(
@@ -280,7 +300,7 @@ class RunningGroup implements Group {
   }
 
   #carryOut(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
-    const { config, fencer, lostAndFound, timers } = this.#options;
+    const { config, fencer, powerFence, lostAndFound, timers } = this.#options;
     fencer?.require(requiredReplicas(this.#state));
     const epoch = this.#state.record.promised;
     const acting = actOnServer(effect, {
@@ -293,6 +313,7 @@ class RunningGroup implements Group {
       timers,
       limitMs: actionLimitMs(this.#state, effect.server),
       fencer,
+      powerFence,
       lostAndFound,
       fenceLimitMs: config.actionLimitMs,
       onHistoryProgress: (percent) => this.feed({ kind: 'historyProgress', server: effect.server, percent }),
@@ -306,6 +327,7 @@ class RunningGroup implements Group {
     const attached = this.#servers.get(server);
     this.#servers.delete(server);
     this.#probeMs.delete(server);
+    this.#options.powerFence?.forget(server);
     if (attached !== undefined) void Promise.allSettled(this.#actions).then(() => attached.close());
   }
 

@@ -47,7 +47,7 @@ function reasonIn(events: readonly EventDocument[], pause: EventDocument | undef
   return `only ${[...finders].join(' and ')} found it down, fewer than the quorum`;
 }
 
-const HINDRANCES = ['no-successor', 'promotion-failed', 'election-lost'] as const;
+const HINDRANCES = ['no-successor', 'power-fence-failed', 'promotion-failed', 'election-lost'] as const;
 
 /** The request for the pause in which the master was lost. */
 function pauseAt(events: readonly EventDocument[], loss: EventDocument): EventDocument | undefined {

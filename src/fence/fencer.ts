@@ -16,7 +16,7 @@ import type { ActionQueue } from './action-queue.js';
 export interface FencerOptions extends MasterLimitsOptions {
   readonly portBlock: PortBlock;
   /** Absent where the group has none. */
-  readonly watchdog?: Watchdog | undefined;
+  readonly watchdogs?: readonly Watchdog[];
   readonly onRung: (report: RungReport) => void;
   /** Opens the program `quorate-process`. */
   readonly openProcesses: () => AskedProgram;
@@ -66,7 +66,7 @@ export function createFencer(given: FencerOptions): Fencer {
     require: (leastReplicas) => limits.require(leastReplicas),
     fence: async (server, request) => {
       // Behind a closed port the server would seem to hang, and be killed.
-      if (options.watchdog?.hasExpired() === true) await options.watchdog.settled();
+      for (const watchdog of options.watchdogs ?? []) if (watchdog.hasExpired()) await watchdog.settled();
       const found = fences.get(server);
       return found === undefined ? unknown(server) : askToFence(options, found, request);
     },
@@ -82,9 +82,7 @@ export function createFencer(given: FencerOptions): Fencer {
       if (found !== undefined) void maybeRenewBlock(options, found);
       if (result.kind !== 'answered') return result;
       if (found !== undefined) maybeReadmit(options, found, result);
-      const concern = options.watchdog?.concern(server) ?? null;
-      const report = concern === null ? result : { ...result, concerns: [concern, ...(result.concerns ?? [])] };
-      return isBlocked ? blockedReport(server, report) : report;
+      return isBlocked ? blockedReport(server, result) : result;
     },
     isBlocked: (server) => options.portBlock.isBlocked(server),
     close: async () => {
@@ -211,7 +209,7 @@ async function open({ options, engineServer, limitMs, token, isWanted }: Opening
     return limits;
   };
   // The watchdog is armed first: this monitor may die at any moment after it has opened the server.
-  await options.watchdog?.settled();
+  for (const watchdog of options.watchdogs ?? []) await watchdog.settled();
   const result = await engineServer.unfence({ limitMs, limits, limitsOver, token, isWanted });
   if (result.isDone) options.limits.noteGiven(server, limits);
   if (!result.isDone || !isWanted()) return result;

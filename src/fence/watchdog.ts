@@ -1,5 +1,6 @@
 // The watchdog: the kernel stops the traffic of a master whose monitor no longer renews its lease. It works when the
-// monitor is dead or hangs. The rules are in bin/quorate-block, and the decisions in sentinel/fencing/guard.ts.
+// monitor is dead or hangs. The rules are in bin/quorate-block, and the decisions in sentinel/fencing/guard.ts. A watchdog
+// device gets the same orders through bin/quorate-watchdog, and resets the host.
 import type { Concern, ServerId, WatchdogOrder } from '../../sentinel/index.js';
 import { within } from '../platform/limit.js';
 import type { Log } from '../platform/log.js';
@@ -10,8 +11,10 @@ import { outcomeOf } from './rung-answer.js';
 import type { RungOutcome } from './rung.js';
 
 export interface WatchdogOptions {
-  /** A `quorate-block` for watchdogs alone: a renewal must not wait for a block. */
+  /** `quorate-watchdog`, or a `quorate-block` for watchdogs alone: a renewal must not wait for a block. */
   readonly program: Pick<AskedProgram, 'ask'>;
+  /** The device of `quorate-watchdog`. */
+  readonly device?: string;
   readonly timers: Timers;
   readonly log: Log;
 }
@@ -63,6 +66,13 @@ export class Watchdog {
     if (this.#sending === null && this.#due() !== null) this.#sending = this.#sendAll();
   }
 
+  /** The last order of a monitor that is being stopped. That is no reason to reset the host, so a device is disarmed. */
+  end(order: WatchdogOrder | null): void {
+    this.follow(
+      order === null || this.#options.device === undefined ? order : { kind: 'disarm', server: order.server },
+    );
+  }
+
   /** Resolves when the program has answered every order so far, or has not answered in time. Never rejects. */
   async settled(): Promise<void> {
     if (this.#sending === null) return;
@@ -74,13 +84,16 @@ export class Watchdog {
     return this.#options.timers.nowMs() >= this.#expiresAtMs;
   }
 
-  /** What the operator must know about the watchdog of this server; null if it works. */
-  concern(server: ServerId): Concern | null {
-    if (this.#failure === null || this.#sent?.server !== server) return null;
+  /** What the operator must know about the watchdog of this server; empty if it works. */
+  concerns(server: ServerId): readonly Concern[] {
+    if (this.#failure === null || this.#sent?.server !== server) return [];
     const text =
-      `The watchdog of ${server} does not work (${this.#failure}), so nothing stops this server if its monitor dies. ` +
-      'Repair nftables on that host, or set watchdog: false for this group.';
-    return { word: null, text };
+      this.#options.device === undefined
+        ? `The watchdog of ${server} does not work (${this.#failure}), so nothing stops this server if its monitor dies. ` +
+          'Repair nftables on that host, or set watchdog: false for this group.'
+        : `The watchdog device on the host of ${server} does not work (${this.#failure}), so it does not reset that host. ` +
+          'Load its driver (softdog where there is no hardware), end other programs that use it, or remove watchdog_device.';
+    return [{ word: null, text }];
   }
 
   #due(): WatchdogOrder | null {
@@ -90,10 +103,11 @@ export class Watchdog {
   }
 
   async #sendAll(): Promise<void> {
-    const { program, timers } = this.#options;
+    const { program, device, timers } = this.#options;
+    const suffix = device === undefined ? '' : ` ${device}`;
     for (let order = this.#due(); order !== null; order = this.#due()) {
       this.#sent = order;
-      this.#note(order, outcomeOf(await program.ask(requestOf(order, timers.nowMs()), REQUEST_MS)));
+      this.#note(order, outcomeOf(await program.ask(requestOf(order, timers.nowMs()) + suffix, REQUEST_MS)));
     }
     this.#sending = null;
   }

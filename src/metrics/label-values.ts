@@ -21,6 +21,8 @@ export const PHASES = namesOf<'election' | Exclude<LeadershipState, 'idle' | 'lo
   equalising: 1,
   demoting: 1,
   promoting: 1,
+  confirming: 1,
+  fencing: 1,
   returning: 1,
   settling: 1,
   opening: 1,

@@ -150,6 +150,7 @@ const OUTCOMES: { readonly [K in Outcome['kind']]: z.ZodMiniType<Extract<Outcome
   }),
   noReplicaLeft: of('noReplicaLeft', {}),
   promotionFailed: of('promotionFailed', { server }),
+  powerFenceFailed: of('powerFenceFailed', { server, target: server, setback }),
   serverSilent: of('serverSilent', { server }),
   serverUnfit: of('serverUnfit', { server, unfit }),
   writesWouldEnd: of('writesWouldEnd', { servers: list(z.object({ server, cause: writeRefusalShape })) }),

@@ -10,6 +10,8 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   margin: 'a keeper takes a margin off its lease, for clocks that run at different rates',
   'fence-before-lease-ends': 'a keeper fences its server before its lease ends',
   'fence-before-promote': 'a promoted server refuses writes until its keeper has a lease',
+  watchdog: 'the kernel stops the traffic of a master whose lease has ended',
+  'power-fence': 'a lost master is known to be fenced, or its host is off, before another server is promoted',
   'release-address': 'a keeper takes its virtual addresses away before its master can be replaced',
   'table-on-majority': 'the table is on a majority of the disks before anybody is promoted',
   'latest-leader-acts': 'a monitor acts on its server for no leader of an epoch below the promised one',

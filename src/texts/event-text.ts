@@ -1,5 +1,6 @@
 import type { FailoverSummary, Happening } from '../../sentinel/index.js';
 import { announcementText } from './announcement-text.js';
+import { powerFenceText } from './refusals.js';
 import { causeText } from './write-stop-text.js';
 import { durationText } from '../values/measure-text.js';
 
@@ -82,6 +83,9 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   replicaFollows: ({ server }) => `${server} follows the master`,
   failoverEnded: ({ failover }) => failoverText(failover),
   noSuccessor: () => 'no replica can be promoted',
+  powerFenceStarted: ({ server }, by) => `${by} switches off the host of ${server}: its fence is not confirmed`,
+  powerFenceDone: ({ server }) => `the host of ${server} is switched off`,
+  powerFenceFailed: powerFenceText,
   promotionFailed: ({ server }) => `${server} could not be promoted, and there is no other replica to try`,
   reliefStarted: ({ server, cause }) => `the master ${server} gives its role away: ${causeText(cause)}`,
   handoverUndone: (event) => `the planned move to ${event.server} was undone: ${announcementText(event)}`,

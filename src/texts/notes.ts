@@ -133,6 +133,7 @@ type ServerNote = NoteOf<
   | 'serversAwaited'
   | 'noMaster'
   | 'promotionUnderway'
+  | 'powerFenceAwaited'
   | 'onlyServerDown'
   | 'lossUnconfirmed'
   | 'serverFailed'
@@ -152,6 +153,11 @@ function serverText(note: ServerNote): string {
       return `Waiting for ${note.servers.join(', ')}.`;
     case 'noMaster':
       return `No server says that it is master. Choose one, and name it first in this command: ${orderCommand(note.servers)}.`;
+    case 'powerFenceAwaited':
+      return (
+        `${note.target} is promoted when the host of ${note.master} is switched off (power_fence). If that takes long, ` +
+        `ts log has the reason. If you know that the host is off: ts failover ${note.target} --force`
+      );
     case 'promotionUnderway':
       return (
         `${note.target ?? '?'} is being promoted in the place of ${note.master}, and is not master yet. ` +

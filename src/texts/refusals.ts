@@ -141,6 +141,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     ({ server }) =>
       `${server} could not be promoted, and no other replica qualifies; to name one: ts failover ADDRESS --force`,
   ],
+  powerFenceFailed: ['E_NOT_ELIGIBLE', powerFenceText],
   serverSilent: ['E_NOT_ELIGIBLE', ({ server }) => `${server} does not answer; nothing was changed`],
   serverUnfit: [
     'E_NOT_ELIGIBLE',
@@ -294,6 +295,12 @@ function lackText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects: rea
   const advice = acceptLossText(prospects) ?? (forcible === undefined ? null : forceText(forcible));
   const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
   return advice === null ? reasons : `${reasons}; to promote one all the same, ${advice}`;
+}
+
+/** Why a failover waits, and the way out. */
+export function powerFenceText({ server, target, setback }: Extract<Outcome, { kind: 'powerFenceFailed' }>): string {
+  const way = `if you know that it is off: ts failover ${target} --force`;
+  return `the host of ${server} could not be switched off (${setbackText(setback)}); ${way}`;
 }
 
 /** Why a planned move was undone. */

@@ -14,6 +14,8 @@ describe('a simulated world', () => {
     ['synchronous commits and changes of members', { monitors: 3, isSynchronous: true, hasMemberChanges: true }, 2],
     ['pauses, drains and other policies', { monitors: 3, hasPolicies: true }, 2],
     ['fencing tokens', { monitors: 3, hasTokens: true }, 2],
+    ['the watchdog', { monitors: 3, fence: 'watchdog' }, 3],
+    ['power fencing', { monitors: 3, fence: 'power' }, 3],
     ['seven monitors', { monitors: 7 }, 3],
   ] as const) {
     it(`breaks no rule in ${seeds} seeds with ${name}, and recovers`, () => {

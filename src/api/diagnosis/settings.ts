@@ -27,6 +27,7 @@ export function sharedSettings(group: GroupConfig): Settings {
     address_conflict: group.virtualAddressConflict,
     ...(group.confirmDelayMs === undefined ? {} : { confirm_delay: toSeconds(group.confirmDelayMs) }),
     ...(group.neverPromoted === undefined ? {} : { never_promote: group.neverPromoted.toSorted() }),
+    ...(group.powerFence === undefined ? {} : { power_fence: true }),
     ...(group.rejoin === undefined ? {} : { rejoin: group.rejoin }),
     ...(group.dependsOn === undefined ? {} : { depends_on: group.dependsOn }),
     ...(group.tls === null ? {} : { 'tls.verify': group.tls.isVerified }),

@@ -56,6 +56,7 @@ export interface SimulateWords {
   readonly leases?: string;
   readonly clocks?: string;
   readonly acts?: string;
+  readonly fence?: string;
   readonly without?: readonly string[];
   readonly exhaustive?: boolean;
   readonly budget?: string;

@@ -9,7 +9,7 @@ import { duration } from '../../values/quantity.js';
 import type { Kind } from '../../values/reading.js';
 import { valueOf } from '../../values/reading.js';
 import type { Path } from '../file/path.js';
-import { dependencyIssues, watchedIssues } from './watched-checks.js';
+import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
 
 /**
  * Problems between several keys. Works on the plain data and skips what cannot be read, so that these problems are
@@ -25,6 +25,7 @@ export function crossIssues(data: unknown): Issue[] {
     ...doubled(peers, 'is listed already', 'list each monitor once'),
     ...samePorts(data),
     ...missingSecret(data),
+    ...watchdogDeviceIssues(data, groups),
     ...doubledPassword(data, ['monitor']),
     ...doubled(namePlaces(data, groups), 'is the name of another group', 'give each group a name of its own'),
     ...doubled(servers, 'is listed already', 'list each server once, in one group'),
@@ -132,6 +133,7 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
     ...issues,
     ...replicaIssues(data, group),
     ...neverPromoteIssues(data, group),
+    ...powerFenceIssues(data, group),
     ...foreignKeys(data, group),
     ...missingKeys(data, group),
     ...watchedIssues(data, group),
@@ -163,6 +165,33 @@ function neverPromoteIssues(data: unknown, group: Path): Issue[] {
   return barred
     .filter(({ identity }) => !servers.includes(identity))
     .map((place) => ({ path: place.path, problem: 'is not in servers', hint: `one of: ${servers.join(', ')}` }));
+}
+
+/** A device counts whole seconds. With a shorter lease it could reset the host between two renewals. */
+const LEAST_DEVICE_LEASE_MS = 3000;
+
+function watchdogDeviceIssues(data: unknown, groups: readonly Entry[]): Issue[] {
+  const path = ['monitor', 'watchdog_device'];
+  const device = valueAt(data, path);
+  if (typeof device !== 'string') return [];
+  if (!/^\/dev\/watchdog\d*$/.test(device)) {
+    return [{ path, problem: 'is no watchdog device', hint: '/dev/watchdog, or /dev/watchdog and a number' }];
+  }
+  return groups.flatMap(({ path: group }) => {
+    if (isWatched(data, group) || valueAt(data, [...group, 'watchdog']) === false) return [];
+    const key = [...group, valueAt(data, [...group, 'lease']) === undefined ? 'down_after' : 'lease'];
+    const leaseMs = valueOf(duration('100ms', '10m'), valueAt(data, key)) ?? LEAST_DEVICE_LEASE_MS;
+    const issue = { path: key, problem: 'is too short for monitor.watchdog_device', hint: 'set lease to 3s or more' };
+    return leaseMs < LEAST_DEVICE_LEASE_MS ? [issue] : [];
+  });
+}
+
+/** A command without the address would switch off the same host, whichever is lost. */
+function powerFenceIssues(data: unknown, group: Path): Issue[] {
+  const path = [...group, 'power_fence', 'command'];
+  const words = entries(data, path);
+  if (words.length === 0 || words.some(({ value }) => String(value).includes('{host}'))) return [];
+  return [{ path, problem: 'does not name the host', hint: "add the argument '{host}'" }];
 }
 
 /** Keys that only another engine has. */

@@ -46,7 +46,8 @@ export function dependencyIssues(data: unknown, group: Path, all: readonly Path[
   return isFound ? [] : [{ path, problem: 'is no other watched group of this file', hint: 'the name of such a group' }];
 }
 
-function isWatched(data: unknown, group: Path): boolean {
+/** Whether Quorate only shows the group. */
+export function isWatched(data: unknown, group: Path): boolean {
   const { elects } = likelyEngine(valueAt(data, [...group, 'engine']));
   return elects === 'servers' || valueAt(data, [...group, 'watch_only']) === true;
 }

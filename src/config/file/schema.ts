@@ -88,6 +88,11 @@ const monitor = z.strictObject({
   ),
   password_file: optional(path, 'none', 'File with that password, instead of `password`.'),
   tls: z.optional(monitorTls),
+  watchdog_device: optional(
+    path,
+    'none',
+    'A watchdog device, such as `/dev/watchdog`. It resets this host if the monitor of a master is dead or hangs for a whole lease. Groups with `watchdog: false` do not use it.',
+  ),
   lost_and_found: z.prefault(lostAndFound, {}),
   keepalived: z.prefault(keepalivedFile, {}),
   log_level: withDefault(oneOf('debug', 'info', 'warn', 'error'), 'info', 'Least important lines to log.'),
@@ -105,6 +110,18 @@ const addressHooks = z.strictObject({
   claim: requiredList(text('an argument'), 'Command and arguments that bring the address to this host.'),
   release: requiredList(text('an argument'), 'Command and arguments that take it away.'),
   verify: requiredList(text('an argument'), 'Command and arguments that succeed when it is here.'),
+});
+
+const powerFence = z.strictObject({
+  command: requiredList(
+    text('an argument'),
+    'Command and arguments that switch a host off, and succeed only when it is off. `{host}` stands for its address.',
+  ),
+  check: requiredList(
+    text('an argument'),
+    'Command and arguments that change nothing, and succeed if `command` would work for `{host}`. Run every ten minutes.',
+  ),
+  timeout: withDefault(duration('1s', '10m'), '30s', 'How long each of them may take.'),
 });
 
 const label = (what: string, fallback: string) =>
@@ -154,6 +171,7 @@ const group = z.strictObject({
     true,
     'Whether the kernel stops the traffic of a Redis or PostgreSQL master whose monitor is dead or hangs for a whole lease. A failover follows. With `false` such a master goes on taking writes, even beside a new one.',
   ),
+  power_fence: z.optional(powerFence),
   min_healthy_replicas: optional(
     wholeNumber(0, 1000),
     'half of the servers in the table, rounded down; 0 with two',

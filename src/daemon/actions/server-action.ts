@@ -1,6 +1,7 @@
 import type { Action, ActionResult, Effect } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../engines/contract/engine.js';
 import type { Fencer } from '../../fence/fencer.js';
+import type { PowerFence } from '../../fence/power-fence.js';
 import type { LostAndFound } from '../../lost-and-found/lost-and-found.js';
 import { gatherWrites } from './gather-writes.js';
 import type { Gathering } from './gather-writes.js';
@@ -12,6 +13,7 @@ export interface ActionTools extends Omit<Gathering, 'witnesses'> {
   readonly limitMs: number;
   /** Null where leases are off. */
   readonly fencer: Fencer | null;
+  readonly powerFence?: PowerFence | undefined;
   /** Null where an old master may follow at once. */
   readonly lostAndFound: LostAndFound | null;
   /** How long a server may take to refuse writes before its history is kept, in ms. */
@@ -38,6 +40,8 @@ export function actOnServer(effect: Extract<Effect, { kind: Action }>, tools: Ac
       });
     case 'keepHistory':
       return keepHistory(effect, tools);
+    case 'powerOff':
+      return tools.powerFence?.powerOff(effect.server) ?? NO_FENCER;
     case 'hold':
       return server.hold(effect.limitMs, limitMs);
     case 'resume':

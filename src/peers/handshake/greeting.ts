@@ -4,7 +4,7 @@ import { countShape as count, monitorShape as monitor } from '../../store/core-v
 import { MOST_SECRETS } from '../../platform/secrets.js';
 
 /** Version of the protocol between monitors. Both ends must have the same. */
-export const LINK_PROTOCOL = 12;
+export const LINK_PROTOCOL = 13;
 
 /** First words of every command of a handshake. */
 export const LINK_COMMAND = ['QUORATE', 'LINK'] as const;

@@ -3,7 +3,13 @@ import { fileURLToPath } from 'node:url';
 import { packageFile } from '../files/package-file.js';
 
 /** The small programs in `bin/`. They have rights that the monitor lacks, or go on when it has died. */
-export type ProgramName = 'quorate-block' | 'quorate-guard' | 'quorate-hold' | 'quorate-process' | 'quorate-wire';
+export type ProgramName =
+  | 'quorate-block'
+  | 'quorate-guard'
+  | 'quorate-hold'
+  | 'quorate-process'
+  | 'quorate-watchdog'
+  | 'quorate-wire';
 
 /** How a program is reached. */
 export interface ProgramWay {

@@ -2,7 +2,7 @@ import type { Excuse } from '../model/excuses.js';
 import { isAwake } from '../model/host.js';
 import type { Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
-import type { Site } from '../model/site.js';
+import type { Observer, Site } from '../model/site.js';
 import { isNewer, isSeenByMajority, keeperOf, leaseMsOf, newestTable } from '../model/voters.js';
 
 /** Knows at each moment which servers have a keeper that can fence them. */
@@ -65,6 +65,21 @@ export function createKeeperWatch(site: Site): KeeperWatch {
         const keeper = guards.get(server)?.keeper ?? null;
         if (keeper !== null && isUnaware(keeper)) unawareAtMs.set(server.n, site.agenda.now);
       }
+    },
+  };
+}
+
+/** Knows which servers the watchdog must stop: those that their own keeper has opened, while it keeps its memory. */
+export function watchArming(
+  site: Site,
+): Required<Pick<Observer, 'onAction' | 'onForgotten'>> & { isOwed(server: ModelServer): boolean } {
+  const opened = new Set<number>();
+  return {
+    isOwed: ({ n }) => site.hasWatchdog && opened.has(n),
+    onForgotten: ({ n }) => void opened.delete(n),
+    onAction: ({ n }, { kind }, by) => {
+      if (kind === 'unfence' && by.n === n) opened.add(n);
+      else if (kind === 'unfence') opened.delete(n);
     },
   };
 }

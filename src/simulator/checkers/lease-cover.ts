@@ -5,7 +5,7 @@ import { isAwake, worldTime } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 import { electoratesOf, holdsForMajority, keeperOf, leaseMsOf } from '../model/voters.js';
-import { createKeeperWatch, isUnaware } from './keeper-watch.js';
+import { createKeeperWatch, isUnaware, watchArming } from './keeper-watch.js';
 
 /**
  * A keeper that the others cannot reach needs this time to notice that they opened its server, in virtual ms. The lease
@@ -19,6 +19,7 @@ const SURPRISE_MS = 500;
  */
 export function watchLeases(site: Site): Observer {
   const keepers = createKeeperWatch(site);
+  const armed = watchArming(site);
   const leaseMs = leaseMsOf(site);
   const asked = new Map<string, { readonly atMs: number; readonly lengthMs: number }>();
   const bound = new Map<MonitorId, Bond>();
@@ -26,11 +27,15 @@ export function watchLeases(site: Site): Observer {
   const longest = new Map<MonitorId, number>();
   const openedMs = new Map<ServerId, number>();
   return {
-    onAction: ({ id, n }, { kind }, by) => {
-      if (kind === 'unfence' && by.n !== n) openedMs.set(id, site.agenda.now);
+    onAction: (server, action, by) => {
+      armed.onAction(server, action, by);
+      if (action.kind === 'unfence' && by.n !== server.n) openedMs.set(server.id, site.agenda.now);
     },
     onStart: (host) => void bound.delete(host.monitor),
-    onForgotten: ({ monitor }) => void longest.set(monitor, longestOf(site)),
+    onForgotten: (host) => {
+      armed.onForgotten(host);
+      longest.set(host.monitor, longestOf(site));
+    },
     onStored: (host, record) => noteElectorates(electorates, host, electoratesOf(site, record)),
     onDelivered: (to, from, message) => {
       if (message.kind === 'heartbeat' && message.lease !== null) {
@@ -60,7 +65,7 @@ export function watchLeases(site: Site): Observer {
         if (keeper === null) continue;
         const isJustOpened =
           site.agenda.now - (openedMs.get(server.id) ?? Number.NEGATIVE_INFINITY) < leaseMs + SURPRISE_MS;
-        const excuse = excuseOf(keeper, keepers.isGuarded(server), isJustOpened);
+        const excuse = armed.isOwed(server) ? null : excuseOf(keeper, keepers.isGuarded(server), isJustOpened);
         checkCover(site, { keeper, atMs: site.agenda.now, bound, electorates, longest }, excuse);
       }
     },

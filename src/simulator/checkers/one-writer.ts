@@ -4,20 +4,28 @@ import { isAwake } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
-import { createExcuses } from './keeper-watch.js';
+import { createExcuses, watchArming } from './keeper-watch.js';
 
 /**
  * Checks that at most one server takes writes at any time. There is one exception ("The limit of this argument" in
  * sentinel/README.md): a master that was cut off while nobody could fence it takes writes until its own limit stops it.
  * keeper-watch.ts decides which masters these are. A server that a monitor opens while another one takes writes is no
- * exception.
+ * exception. Nor is there one under a watchdog or with power fencing.
  */
 export function watchWriters(site: Site): Observer {
   const excuses = createExcuses(site);
   const open = new Set<ServerId>();
   const openedBeside = new Set<ServerId>();
+  const armed = watchArming(site);
+  const hasPowerFence = [...site.hosts.keys()].some((monitor) => site.configOf(monitor).hasPowerFence === true);
+  const excuseOf = (server: ModelServer): Excuse | null => {
+    const excuse = openedBeside.has(server.id) ? null : excuses.excuseOf(server);
+    return excuse === 'one-writer/host-removed' || !(hasPowerFence || armed.isOwed(server)) ? excuse : null;
+  };
   return {
-    onAction: (server, _action, by) => {
+    onForgotten: armed.onForgotten,
+    onAction: (server, action, by) => {
+      armed.onAction(server, action, by);
       // A command from before a pause of the whole host is carried out when the server wakes up.
       if (!isAwake(by) || open.has(server.id) || !server.isWritable) return;
       if ([...site.servers.values()].some((other) => other !== server && other.isWritable)) openedBeside.add(server.id);
@@ -30,7 +38,7 @@ export function watchWriters(site: Site): Observer {
         else if (open.delete(server.id)) openedBeside.delete(server.id);
         if (server.isWritable) writers += 1;
       }
-      if (writers > 1) judge(site, (server) => (openedBeside.has(server.id) ? null : excuses.excuseOf(server)));
+      if (writers > 1) judge(site, excuseOf);
       else if (openedBeside.size > 0) openedBeside.clear();
     },
   };

@@ -132,6 +132,7 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
     case 'probe':
       return void monitor.probes.push(effect.server);
     case 'performFor':
+    case 'powerOff':
     case 'link':
     case 'unlink':
     case 'knock':

@@ -60,6 +60,8 @@ export class ModelServer {
   isDetached = false;
   /** The epoch of the failover for which this process was detached; null if there is none. */
   detachedInEpoch: number | null = null;
+  /** When the watchdog stops its traffic, except that with its own monitor; infinite while it is not armed. */
+  passesUntilMs = Number.POSITIVE_INFINITY;
   now = 0;
   #lineage: Lineage = [{ history: 'h0', fromOffset: 0 }];
   #position: Position = positionOf(this.#lineage, 0);
@@ -102,7 +104,7 @@ export class ModelServer {
 
   /** Whether a client's write would be acknowledged at this moment. */
   get isWritable(): boolean {
-    const isAnswering = this.isUp && !this.isHung && this.fault === null;
+    const isAnswering = this.isUp && !this.isHung && this.fault === null && this.now < this.passesUntilMs;
     const isRefusing = this.isFenced || this.isHeld || this.refusal !== null;
     return this.role === 'master' && isAnswering && !isRefusing && !this.isAlone;
   }

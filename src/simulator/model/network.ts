@@ -15,6 +15,8 @@ export class Network {
   readonly #closedPorts = new Set<number>();
   /** Those of them whose replicas keep the connections that they have. */
   readonly #jammedPorts = new Set<number>();
+  /** Hosts whose watchdog has stopped the traffic of their server. A repair of the network does not end that. */
+  readonly #stoppedPorts = new Set<number>();
   /** Extra time for a message, by its direction. */
   readonly #extraMs = new Map<number, number>();
   readonly #arrivals = new Map<number, number>();
@@ -83,8 +85,14 @@ export class Network {
     this.#jammedPorts.add(n);
   }
 
+  stopPort(n: number, isStopped: boolean): void {
+    if (isStopped) this.#stoppedPorts.add(n);
+    else this.#stoppedPorts.delete(n);
+  }
+
   /** Whether a replica receives the stream of a server. `isLinked`: it has a connection already. */
   streams(replica: number, server: number, isLinked: boolean): boolean {
+    if (this.#stoppedPorts.has(server)) return false;
     return this.reaches(replica, server) || (isLinked && this.#jammedPorts.has(server) && this.isOpen(replica, server));
   }
 
@@ -109,7 +117,10 @@ export class Network {
 
   /** Whether a request reaches the server of a host. */
   admits(from: number, server: number): boolean {
-    return !this.isCut(from, server) && (from === server || !this.#closedPorts.has(server));
+    return (
+      !this.isCut(from, server) &&
+      (from === server || !(this.#closedPorts.has(server) || this.#stoppedPorts.has(server)))
+    );
   }
 
   /** Whether a request reaches the server, and its answer comes back. */

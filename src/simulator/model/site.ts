@@ -26,6 +26,8 @@ export interface Site {
   readonly servers: ReadonlyMap<ServerId, ModelServer>;
   readonly answers: Map<string, Answer>;
   readonly sabotage: ReadonlySet<BreakableRule>;
+  /** Whether the kernels have the watchdog. */
+  readonly hasWatchdog: boolean;
   readonly observers: Observers;
   configOf(self: MonitorId): CoreConfig;
   /** False when the monitor crashes before this effect. */

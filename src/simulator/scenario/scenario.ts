@@ -14,6 +14,9 @@ import type { ReplicaRule } from '../model/replica-rule.js';
 import { drawLastingTrouble } from './lasting-trouble.js';
 import type { LastingTrouble } from './lasting-trouble.js';
 
+export const FENCES = ['none', 'watchdog', 'power'] as const;
+export type Fence = (typeof FENCES)[number];
+
 /** The options that an operator of the simulator sets. The seed decides the rest. */
 export interface ScenarioOptions {
   readonly monitors: number | null;
@@ -33,6 +36,8 @@ export interface ScenarioOptions {
   readonly hasPolicies?: boolean;
   /** Each opening of a master has a fencing token. Such servers are changed only on their own hosts. */
   readonly hasTokens?: boolean;
+  /** What stops a master whose monitor is dead. Default: nothing but its own limit. It needs leases. */
+  readonly fence?: Fence;
   /** Clock rates may differ by more than the margin covers. */
   readonly hasWildClocks: boolean;
   /** The seed chooses among the kinds of worlds: arbiters, foreign voters, changes of members, leases, who acts. */
@@ -48,6 +53,7 @@ export interface Scenario {
   /** How many of the hosts are members at first. Default: all. */
   readonly members?: number;
   readonly settings: Partial<CoreConfig>;
+  readonly hasWatchdog?: boolean;
   /** The own settings of each monitor, in the order of the hosts. */
   readonly ownSettings: readonly Partial<CoreConfig>[];
   /** The own limit of the servers, below which they refuse writes; null without leases. */
@@ -93,14 +99,29 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
   { hasTokens: true },
 ];
 
+/** Each kind of world gets these in turn. The watchdog is the default of real hosts. */
+const MIXED_FENCES: readonly Fence[] = ['watchdog', 'none', 'watchdog', 'power'];
+
 /** Chooses a scenario by its seed. */
 export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
-  const options = given.isMixed === true ? { ...given, ...KINDS[seed % KINDS.length] } : given;
+  const options = given.isMixed === true ? { ...given, ...mixedOptions(seed) } : given;
   const { isSynchronous = false, hasPolicies = false, hasTokens = false, isActedOnAtHome = false } = options;
   let scenario = drawPlain(seed, { ...options, isActedOnAtHome: isActedOnAtHome || isSynchronous || hasTokens });
   if (isSynchronous) scenario = synchronous(scenario);
   if (hasTokens) scenario = withTokens(scenario);
-  return hasPolicies ? withPolicies(scenario) : scenario;
+  return withFence(hasPolicies ? withPolicies(scenario) : scenario, options.fence ?? 'none');
+}
+
+function mixedOptions(seed: number): Partial<ScenarioOptions> {
+  const fence = MIXED_FENCES[Math.floor(seed / KINDS.length) % MIXED_FENCES.length] ?? 'none';
+  return { ...KINDS[seed % KINDS.length], fence };
+}
+
+function withFence(scenario: Scenario, fence: Fence): Scenario {
+  if (fence === 'none' || scenario.settings.lease === null) return scenario;
+  if (fence === 'watchdog') return { ...scenario, hasWatchdog: true };
+  // The time limits of lasting trouble have no room for a power switch.
+  return { ...scenario, settings: { ...scenario.settings, hasPowerFence: true }, lastingTrouble: null };
 }
 
 function drawPlain(seed: number, options: ScenarioOptions): Scenario {

@@ -8,8 +8,18 @@ import {
   step,
   takeEffects,
   tick,
+  watchdogOrder,
 } from '../../../sentinel/index.js';
-import type { DurableRecord, Effect, Input, MonitorId, OutgoingEffect, Performer } from '../../../sentinel/index.js';
+import type {
+  ActionResult,
+  DurableRecord,
+  Effect,
+  Input,
+  MonitorId,
+  OutgoingEffect,
+  Performer,
+  ServerId,
+} from '../../../sentinel/index.js';
 import { moveVirtualAddress } from './virtual-address.js';
 import { announcementLine } from './announcement-line.js';
 import { act, probe } from './actions.js';
@@ -23,6 +33,11 @@ import { answerOf } from '../../texts/refusals.js';
 
 /** After this time a process notices that a connection was opened or closed, in virtual ms. */
 const NOTICE_MS = 1;
+
+/** The longest time that a power switch needs, and the time until the monitor of that host runs again, in virtual ms. */
+const POWER_OFF_MS = 600;
+const BOOT_MS = 2000;
+const POWER_FAILURES_PER_MILLE = 100;
 
 /** Runs the real core on each host of the world. Ends, stops and wakes its processes. */
 export class Processes {
@@ -138,8 +153,41 @@ export class Processes {
   }
 
   #turn(host: Host): void {
+    if (this.#site.hasWatchdog) this.#tellWatchdog(host);
     if (host.state !== null) pushEffects(host.pipeline, takeEffects(host.state), this.#performerOf(host));
     this.#plan(host);
+  }
+
+  #tellWatchdog(host: Host): void {
+    const order = host.state === null ? null : watchdogOrder(host.state);
+    const server = order === null ? undefined : this.#site.servers.get(order.server);
+    if (order === null || server === undefined || order.kind === 'expire') return;
+    server.passesUntilMs = order.kind === 'renew' ? worldTime(host, order.untilMs) : Number.POSITIVE_INFINITY;
+  }
+
+  /**
+   * Switches the host of a server off, which takes a while and may fail. The command goes on if the monitor that started
+   * it ends.
+   */
+  #powerOff(by: Host, id: ServerId): void {
+    const { agenda, random, servers, hosts } = this.#site;
+    const { life } = by;
+    agenda.later(random.between(10, POWER_OFF_MS), () => {
+      const server = random.chance(POWER_FAILURES_PER_MILLE) ? undefined : servers.get(id);
+      if (server !== undefined) {
+        for (const host of hosts.values()) if (host.n === server.n) this.#switchOff(host);
+        this.killServer(server);
+      }
+      const result: ActionResult =
+        server === undefined ? { isDone: false, reason: 'no answer' } : { isDone: true, position: null };
+      if (by.life === life) this.feed(by, { kind: 'performed', action: 'powerOff', server: id, result });
+    });
+  }
+
+  #switchOff(host: Host): void {
+    this.#site.note(host, () => 'is switched off');
+    this.kill(host);
+    this.#site.agenda.later(BOOT_MS, () => this.start(host));
   }
 
   /** The remaining effects of a process that has ended are dropped: the next process does not carry them out. */
@@ -236,6 +284,8 @@ export class Processes {
       case 'releaseVirtualAddress':
         site.note(host, () => effect.kind);
         return moveVirtualAddress(host, effect, this.#context);
+      case 'powerOff':
+        return this.#powerOff(host, effect.server);
       case 'performFor':
         site.note(host, () => `${effect.action.kind} ${hostOf(effect.action.server)}`);
         return act(host, effect.action, this.#context, effect.asker);

@@ -29,6 +29,7 @@ export interface WorldOptions {
   /** The clock of each monitor. Default: all show the time of the world. */
   readonly clockOf?: (n: number) => Clock;
   readonly sabotage?: ReadonlySet<BreakableRule>;
+  readonly hasWatchdog?: boolean;
   /** Observers that watch from the start. */
   readonly watch?: readonly ((site: Site) => Observer)[];
   /** Whether lines are written to `log`. */
@@ -53,6 +54,7 @@ export class World implements Site {
   readonly servers: ReadonlyMap<ServerId, ModelServer>;
   readonly hosts: ReadonlyMap<MonitorId, Host>;
   readonly sabotage: ReadonlySet<BreakableRule>;
+  readonly hasWatchdog: boolean;
   readonly answers = new Map<string, Answer>();
   readonly log: string[] = [];
   readonly excused = new ExcuseBook();
@@ -68,6 +70,7 @@ export class World implements Site {
     this.#options = options;
     this.seed = seed;
     this.sabotage = options.sabotage ?? new Set();
+    this.hasWatchdog = options.hasWatchdog ?? false;
     this.random = createSeededRandom(seed);
     this.network = new Network(numbers(Math.max(monitors, servers)), createSeededRandom(seed + 1));
     this.servers = new Map(
@@ -231,7 +234,10 @@ export class World implements Site {
   }
 
   #replicate(): void {
-    for (const server of this.servers.values()) server.now = this.now;
+    for (const server of this.servers.values()) {
+      server.now = this.now;
+      if (this.hasWatchdog) this.network.stopPort(server.n, this.now >= server.passesUntilMs);
+    }
     for (const server of this.servers.values()) {
       if (server.role === 'master') continue;
       const upstream = server.master === null ? undefined : this.servers.get(server.master);

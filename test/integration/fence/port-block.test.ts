@@ -153,7 +153,7 @@ describe('the block of a port', function () {
       return async (order: WatchdogOrder): Promise<void> => {
         watchdog.follow(order);
         await watchdog.settled();
-        expect(watchdog.concern(server)).to.equal(null);
+        expect(watchdog.concerns(server)).to.deep.equal([]);
       };
     };
     const expiry = () => waitFor('the lease to end', async () => !(await reaches(wire.far, '10.99.0.1')));

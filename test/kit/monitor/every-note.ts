@@ -35,6 +35,7 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   serversAwaited: { servers: [server] },
   noMaster: { servers: [server] },
   mastersElected: { masters: [] },
+  powerFenceAwaited: { target: server, master: server },
   promotionUnderway: { target: server, master: server },
   onlyServerDown: { server },
   noSuccessor: {

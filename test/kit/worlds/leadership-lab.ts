@@ -61,8 +61,8 @@ export function inSearch(): Lab {
 }
 
 /** A monitor that was elected because the master is down. */
-export function inFailover(): Lab {
-  const lab = Lab.well({ self: 6 });
+export function inFailover(settings: LabOptions['settings'] = {}): Lab {
+  const lab = Lab.well({ self: 6, settings });
   for (let n = 0; n < 20 && lab.leadership !== 'campaigning'; n++) {
     lab.see(5, { kind: 'refused' });
     mourn(lab);
@@ -70,6 +70,27 @@ export function inFailover(): Lab {
   }
   vote(lab, true);
   return lab;
+}
+
+/** With power fencing: the plan of a failover is stored, and the keeper of the lost master has not confirmed its fence. */
+export function inConfirming(): Lab {
+  const lab = inFailover({ hasPowerFence: true });
+  stored(lab);
+  return lab;
+}
+
+/** That keeper has ended, so its host is being switched off. */
+export function inFencing(): Lab {
+  const lab = inConfirming().feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+  for (let n = 0; n < 20 && lab.leadership === 'confirming'; n++) lab.pass(50).hear(7, beatUnderPlan(lab));
+  return lab;
+}
+
+/** The heartbeat of a monitor that has the table of this one, and finds server 5 down. */
+export function beatUnderPlan({ state }: Lab, more: Parameters<typeof beatOf>[0] = {}): ReturnType<typeof beatOf> {
+  const { epoch, version } = state.record.table ?? tableOf();
+  const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
+  return beatOf({ views, version: { epoch, version }, promised: epoch, kept: epoch, ...more });
 }
 
 export function vote(lab: Lab, isGranted: boolean): void {

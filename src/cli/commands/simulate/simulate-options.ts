@@ -1,5 +1,6 @@
 import { AppError } from '../../../platform/errors.js';
 import { RULES, isRule } from '../../../simulator/rule-names.js';
+import { FENCES } from '../../../simulator/scenario/scenario.js';
 import type { ScenarioOptions } from '../../../simulator/scenario/scenario.js';
 import type { BreakableRule } from '../../../simulator/model/site.js';
 import type { SimulateWords } from '../../client/options.js';
@@ -33,6 +34,7 @@ const CHOSEN_BY_SEED = [
   'tokens',
   'leases',
   'acts',
+  'fence',
 ] as const;
 
 /** Reads the words of the command line. Throws AppError E_USAGE. */
@@ -52,6 +54,9 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
   }
   if (words.acts === 'own-host' && words.foreign === true) {
     throw wrong('--acts own-host and --foreign cannot be used together', 'Foreign voters act for no leader.');
+  }
+  if ((words.fence ?? 'none') !== 'none' && (words.leases === 'no' || words.foreign === true)) {
+    throw wrong('--fence needs leases', 'Leave out --foreign and --leases.');
   }
   const atHome = (['sync', 'tokens'] as const).find((name) => words[name] === true);
   if (atHome !== undefined && (words.foreign === true || words.leases === 'no' || words.acts === 'anywhere')) {
@@ -80,6 +85,7 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
       hasTokens: words.tokens === true,
       hasLeases: readChoice('--leases', words.leases ?? 'yes', ['yes', 'no']) === 'yes',
       isActedOnAtHome: readChoice('--acts', words.acts ?? 'anywhere', ['anywhere', 'own-host']) === 'own-host',
+      fence: readChoice('--fence', words.fence ?? 'none', FENCES),
       hasWildClocks: readChoice('--clocks', words.clocks ?? 'within', ['within', 'beyond']) === 'beyond',
     },
     rules: new Set((words.without ?? []).map(readRule)),
@@ -107,8 +113,9 @@ function readWhole(name: string, text: string, { least, most }: Range): number {
   throw wrong(`${name} needs a whole number ${range}, not "${text}"`, 'See ts simulate --help.');
 }
 
-function readChoice(name: string, text: string, choices: readonly string[]): string {
-  if (choices.includes(text)) return text;
+function readChoice<T extends string>(name: string, text: string, choices: readonly T[]): T {
+  const choice = choices.find((each) => each === text);
+  if (choice !== undefined) return choice;
   throw wrong(`${name} needs ${choices.join(' or ')}, not "${text}"`, 'See ts simulate --help.');
 }
 

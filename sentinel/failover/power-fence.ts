@@ -1,0 +1,55 @@
+// Power fencing: a failover promotes only when the lost master is known to take no writes. Either its keeper confirms the
+// fence, or the leader switches its host off. This also covers a host that is paused, which no lease can stop.
+import { isFenceSaid } from '../detection/witnesses.js';
+import { isPresent, keeperOf } from '../members/members.js';
+import { patienceMs, restAfterFailure } from '../members/pace.js';
+import type { ServerId } from '../model/ids.js';
+import type { Setback } from '../model/outcome.js';
+import { isRuleOn } from '../model/switchable-rules.js';
+import type { Idle, Underway } from '../state/leadership.js';
+import { announce, emit } from '../state/state.js';
+import type { State } from '../state/state.js';
+import { endRequests } from './request-answers.js';
+import { masterAfter, proceed, proceedPromoting } from './underway.js';
+
+/** Whether this failover must wait for the fence of the lost master. An operator who forces it vouches for that. */
+export function needsPowerFence(state: State, leadership: Underway): boolean {
+  const { task, epoch } = leadership;
+  if (state.config.hasPowerFence !== true || !isRuleOn(state.config, 'power-fence')) return false;
+  if (task.kind !== 'failover' || task.isForced === true) return false;
+  return lostMaster(state, leadership) !== task.target && !isFenceSaid(state, epoch);
+}
+
+/** Until when the keeper may confirm its fence. One that is still heard gets longer: its host should stay on. */
+export function confirmByMs(state: State, leadership: Underway): number {
+  const keeper = keeperOf(state, lostMaster(state, leadership));
+  const isHeard = keeper !== null && isPresent(state, keeper);
+  return leadership.sinceMs + patienceMs(state) + (isHeard ? state.periods.livenessMs : 0);
+}
+
+/** Nobody has confirmed the fence in time. */
+export function powerOff(state: State, leadership: Underway): Underway {
+  const server = lostMaster(state, leadership);
+  announce(state, { kind: 'powerFenceStarted', server });
+  emit(state, { kind: 'powerOff', server });
+  return proceed(state, leadership, 'fencing');
+}
+
+/** The host of the lost master is off. */
+export function onPoweredOff(state: State, leadership: Underway): Underway {
+  announce(state, { kind: 'powerFenceDone', server: lostMaster(state, leadership) });
+  return proceedPromoting(state, leadership, masterAfter(leadership.task));
+}
+
+/** The plan stays in the table, so the next leader tries again. */
+export function onPowerFenceFailed(state: State, leadership: Underway, { setback }: { setback: Setback }): Idle {
+  const failure = { server: lostMaster(state, leadership), target: masterAfter(leadership.task), setback };
+  announce(state, { kind: 'powerFenceFailed', ...failure });
+  endRequests(state, { kind: 'powerFenceFailed', ...failure });
+  restAfterFailure(state, state.periods.retryMs);
+  return { state: 'idle' };
+}
+
+function lostMaster(state: State, { task }: Underway): ServerId {
+  return state.record.table?.master ?? masterAfter(task);
+}
