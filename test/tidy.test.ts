@@ -135,6 +135,7 @@ describe('the tests', () => {
     'browser',
     'clusters',
     'contract',
+    'device',
     'docker',
     'install',
     'integration',

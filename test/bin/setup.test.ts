@@ -112,7 +112,8 @@ describe('bin/setup', () => {
       expect(run(args)).to.deep.equal({
         status: 1,
         stdout: '',
-        stderr: 'setup: usage: bin/setup [redis|postgres|patroni|bench|answers|lab|test|docker|pictures|address]\n',
+        stderr:
+          'setup: usage: bin/setup [redis|postgres|patroni|bench|answers|lab|test|docker|device|pictures|address]\n',
       });
     });
   }

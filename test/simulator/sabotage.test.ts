@@ -37,7 +37,7 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'fence-before-lease-ends': { shows: 'writes-under-lease', within: 20 },
   'fence-before-promote': { shows: 'writes-under-lease', within: 20, from: 9 },
   watchdog: { shows: 'writes-under-lease', within: 30, worlds: { fence: 'watchdog' } },
-  'power-fence': { shows: 'one-writer', within: 400, from: 208, worlds: { fence: 'power' } },
+  'power-fence': { shows: 'one-writer', within: 60, worlds: { fence: 'power' } },
   'release-address': { shows: 'one-holder', within: 20 },
   'table-on-majority': { shows: 'table-before-promotion', within: 20 },
   // With leases the next leader is seldom elected while a question is still on its way.

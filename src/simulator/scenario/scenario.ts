@@ -8,14 +8,13 @@ import { actedOnAtHome } from './acted-on-at-home.js';
 import { drawLastFaults } from './last-faults.js';
 import { memberChanges } from './member-changes.js';
 import { withOldState } from './old-state.js';
+import { withFence } from './fences.js';
+import type { Fence } from './fences.js';
 import { synchronous } from './synchronous.js';
 import { withPolicies, withTokens } from './policies.js';
 import type { ReplicaRule } from '../model/replica-rule.js';
 import { drawLastingTrouble } from './lasting-trouble.js';
 import type { LastingTrouble } from './lasting-trouble.js';
-
-export const FENCES = ['none', 'watchdog', 'power'] as const;
-export type Fence = (typeof FENCES)[number];
 
 /** The options that an operator of the simulator sets. The seed decides the rest. */
 export interface ScenarioOptions {
@@ -115,13 +114,6 @@ export function drawScenario(seed: number, given: ScenarioOptions): Scenario {
 function mixedOptions(seed: number): Partial<ScenarioOptions> {
   const fence = MIXED_FENCES[Math.floor(seed / KINDS.length) % MIXED_FENCES.length] ?? 'none';
   return { ...KINDS[seed % KINDS.length], fence };
-}
-
-function withFence(scenario: Scenario, fence: Fence): Scenario {
-  if (fence === 'none' || scenario.settings.lease === null) return scenario;
-  if (fence === 'watchdog') return { ...scenario, hasWatchdog: true };
-  // The time limits of lasting trouble have no room for a power switch.
-  return { ...scenario, settings: { ...scenario.settings, hasPowerFence: true }, lastingTrouble: null };
 }
 
 function drawPlain(seed: number, options: ScenarioOptions): Scenario {

@@ -1,6 +1,6 @@
 import { AppError } from '../../../platform/errors.js';
 import { RULES, isRule } from '../../../simulator/rule-names.js';
-import { FENCES } from '../../../simulator/scenario/scenario.js';
+import { FENCES } from '../../../simulator/scenario/fences.js';
 import type { ScenarioOptions } from '../../../simulator/scenario/scenario.js';
 import type { BreakableRule } from '../../../simulator/model/site.js';
 import type { SimulateWords } from '../../client/options.js';
