@@ -1,4 +1,5 @@
 import { canActOn, serversOf } from '../members/members.js';
+import { isNeverPromoted } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { Outcome, Unfit } from '../model/outcome.js';
 import { lagBehind } from '../model/position.js';
@@ -15,22 +16,34 @@ export function whyNotForcible(state: State, server: ServerId): Unfit | null {
   return report?.upstream?.isSyncing === true && report.hasData === false ? 'never-synced' : null;
 }
 
-/** The server that probably loses least in a forced promotion; null if none of them can be promoted. */
+/**
+ * The server that probably loses least in a forced promotion; null if none of them can be promoted. One that is barred
+ * comes only before an empty one.
+ */
 export function bestForcible(state: State, servers: readonly ServerId[] = serversOf(state)): ServerId | null {
   const isEmpty = (server: ServerId): number => Number(healthOf(state, server).report?.hasData === false);
   // The last master took the latest writes, so it has them unless its position shows that it has lost some.
   const lack = (server: ServerId): number =>
     knownLack(state, server) ?? (server === state.record.table?.master ? 0 : Number.MAX_SAFE_INTEGER);
   const offset = (server: ServerId): number => healthOf(state, server).report?.position?.offset ?? 0;
-  const possible = servers.filter((server) => whyNotForcible(state, server) === null);
-  return possible.toSorted((a, b) => isEmpty(a) - isEmpty(b) || lack(a) - lack(b) || offset(b) - offset(a))[0] ?? null;
+  const isBarred = (server: ServerId): number => Number(isNeverPromoted(state.config, server));
+  const compare = (a: ServerId, b: ServerId): number =>
+    isEmpty(a) - isEmpty(b) || isBarred(a) - isBarred(b) || lack(a) - lack(b) || offset(b) - offset(a);
+  return servers.filter((server) => whyNotForcible(state, server) === null).toSorted(compare)[0] ?? null;
 }
 
-/** How many bytes of the master's writes the server lacks; null if this monitor cannot tell. */
+/**
+ * How many bytes of the master's writes the server lacks; null if this monitor cannot tell. Another replica may have
+ * writes that came after the last probe of the master.
+ */
 export function knownLack(state: State, server: ServerId): number | null {
   const { floor } = state.record;
   const position = healthOf(state, server).report?.position ?? null;
-  return floor === null || position === null ? null : lagBehind(floor, position);
+  const lack = floor === null || position === null ? null : lagBehind(floor, position);
+  if (floor === null || position === null || lack === null) return null;
+  const others = serversOf(state).flatMap((each) => healthOf(state, each).report?.position ?? []);
+  const ahead = others.filter((other) => other.history === floor.history);
+  return Math.max(lack, ...ahead.map((other) => lagBehind(other, position) ?? 0));
 }
 
 /** The refusal when no server may take the master's place. If the master is lost, it names the way out. */

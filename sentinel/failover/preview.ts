@@ -2,6 +2,8 @@ import { taskFor } from './after-election.js';
 import { missingBytes } from '../detection/selection.js';
 import { knownLack } from '../detection/force.js';
 import { isAnswering } from '../detection/successor.js';
+import { neededWitnesses } from '../detection/witnesses.js';
+import { isNeverPromoted } from '../model/config.js';
 import { isHistoryKept } from '../repair/keep-history.js';
 import { serversOf } from '../members/members.js';
 import { catchUpMs } from '../members/pace.js';
@@ -49,6 +51,8 @@ export interface Loss {
   readonly data: 'none' | 'unknown' | 'comparable' | 'stateless';
   /** How many bytes of the known writes it lacks; null unless `data` is `comparable`. */
   readonly missingBytes: number | null;
+  /** The configuration lists it in `never_promote`. */
+  readonly isBarred?: true;
   /** The other servers, and what becomes of the data that only they have. */
   readonly others: readonly { readonly server: ServerId; readonly fate: Fate }[];
 }
@@ -76,7 +80,9 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
     }
     case 'failover': {
       const { floor, table } = state.record;
-      const missing = missingBytes(healthOf(state, task.target).report, floor);
+      // Witnesses give the successor what they have.
+      const known = neededWitnesses(state) === 0 ? knownLack(state, task.target) : null;
+      const missing = known ?? missingBytes(healthOf(state, task.target).report, floor);
       return { kind: 'promotion', former: table?.master ?? null, master: task.target, missingBytes: missing };
     }
     case 'settle':
@@ -96,13 +102,14 @@ function resetPreview(state: State): Preview {
 
 function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): Loss {
   const { hasData = null, position = null } = healthOf(state, master).report ?? {};
-  if (hasData === null && position === null) return { master, data: 'stateless', missingBytes: null, others: [] };
+  const named = { master, ...(isNeverPromoted(state.config, master) ? ({ isBarred: true } as const) : {}) };
+  if (hasData === null && position === null) return { ...named, data: 'stateless', missingBytes: null, others: [] };
   const missing = hasData === false ? null : knownLack(state, master);
   const data = hasData === false ? 'none' : missing === null ? 'unknown' : 'comparable';
   const others = servers.flatMap((server) =>
     server === master ? [] : { server, fate: fateOf(state, server, master) },
   );
-  return { master, data, missingBytes: missing, others };
+  return { ...named, data, missingBytes: missing, others };
 }
 
 function fateOf(state: State, server: ServerId, master: ServerId): Fate {

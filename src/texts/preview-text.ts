@@ -57,9 +57,10 @@ function resetText({ lost, voters, master, promotion, waitMs }: Extract<Preview,
   );
 }
 
-function forcedLossText({ data, missingBytes, others }: Loss): string {
+function forcedLossText({ data, missingBytes, isBarred, others }: Loss): string {
   const own = data === 'comparable' ? lossText({ missingBytes: missingBytes ?? 0 }) : DATA[data];
-  return [own, ...others.map(({ server, fate }) => `${server} ${FATES[fate]}.`)].join(' ');
+  const barred = isBarred === true ? ['It is listed in never_promote.'] : [];
+  return [...barred, own, ...others.map(({ server, fate }) => `${server} ${FATES[fate]}.`)].join(' ');
 }
 
 const DATA = {
