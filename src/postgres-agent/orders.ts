@@ -1,6 +1,6 @@
 import type { ServerId } from '../../sentinel/index.js';
-import type { Answer } from '../engines/postgres/agent-link/messages.js';
-import { DETACHED, followedBy, hasReadOwnWal, isReplaying, senderOf } from '../engines/postgres/sql/facts.js';
+import type { Answer, Order } from '../engines/postgres/agent-link/messages.js';
+import { DETACHED, followedBy, hasReadOwnWal, isPaused, isReplaying, senderOf } from '../engines/postgres/sql/facts.js';
 import type { Facts } from '../engines/postgres/sql/facts.js';
 import { firstValue } from '../engines/postgres/sql/session.js';
 import { within } from '../platform/limit.js';
@@ -63,7 +63,7 @@ export async function detach(parts: Parts, lost: ServerId): Promise<void> {
 /** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */
 export async function follow(
   parts: Parts,
-  { master, mayDiscard }: { master: ServerId; mayDiscard: boolean },
+  { master, mayDiscard, isSuccessor = false }: Omit<Extract<Order, { kind: 'follow' }>, 'kind'>,
   call: Call,
 ): Promise<void> {
   const { site, sessions, writes, rejoin, group } = parts;
@@ -88,7 +88,10 @@ export async function follow(
     if (fork.bytes > 0)
       return rejoin.begin(master, timeline === theirs.line[0].number ? 'cloning' : 'rewinding', timeline);
   }
-  await sessions.set(linkTo(site, master));
+  // A standby connects to another server only when it has replayed all that it has.
+  const noDelay = isSuccessor && facts.has_apply_delay ? { recovery_min_apply_delay: '0' } : {};
+  await sessions.set({ ...linkTo(site, master), ...noDelay });
+  if (isSuccessor && isPaused(facts)) await sessions.quick().query('select pg_wal_replay_resume()');
   // While a reader holds up the replay, the standby does not connect to its new master, whose commits may wait for it.
   if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
 }

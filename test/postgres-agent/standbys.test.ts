@@ -21,14 +21,28 @@ describe('synchronous_standby_names', () => {
       const site = sampleSite({ settings: settingsOf(keys) });
       const group = () => ({ servers, voters: [], master: null });
       const standbys = 'standbys' in facts ? [...facts.standbys] : [];
-      expect(syncNamesNow({ site, group }, factsOf({ ...facts, standbys }), isLongAlone)).to.equal(names);
+      expect(
+        syncNamesNow({ site, group }, factsOf({ ...facts, standbys }), { isLongAlone, hasWaited: false }),
+      ).to.equal(names);
     });
   }
+
+  it('is set again on a master that has waited before, unless it may go on alone', () => {
+    const group = () => ({ servers, voters: [], master: null });
+    const namesWith = (keys: typeof WAIT) =>
+      syncNamesNow({ site: sampleSite({ settings: settingsOf(keys) }), group }, factsOf({}), {
+        isLongAlone: true,
+        hasWaited: true,
+      });
+    expect([WAIT, CONTINUE].map(namesWith)).to.deep.equal([NAMES, '']);
+  });
 
   it('leaves out a server that is being removed', () => {
     const site = sampleSite({ settings: settingsOf(WAIT) });
     const group = () => ({ servers, voters: [], master: null, leaving: P(3) });
-    expect(syncNamesNow({ site, group }, factsOf({ sync_names: NAMES }), false)).to.equal('ANY 1 ("10.0.0.2:5432")');
+    expect(
+      syncNamesNow({ site, group }, factsOf({ sync_names: NAMES }), { isLongAlone: false, hasWaited: true }),
+    ).to.equal('ANY 1 ("10.0.0.2:5432")');
   });
 });
 

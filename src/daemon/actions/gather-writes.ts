@@ -84,7 +84,7 @@ async function cover(gathering: Gathering, { other, position, untilMs }: Witness
     const standing = standingOf(own, position, floor);
     if (standing !== 'behind') return standing === 'covers';
     if (isFollowing) await pause(timers, LOOK_MS);
-    else await server.follow(other.server, { keepsClients: true, limitMs: leftMs() });
+    else await server.follow(other.server, { keepsClients: true, isSuccessor: true, limitMs: leftMs() });
   }
   return false;
 }

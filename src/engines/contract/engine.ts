@@ -158,6 +158,8 @@ export interface FollowOptions {
   readonly keepsClients: boolean;
   /** The writes that only this server has are kept, or given up. An engine that can tell destroys none without this. */
   readonly mayDiscard?: boolean;
+  /** It is about to be promoted, and fetches the writes of a witness first: nothing may hold up its replay. */
+  readonly isSuccessor?: true;
   readonly limitMs: number;
 }
 

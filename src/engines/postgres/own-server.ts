@@ -108,8 +108,8 @@ export class OwnServer implements EngineServer {
     return this.#act({ kind: 'unfence', highestTimeline: this.#options.group()?.highestTimeline }, limitMs);
   }
 
-  follow(master: ServerId, { limitMs, mayDiscard = false }: FollowOptions): Promise<ActionResult> {
-    return this.#act({ kind: 'follow', master, mayDiscard }, limitMs);
+  follow(master: ServerId, { limitMs, mayDiscard = false, isSuccessor }: FollowOptions): Promise<ActionResult> {
+    return this.#act({ kind: 'follow', master, mayDiscard, ...(isSuccessor && { isSuccessor }) }, limitMs);
   }
 
   copyHistory(order: CopyOrder): Promise<CopyResult> {

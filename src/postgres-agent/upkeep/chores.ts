@@ -18,7 +18,7 @@ import type { Readiness } from './readiness.js';
 import { mendReplication } from './replication.js';
 import type { Following } from './replication.js';
 import { keepSlots } from './slots.js';
-import { syncNamesNow } from './standbys.js';
+import { noteWaiting, syncNamesNow } from './standbys.js';
 import type { Watch } from './watch.js';
 
 export interface ChoresOptions extends Parts {
@@ -184,7 +184,7 @@ export class Chores {
       site.timers.nowMs() - watch.standbys.lastEnoughAtMs(group().servers, site.settings.acknowledgements);
     // Without its monitor a master cannot know whether its standbys were detached for a failover.
     const isLongAlone = aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs) && !watch.isMonitorSilent();
-    const names = syncNamesNow(this.#options, facts, isLongAlone);
+    const names = syncNamesNow(this.#options, facts, { isLongAlone, hasWaited: noteWaiting(this.#options, facts) });
     if (names === facts.sync_names || (names === '' && writes.fencedMs() !== null)) return;
     await change(() => sessions.set({ synchronous_standby_names: names }));
     log.info({ names }, 'synchronous standbys');

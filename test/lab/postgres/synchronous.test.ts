@@ -77,8 +77,13 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     expect(kept.join('').split('\n').map(Number)).to.include.members([...successes.keys()]);
   });
 
-  it('gives the successor the writes of a standby that cannot be promoted', async () => {
+  it('gives the successor the writes of a standby that cannot be promoted, even if its replay is paused and delayed', async () => {
     const [behind, ahead] = lab.others(master);
+    for (const query of [
+      "alter system set recovery_min_apply_delay = '1h'",
+      'select pg_reload_conf(), pg_wal_replay_pause()',
+    ])
+      await behind.server.sql(query);
     lab.network.cut(between([master.number], [behind.number]));
     const cutMs = sharedNowMs();
     await lab.writers.acknowledged('beside', ({ endedMs }) => endedMs > cutMs + 500);
@@ -128,9 +133,13 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     expect(stderr).to.include(`synchronous_commit is local or off for: role ${APP}`);
   });
 
-  it('lets commits wait without a standby, and says so', async () => {
+  it('lets commits wait without a standby, also after a reset of the setting, and says so', async () => {
     await Promise.all(lab.others(master).map(stopStandby));
     await lab.shows(master, /^no-writes.*refuses writes \(0 of 1 sync replicas\).*when_alone: continue/);
+    for (const query of ['alter system reset synchronous_standby_names', 'select pg_reload_conf()'])
+      await master.server.sql(query);
+    const names = "select from pg_file_settings where name = 'synchronous_standby_names' and setting like 'ANY 1 %'";
+    await waitFor('the setting to come back', async () => (await master.server.sql(names)).length > 0);
     const sinceMs = sharedNowMs();
     for (const { server, inside } of lab.others(master)) await server.start(inside);
     await lab.writers.acknowledged('beside', ({ endedMs }) => endedMs > sinceMs);

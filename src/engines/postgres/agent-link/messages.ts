@@ -29,7 +29,12 @@ const orderShape = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('status'), group: z.nullable(group) }),
   z.object({ kind: z.enum(['ended', 'promote', 'fence', 'dismiss', 'resume', 'stop']) }),
   z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()) }),
-  z.object({ kind: z.literal('follow'), master: server, mayDiscard: z.boolean() }),
+  z.object({
+    kind: z.literal('follow'),
+    master: server,
+    mayDiscard: z.boolean(),
+    isSuccessor: z.optional(z.boolean()),
+  }),
   z.object({ kind: z.literal('unlogged') }),
   z.object({ kind: z.literal('hold'), forMs: z.number() }),
   z.object({ kind: z.literal('copy'), master: server }),
