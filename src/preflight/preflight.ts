@@ -3,7 +3,7 @@ import type { GroupConfig } from '../config/config.js';
 import { inspectInterfaces, virtualAddressFindings } from './virtual-address-findings.js';
 import type { Finding } from './finding.js';
 import type { PlacedGroup, Preflight } from './placed-group.js';
-import { hooksFindings, keepalivedFindings } from './program-findings.js';
+import { failoverProgramFindings, hooksFindings, keepalivedFindings } from './program-findings.js';
 import { rightsFindings } from './rights-findings.js';
 import { serverFindings } from './server-findings.js';
 
@@ -26,7 +26,7 @@ export async function findingsOf(preflight: Preflight): Promise<readonly Finding
   );
   const findings: Finding[] = [];
   for (const each of here) {
-    findings.push(...(await serverFindings(preflight, each)));
+    findings.push(...(await serverFindings(preflight, each)), ...failoverProgramFindings(preflight.host, each));
     if (!placed.includes(each)) continue;
     const found = await programFindings(preflight, each);
     const isOurs = each.group.addressMode !== 'hooks';

@@ -16,6 +16,20 @@ export function hooksFindings(host: HostView, { group, path }: PlacedGroup): rea
   });
 }
 
+/** Programs for a failover that cannot be run. Only a warning: the agent may have other rights than this user. */
+export function failoverProgramFindings(host: HostView, { group, path }: PlacedGroup): readonly Finding[] {
+  const commands = [
+    ...Object.entries(group.engineKeys['command'] ?? {}).map(([name, words]) => ['command', name, words] as const),
+    ...Object.entries(group.powerFence ?? {}).map(([name, words]) => ['power_fence', name, words] as const),
+  ];
+  return commands.flatMap(([key, name, words]): readonly Finding[] => {
+    const program: unknown = Array.isArray(words) ? words[0] : undefined;
+    const problem = typeof program === 'string' ? host.whyNotRun(program) : null;
+    const hint = 'a failover needs it: name a program by its absolute path';
+    return problem === null ? [] : [{ path: [...path, key, name, 0], problem, hint, isObstacle: false }];
+  });
+}
+
 /** A small Perl program runs beside the monitor. It removes the addresses in time, even if the monitor has died. */
 const PERL = '/usr/bin/perl';
 

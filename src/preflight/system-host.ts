@@ -1,11 +1,11 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { isAbsolute, join } from 'node:path';
+import { isAbsolute } from 'node:path';
 import type { ServerId } from '../../sentinel/index.js';
 import type { GroupConfig } from '../config/config.js';
 import type { Advice } from '../engines/contract/engine.js';
 import { engineOf } from '../engines/registry.js';
-import { isExecutable } from '../platform/processes/executable.js';
+import { kindOf, whyNotRun } from '../platform/processes/executable.js';
 import { isOwnAddress, ownInterfaces } from '../endpoint/own-address.js';
 import { openAskedProgram } from '../platform/processes/asked-program.js';
 import type { ProgramAnswer } from '../platform/processes/asked-program.js';
@@ -39,7 +39,10 @@ export function createSystemHost(options: SystemHostOptions): HostView {
     serverProcess: (server) => serverProcess(server, timers),
     adviseOn: (server, group) => adviseOn(server, group, timers),
     capabilities: () => readCapabilities('self'),
-    whyNotRun: (program) => whyNotRun(program, searchPath),
+    whyNotRun: (program) =>
+      program.includes('/') && !isAbsolute(program)
+        ? 'is not an absolute path, so it depends on where the monitor was started'
+        : whyNotRun(program, searchPath),
     isDirectory: (path) => kindOf(path) === 'directory',
     keepalived: findKeepalived,
   };
@@ -92,27 +95,4 @@ async function monitorBy(lockFile: string): Promise<ProcessView | null> {
   const holder = parseHolder(await readFile(lockFile, 'utf8').catch(() => ''));
   if (holder === null || !(await isAlive(holder))) return null;
   return viewProcess(holder.pid);
-}
-
-function whyNotRun(program: string, searchPath: string): string | null {
-  if (!program.includes('/')) {
-    const places = searchPath.split(':').filter((place) => place !== '');
-    const isFound = places.some((place) => isExecutable(join(place, program)));
-    return isFound ? null : 'is not in the search path';
-  }
-  if (!isAbsolute(program)) return 'is not an absolute path, so it depends on where the monitor was started';
-  const kind = kindOf(program);
-  if (kind !== 'file') return kind === null ? 'does not exist' : 'is not a file';
-  return isExecutable(program) ? null : 'is not executable';
-}
-
-/** Null when nothing is there, or nothing that this user may see. */
-function kindOf(path: string): 'file' | 'directory' | 'other' | null {
-  try {
-    const stat = statSync(path);
-    if (stat.isFile()) return 'file';
-    return stat.isDirectory() ? 'directory' : 'other';
-  } catch {
-    return null;
-  }
 }

@@ -249,6 +249,12 @@ describe('the check of a host before a monitor runs there', () => {
     ]);
   });
 
+  it('warns of a power fence that cannot be run', async () => {
+    const more = "    power_fence: { command: [/power, '{host}'], check: ['true'] }\n";
+    const told = await tell({ whyNotRun: (program) => (program === '/power' ? 'does not exist' : null) }, { more });
+    expect(told.map((line) => line.split(';')[0])).to.deep.equal(['warning power_fence.command[0]: does not exist']);
+  });
+
   it('reports a missing keepalived, and a missing directory for its track file', async () => {
     const told = await tell({ keepalived: () => null, isDirectory: () => false }, { more: KEEPALIVED });
     expect(told).to.have.length(2);

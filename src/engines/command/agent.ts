@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Connection, Refusal } from 'quorate-client';
 import type * as z from 'zod/mini';
 import { oneByOne } from '../../platform/one-by-one.js';
+import { whyNotRun } from '../../platform/processes/executable.js';
 import { runToEnd } from '../../platform/processes/run-command.js';
 import { pause } from '../../platform/timers.js';
 import type { Timers } from '../../platform/timers.js';
@@ -153,9 +154,22 @@ export class CommandAgent {
     // Without a position nothing shows whether a server has come back with its data.
     if ('kind' in check && check.kind === 'down' && position.length === 0) this.#linkedAtMs = null;
     if ('kind' in check) this.#sight = check;
-    else this.#sight = 'kind' in place ? place : { kind: 'seen', check, ...place, downMs: this.#downMs(check) };
+    else
+      this.#sight =
+        'kind' in place ? place : { kind: 'seen', check, ...place, downMs: this.#downMs(check), ...this.#lack() };
     if (this.#sight.kind === 'seen') this.#mayBeOpen ||= this.#sight.check.writable;
     else this.#say(this.#sight.reason);
+  }
+
+  /** These programs run only in a failover, which is too late to find out that one is missing. */
+  #lack(): { lack?: string } {
+    const { settings, env } = this.#options;
+    for (const name of ['promote', 'follow', 'fence', 'unfence'] as const) {
+      const [program = ''] = settings[name];
+      const why = whyNotRun(program, env['PATH'] ?? '/usr/bin:/bin');
+      if (why !== null) return { lack: `its program ${name}, ${program.slice(0, 300)}, ${why}` };
+    }
+    return {};
   }
 
   #downMs(check: Check): number | null {

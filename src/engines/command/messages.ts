@@ -23,7 +23,14 @@ export const positionShape = z.object({ offset: count });
 
 const sightShape = z.union([
   /** `offset`: null without the program `position`. `downMs`: null unless it is known to have been linked. */
-  z.object({ kind: z.literal('seen'), check: checkShape, offset: z.nullable(count), downMs: z.nullable(count) }),
+  z.object({
+    kind: z.literal('seen'),
+    check: checkShape,
+    offset: z.nullable(count),
+    downMs: z.nullable(count),
+    /** Which program of a failover cannot be run. */
+    lack: z.optional(reason),
+  }),
   /** `down`: the check has failed. `unclear`: a program hangs, or has printed nonsense. */
   z.object({ kind: z.enum(['down', 'unclear']), reason }),
 ]);

@@ -112,11 +112,13 @@ export class ScriptedServer implements OwnMember {
       return { kind: 'silent' };
     if (sight.kind !== 'seen') return { kind: 'faulty', fault: 'bad-script', detail: sight.reason };
     this.#hasSeen = true;
-    const { check, offset, downMs } = sight;
+    const { check, offset, downMs, lack } = sight;
     const upstream = check.role === 'replica' ? { follows: check.follows, isLinked: check.linked, downMs } : null;
     // A hold or a demotion is no fence: the monitor would end it.
     const isFenced = !check.writable && this.#hold?.wasOpen !== true && this.#wanted()?.kind !== 'follow';
-    return { kind: 'answered', instance, upstream, isFenced, offset };
+    const unpromotable =
+      lack === undefined ? {} : { whyUnpromotable: `${this.#place.server} cannot take part in a failover: ${lack}` };
+    return { kind: 'answered', instance, upstream, isFenced, offset, ...unpromotable };
   }
 
   #fence(limitMs: number): Promise<ActionResult> {

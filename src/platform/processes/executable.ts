@@ -1,4 +1,5 @@
-import { accessSync, constants } from 'node:fs';
+import { accessSync, constants, statSync } from 'node:fs';
+import { join } from 'node:path';
 
 /** Whether this process may run the file. */
 export function isExecutable(file: string): boolean {
@@ -7,5 +8,27 @@ export function isExecutable(file: string): boolean {
     return true;
   } catch {
     return false;
+  }
+}
+
+/** Why a program cannot be started, as the end of a sentence; null if it can. `searchPath` has the form of PATH. */
+export function whyNotRun(program: string, searchPath: string): string | null {
+  if (!program.includes('/')) {
+    const places = searchPath.split(':').filter((place) => place !== '');
+    return places.some((place) => isExecutable(join(place, program))) ? null : 'is not in the search path';
+  }
+  const kind = kindOf(program);
+  if (kind !== 'file') return kind === null ? 'does not exist' : 'is not a file';
+  return isExecutable(program) ? null : 'is not executable';
+}
+
+/** Null when nothing is there, or nothing that this user may see. */
+export function kindOf(path: string): 'file' | 'directory' | 'other' | null {
+  try {
+    const stat = statSync(path);
+    if (stat.isFile()) return 'file';
+    return stat.isDirectory() ? 'directory' : 'other';
+  } catch {
+    return null;
   }
 }

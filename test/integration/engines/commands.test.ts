@@ -1,4 +1,4 @@
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { Fleet } from '../../kit/fleet/fleet.js';
@@ -15,6 +15,7 @@ describe('a pair of shared volumes with the engine command', () => {
   const agents: Awaited<ReturnType<Fleet['run']>>[] = [];
   /** A test can put its own lines before the check of a host. */
   const trap = (n: number): string => join(fleet.home(n), 'trap');
+  const promoter = (n: number): string => join(fleet.dir, `promote-${n}`);
 
   before(async () => {
     volumes = new Volumes((fleet = new Fleet(123)));
@@ -27,9 +28,10 @@ describe('a pair of shared volumes with the engine command', () => {
         'check',
         ...(command['check'] ?? []),
       ];
-      return [
-        { ...volumes.group, virtual_addresses: [], down_after: '2s', command: { ...command, check, limit: '1s' } },
-      ];
+      const [program = '', ...words] = command['promote'] ?? [];
+      symlinkSync(program, promoter(n));
+      const programs = { ...command, check, promote: [promoter(n), ...words], limit: '1s' };
+      return [{ ...volumes.group, virtual_addresses: [], down_after: '2s', command: programs }];
     });
     for (const n of [1, 2]) agents.push(await fleet.run(n, GROUP));
     watch = setInterval(() => (doubles += Number(volumes.exported().length > 1 && volumes.exported().length > 1)), 2);
@@ -83,6 +85,14 @@ describe('a pair of shared volumes with the engine command', () => {
       expect(await served()).to.equal(master);
     });
   }
+
+  it('shows a replica as not promotable while one of its programs is missing', async () => {
+    const missing = promoter(3 - (await served()));
+    renameSync(missing, `${missing}.away`);
+    await fleet.shows(3, GROUP, /not promotable[^]*its program promote, .* does not exist/);
+    expect((await fleet.ts(3, 'failover')).code).to.not.equal(0);
+    renameSync(`${missing}.away`, missing);
+  });
 
   it('does not promote a replica that its agent has never seen linked', async () => {
     const master = await served();
