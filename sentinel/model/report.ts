@@ -17,10 +17,17 @@ export type ProbeResult =
 /**
  * Why a server refuses writes although nobody fenced it. `cannot-save`: it cannot write to its own disk; `memory-full`:
  * it may use no more memory; `few-replicas`: fewer replicas are connected than it requires. A replica reports why it
- * would refuse writes as a master. Only in watched groups: `locked` against writes, as for a backup; `stalled`: it has
+ * would refuse writes as a master; `misconfigured` means that it would lose data or its replicas. Only in watched groups: `locked` against writes, as for a backup; `stalled`: it has
  * committed nothing for too long; `no-connections`: it answers only on connections that it has already.
  */
-export type WriteRefusal = 'cannot-save' | 'memory-full' | 'few-replicas' | 'locked' | 'stalled' | 'no-connections';
+export type WriteRefusal =
+  | 'cannot-save'
+  | 'memory-full'
+  | 'few-replicas'
+  | 'locked'
+  | 'stalled'
+  | 'no-connections'
+  | 'misconfigured';
 
 /** Why clients cannot write to a master that answers: its own refusal, or a fence (`fencing/write-stop.ts`). */
 export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'rights' | 'not-opened';
@@ -55,6 +62,8 @@ export interface Concern {
   readonly word: string | null;
   /** What is wrong, and what to do; null if the word is enough. It must not change while the problem lasts. */
   readonly text: string | null;
+  /** A new client cannot write. That starts no failover: another server would often have the same problem. */
+  readonly stopsWrites?: true | undefined;
 }
 
 /** The most concerns of one server. */

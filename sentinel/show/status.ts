@@ -27,7 +27,7 @@ export type Status =
   /** It gets the data of the master, and serves no client until then. */
   | ({ readonly kind: 'copying' } & CopyProgress)
   /** Its engine has found a problem, and has this word for it. */
-  | { readonly kind: 'concern'; readonly word: string }
+  | { readonly kind: 'concern'; readonly word: string; readonly stopsWrites?: true }
   | { readonly kind: PlainStatus };
 
 /** The kinds that need no more fields. */
@@ -74,10 +74,17 @@ export function statusOf(state: State, server: ServerId): Status {
   if (view.fault !== null) return { kind: 'faulty', fault: view.fault };
   if (view.role === null) return { kind: 'unknown' };
   const kind = hasQuorum(state) ? statusInTable(state, server, view) : 'noQuorum';
-  const word = concernsIn(view).find((concern) => concern.word !== null)?.word ?? null;
-  if (word !== null && (kind === 'ok' || kind === 'degraded')) return { kind: 'concern', word };
+  const concern = kind === 'ok' || kind === 'degraded' ? concernStatus(view) : null;
+  if (concern !== null) return concern;
   const copy = kind === 'syncing' ? healthOf(state, server).report?.upstream?.copy : undefined;
   return copy === undefined ? { kind } : { kind: 'copying', ...copy };
+}
+
+/** The word of the engine for the worst problem that it has found; null if there is none. */
+export function concernStatus(view: View): Status | null {
+  const named = concernsIn(view).filter(({ word }) => word !== null);
+  const { word = null, stopsWrites } = named.find((each) => each.stopsWrites === true) ?? named[0] ?? {};
+  return word === null ? null : { kind: 'concern', word, ...(stopsWrites && { stopsWrites }) };
 }
 
 /** The status of a server that answers, compared with the table. */

@@ -4,13 +4,13 @@ import type { View } from '../model/message.js';
 import { lagBehind } from '../model/position.js';
 import type { Note } from '../show/note.js';
 import type { GroupPicture, MonitorPicture, ServerPicture } from '../show/picture.js';
-import { mostFrequent } from '../show/status.js';
+import { concernStatus, mostFrequent } from '../show/status.js';
 import type { PlainStatus, Status } from '../show/status.js';
 import type { ServerHealth } from '../state/detector.js';
 import { claimants, isAgreedDown, isReached } from './merge.js';
 import { freshObservations } from './watch-state.js';
 import type { HeardObservation, Watch } from './watch-state.js';
-import { concernNotes, concernsIn } from '../show/concerns.js';
+import { concernNotes } from '../show/concerns.js';
 
 /** A watched group in the same form as every other group. */
 export function watchPicture(known: Watch): GroupPicture {
@@ -121,9 +121,7 @@ function statusOf(watch: SeenWatch, server: ServerId, views: readonly SeenView[]
   const stop = server === watch.master?.server ? writeStop(watch) : null;
   if (stop !== null) return { kind: 'writesRefused', stop };
   if (doubtful.length > 0) return { kind: 'suspect', evidence };
-  const word = concernsIn(view).find((concern) => concern.word !== null)?.word ?? null;
-  if (word !== null) return { kind: 'concern', word };
-  return { kind: watch.config.isActiveActive === true ? 'ok' : roleStatus(watch, view) };
+  return concernStatus(view) ?? { kind: watch.config.isActiveActive === true ? 'ok' : roleStatus(watch, view) };
 }
 
 /** The status of a server that answers, by what it says of its role. */

@@ -104,7 +104,9 @@ const view: z.ZodMiniType<View> = z.object({
   answeredAgoMs: z.nullable(timeMs),
   lostHistory: z.nullable(lostHistory),
   concerns: z.optional(
-    z.array(z.object({ word: z.nullable(name), text: z.nullable(text) })).check(z.maxLength(MOST_CONCERNS)),
+    z
+      .array(z.object({ word: z.nullable(name), text: z.nullable(text), stopsWrites: z.optional(z.literal(true)) }))
+      .check(z.maxLength(MOST_CONCERNS)),
   ),
 });
 

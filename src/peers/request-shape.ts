@@ -29,6 +29,7 @@ export const writeRefusalShape: z.ZodMiniType<WriteRefusal> = z.enum([
   'locked',
   'stalled',
   'no-connections',
+  'misconfigured',
 ]);
 
 /** For how long automatic failovers are off, on the wire. */

@@ -48,7 +48,7 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
         'Stop them, let them follow a replica instead, or add them with ts add host.'
       );
     case 'concern':
-      return `${note.problem}.`;
+      return note.problem.endsWith('.') ? note.problem : `${note.problem}.`;
     case 'mastersElected':
       return electedText(note.masters);
     case 'monitorAbsent':

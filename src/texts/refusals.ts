@@ -280,7 +280,9 @@ function writesText({ servers }: OutcomeOf<'writesWouldEnd'>): string {
   const who = servers.map(({ server, cause }) => `${server} (${cause.replace('-', ' ')})`).join(' and ');
   const room = servers.some(({ cause }) => cause === 'cannot-save') ? ['make room on the disk, or see the log'] : [];
   const memory = servers.some(({ cause }) => cause === 'memory-full') ? ['raise the memory limit, or remove data'] : [];
-  return `${who} would refuse writes as master: ${[...room, ...memory].join('; ')}. Nothing was changed`;
+  const isMisconfigured = servers.some(({ cause }) => cause === 'misconfigured');
+  const advice = [...room, ...memory, ...(isMisconfigured ? ['follow the note of ts show server'] : [])].join('; ');
+  return `${who} would ${isMisconfigured ? 'fail' : 'refuse writes'} as master: ${advice}. Nothing was changed`;
 }
 
 function masterText({ master, others }: OutcomeOf<'memberIsMaster'>): string {

@@ -23,6 +23,7 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
     case 'locked':
     case 'stalled':
     case 'no-connections':
+    case 'misconfigured':
       return `${cause}. See the log of the server.`;
     case 'fenced':
       return `${cause}. docs/reference/fence.md says how to open it.`;
@@ -45,6 +46,7 @@ const CAUSES = {
   locked: 'it is locked against writes',
   stalled: 'it commits no writes',
   'no-connections': 'it accepts no new connections',
+  misconfigured: 'its settings do not fit those of the other servers',
   fenced: 'somebody fenced it by hand, and this group has no leases',
   'monitor-late': 'the monitor on its host is overloaded',
 } as const;

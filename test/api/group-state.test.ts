@@ -44,6 +44,21 @@ const TABLE: readonly (readonly [string, Partial<GroupPicture>, string])[] = [
     'no-master',
   ],
   ['a master that refuses writes', { writeStop: { cause: 'memory-full' } }, 'no-writes'],
+  [
+    'a master to which no new client can write',
+    { servers: [sampleServer({ status: { kind: 'concern', word: 'read-only', stopsWrites: true } })] },
+    'no-writes',
+  ],
+  [
+    'a replica that takes no new client',
+    {
+      servers: [
+        sampleServer(),
+        sampleServer({ ...replica, status: { kind: 'concern', word: 'full', stopsWrites: true } }),
+      ],
+    },
+    'degraded',
+  ],
   ['a promotion under way', { phase: 'promoting' }, 'no-master'],
   ['no table yet', { master: null, phase: 'unsettled' }, 'no-master'],
   ['no quorum', { hasQuorum: false }, 'no-quorum'],

@@ -11,13 +11,19 @@ export function groupState(picture: GroupPicture): GroupState {
     const unknown = picture.servers.filter(({ status }) => status.kind === 'unknown').length;
     if (picture.workers.working + unknown < picture.workers.needed) return 'no-writes';
   } else if (!hasMaster(picture)) return 'no-master';
-  if (picture.writeStop !== null) return 'no-writes';
+  if (picture.writeStop !== null || isClosedToClients(picture)) return 'no-writes';
   return isAllWell(picture) ? 'ok' : 'degraded';
 }
 
 /** Whether the server does what its role asks for. */
 export function isServing({ status }: ServerPicture): boolean {
   return ['ok', 'degraded', 'takeover', 'syncLost'].includes(status.kind);
+}
+
+/** Whether the engine has found that no master would take the write of a new client. */
+function isClosedToClients({ servers }: GroupPicture): boolean {
+  const masters = servers.filter(({ role, isOdown }) => role === 'master' && !isOdown);
+  return masters.length > 0 && masters.every(({ status }) => status.kind === 'concern' && status.stopsWrites === true);
 }
 
 function hasMaster({ master, phase, servers }: GroupPicture): boolean {

@@ -12,7 +12,7 @@ export const addressShape = z.string().check(z.refine((text) => readAddress(text
 const count = z.int().check(z.gte(0));
 
 /** The concern of a program that runs, but does not serve. */
-export const NOT_READY = { word: 'not ready', text: null } as const;
+export const NOT_READY = { word: 'not ready', text: null, stopsWrites: true } as const;
 
 /** What a program may say of itself. */
 export const identityFields = {
@@ -39,6 +39,8 @@ export const memberStateShape = z.union([
     offset: z.nullable(count),
     /** The program says that it does not serve yet. */
     isUnready: z.optional(z.boolean()),
+    /** A sentence for the operator. */
+    whyUnpromotable: z.optional(z.string().check(z.maxLength(1000))),
     token: z.optional(z.int()),
     ...identityFields,
   }),
@@ -49,7 +51,7 @@ export type MemberState = z.output<typeof memberStateShape>;
 /** The same for the core. */
 export function resultOf(state: MemberState): ProbeResult {
   if (state.kind !== 'answered') return state;
-  const { instance, isFenced, offset, name, role, fingerprint, token } = state;
+  const { instance, isFenced, offset, name, role, fingerprint, token, whyUnpromotable: text } = state;
   const link = state.upstream;
   const upstream = link && {
     master: serverId(link.follows),
@@ -66,6 +68,7 @@ export function resultOf(state: MemberState): ProbeResult {
     upstream,
     details: Object.fromEntries(details.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]))),
     ...(state.isUnready === true ? { concerns: [NOT_READY] } : {}),
+    ...(text === undefined ? {} : { isUnpromotable: true, concerns: [{ word: upstream && 'not promotable', text }] }),
   };
 }
 

@@ -34,6 +34,10 @@ export function noConnections({ own }: MemberView): WriteObstacle {
 }
 
 const operationsShape = z.object({ fsyncLock: z.literal(true) });
+/** 1 means that writes are allowed. */
+const blockShape = z.object({ repl: z.object({ userWriteBlockMode: z.literal(2) }) });
+/** Without its largest sections. */
+const SERVER_STATUS = { serverStatus: 1, metrics: 0, wiredTiger: 0, tcmalloc: 0, locks: 0 };
 const noopShape = z.object({ writePeriodicNoops: z.literal(true), periodicNoopIntervalSecs: z.number() });
 
 /** For replication, beyond the two periods in which an idle primary writes an entry to its oplog. */
@@ -52,6 +56,10 @@ export async function writeObstacle(
       .catch((error: unknown) => (error instanceof Unanswered ? Promise.reject(error) : null));
   if (operationsShape.safeParse(await ask({ currentOp: 1, $ownOps: true })).success) {
     const text = `${own.name} is locked against writes. When the backup has ended, run db.fsyncUnlock() on it`;
+    return { refusal: 'locked', word: 'locked', text };
+  }
+  if (own.stateStr === 'PRIMARY' && blockShape.safeParse(await ask(SERVER_STATUS)).success) {
+    const text = `${own.name} blocks the writes of users, as during a migration. To end that, run { setUserWriteBlockMode: 1, global: false } on it`;
     return { refusal: 'locked', word: 'locked', text };
   }
   const secondsSince = (time: Date | undefined): number =>

@@ -139,7 +139,12 @@ export class RabbitNode implements WatchedServer {
       ...concernsOf(view, this.expectation()),
       ...(this.#canaryProblem === null
         ? []
-        : [isAlarmed ? { word: 'blocked', text: null } : { word: 'canary fails', text: canary }]),
+        : [
+            {
+              ...(isAlarmed ? { word: 'blocked', text: null } : { word: 'canary fails', text: canary }),
+              stopsWrites: true as const,
+            },
+          ]),
       ...(this.#failure === null ? [] : [{ word: null, text: late }]),
       ...(this.#settingProblem === null ? [] : [{ word: null, text: this.#settingProblem }]),
     ];

@@ -1,6 +1,7 @@
 import { AppError } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Engine } from '../contract/engine.js';
+import type { Profiles } from './audit/fit.js';
 import type { RedisAuth } from './connection/auth.js';
 import { createRedisServer } from './server.js';
 import { stricter } from './session/write-limits.js';
@@ -29,10 +30,12 @@ export interface RedisEngineOptions {
  */
 export function createRedisEngine(options: RedisEngineOptions): Engine {
   const tls = options.tls === null ? null : readTls(options.tls);
+  const profiles: Profiles = new Map();
   return {
     attach: (server) =>
       createRedisServer({
         server,
+        profiles,
         auth: options.auth,
         tls,
         clientName: options.clientName,

@@ -5,6 +5,8 @@ import { adviceFor, adviseOn } from './advice.js';
 import { dismiss } from './actions/clients.js';
 import { endScript } from './actions/end-script.js';
 import { audit } from './audit/audit.js';
+import type { AuditOptions } from './audit/audit.js';
+import type { Profiles } from './audit/fit.js';
 import { createAuditor } from './audit/auditor.js';
 import { copyHistory } from './copy/copy-history.js';
 import { meansOf } from './copy/means.js';
@@ -23,11 +25,12 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'> {
   readonly server: ServerId;
   /** Whether its reports have the findings of audits. */
   readonly isAudited: boolean;
+  readonly profiles: Profiles;
 }
 
 /** One Redis server, seen through one connection. */
 export function createRedisServer({ server, isAudited, ...options }: RedisServerOptions): EngineServer {
-  const access = { ...options, address: { ...splitAddress(server), localAddress: options.localAddress } };
+  const access = { ...options, server, address: { ...splitAddress(server), localAddress: options.localAddress } };
   const session = createSession(access);
   const withFindings = createAuditor({ server, timers: options.timers, audit: (order) => audit(access, order) });
   const look = async (limitMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
@@ -65,11 +68,14 @@ export function createRedisServer({ server, isAudited, ...options }: RedisServer
         if (processId !== null) listener(processId);
       });
     },
-    close: () => session.close(),
+    close: () => {
+      options.profiles.delete(server);
+      return session.close();
+    },
   };
 }
 
-async function advise(session: Session, access: SessionOptions, limitMs: number): Promise<readonly Advice[]> {
+async function advise(session: Session, access: AuditOptions, limitMs: number): Promise<readonly Advice[]> {
   const [advice, { setup }] = await Promise.all([
     session.run({ kind: 'question', limitMs, task: adviseOn, otherwise: adviceFor }),
     audit(access, { triesWrite: false }),

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { writeConcern } from '../../../src/engines/postgres/sql/client-check.js';
 import { P } from './kit.js';
 
-const WELL = { is_read_only: false, xid_age: 2_000_000_000, awaited_lsn: null };
+const WELL = { is_read_only: false, are_databases_read_only: false, xid_age: 2_000_000_000, awaited_lsn: null };
 
 describe('a primary to which a client can log in', () => {
   for (const [what, now, before, word] of [

@@ -12,16 +12,24 @@ const attached = new Set<EngineServer>();
 
 /** A server as the engine sees it. `closeAttached` closes it. */
 export function attach(id: ServerId, options: Partial<RedisEngineOptions> = {}): EngineServer {
-  const server = createRedisEngine({
+  return attacher(options)(id);
+}
+
+/** The same for several servers of one group. */
+export function attacher(options: Partial<RedisEngineOptions> = {}): (id: ServerId) => EngineServer {
+  const engine = createRedisEngine({
     auth: { user: null, password: null },
     tls: null,
     replicaTimeoutSeconds: 10,
     clientName: 'quorate-test',
     timers: systemTimers,
     ...options,
-  }).attach(id);
-  attached.add(server);
-  return server;
+  });
+  return (id) => {
+    const server = engine.attach(id);
+    attached.add(server);
+    return server;
+  };
 }
 
 export async function closeAttached(): Promise<void> {

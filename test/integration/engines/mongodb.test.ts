@@ -194,6 +194,9 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
     await ask({ fsync: 1, lock: true });
     await fleet.shows(1, GROUP, /^no-writes[^]*refuses writes \(locked\)[^]*db\.fsyncUnlock/);
     await ask({ fsyncUnlock: 1 });
+    await ask({ setUserWriteBlockMode: 1, global: true });
+    await fleet.shows(1, GROUP, /^no-writes[^]*refuses writes \(locked\)[^]*setUserWriteBlockMode/);
+    await ask({ setUserWriteBlockMode: 1, global: false });
   });
 
   it('says that a primary accepts no new client, although it answers the monitor', async () => {

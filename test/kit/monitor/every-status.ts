@@ -54,6 +54,7 @@ const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   locked: { cause: 'locked' },
   stalled: { cause: 'stalled' },
   'no-connections': { cause: 'no-connections' },
+  misconfigured: { cause: 'misconfigured' },
   'few-replicas': { cause: 'few-replicas', linked: 1, needed: 2 },
 };
 

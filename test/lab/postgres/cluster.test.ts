@@ -83,13 +83,17 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     const [other] = lab.others(master);
     const admin = master.server.connect({});
     await admin.query('alter role quorate connection limit 0');
-    await lab.shows(other, /^degraded.* no new connections;.*all connections are in use/);
+    await lab.shows(other, /^no-writes.* no new connections;.*all connections are in use/);
     await admin.query('alter role quorate connection limit -1');
     await admin.query('alter system set default_transaction_read_only = on');
     await admin.query('select pg_reload_conf()');
-    await lab.shows(other, /^degraded.* read-only;.*default_transaction_read_only/);
+    await lab.shows(other, /^no-writes.* read-only;.*default_transaction_read_only/);
+    await admin.query(`alter database ${APP} set default_transaction_read_only = on`);
     await admin.query('alter system reset default_transaction_read_only');
-    await admin.query('select pg_reload_conf()').finally(() => admin.close());
+    await admin.query('select pg_reload_conf()');
+    await lab.shows(other, /^no-writes.* read-only;.*Each database/);
+    await admin.query('set default_transaction_read_only = off');
+    await admin.query(`alter database ${APP} reset default_transaction_read_only`).finally(() => admin.close());
   });
 
   it('lose nothing in a planned move, and need no rewind', async () => {

@@ -84,6 +84,7 @@ describe('the status of a server', () => {
     ['refuses writes (locked)', 5, () => told({ role: 'master', refusal: 'locked' })],
     ['refuses writes (stalled)', 5, () => told({ role: 'master', refusal: 'stalled' })],
     ['refuses writes (no connections)', 5, () => told({ role: 'master', refusal: 'no-connections' })],
+    ['refuses writes (misconfigured)', 5, () => told({ role: 'master', refusal: 'misconfigured' })],
     ['refuses writes (memory full)', 5, () => told({ role: 'master', refusal: 'memory-full' })],
     ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
     ['unguarded', 5, () => Lab.well({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true })],

@@ -15,18 +15,31 @@ export interface ClientCheckOptions {
 /** Time between two checks, and the limit of one, in ms. Each costs a login. */
 const PERIOD_MS = 5000;
 const TOO_MANY_CONNECTIONS = '53300';
+const WRONG_PASSWORD = '28P01';
 /** PostgreSQL gives out no transaction ID when only three million are left. */
 const MOST_XID_AGE = 2 ** 31 - 1 - 3_000_000;
 
-const shape = z.object({ is_read_only: z.boolean(), xid_age: z.number(), awaited_lsn: z.nullable(z.string()) });
+const shape = z.object({
+  is_read_only: z.boolean(),
+  are_databases_read_only: z.boolean(),
+  xid_age: z.number(),
+  awaited_lsn: z.nullable(z.string()),
+});
 
 /** What a session sees that has just logged in to a primary. */
 export type ClientFacts = z.output<typeof shape>;
 
-/** A setting of the database `postgres` or of the role does not concern other clients. */
+/**
+ * A setting of the database `postgres` or of the role does not concern other clients. One database among others may be
+ * read-only on purpose.
+ */
 const QUERY = `set search_path = pg_catalog; select json_build_object(
   'is_read_only', exists (select from pg_settings where name = 'default_transaction_read_only'
                           and setting = 'on' and source in ('configuration file', 'command line', 'global')),
+  'are_databases_read_only', (select coalesce(bool_and(exists (
+      select from pg_db_role_setting, unnest(setconfig) as line where setdatabase = pg_database.oid and setrole = 0
+      and line ~* '^default_transaction_read_only=(on|t|y|1)')), false)
+    from pg_database where datallowconn and not datistemplate and datname <> 'postgres'),
   'xid_age', (select max(age(datfrozenxid)) from pg_database),
   'awaited_lsn', (select pg_current_wal_flush_lsn() from pg_stat_get_activity(null)
                   where wait_event ~* '^wal(write|sync|insert|bufmapping)$' limit 1))`;
@@ -77,15 +90,19 @@ export class ClientCheck {
 export function writeConcern(server: ServerId, facts: ClientFacts, before: ClientFacts | null): Concern | null {
   if (facts.is_read_only) {
     const text = `${server} has default_transaction_read_only = on, so clients cannot write. Set it to off, and reload the server.`;
-    return { word: 'read-only', text };
+    return { word: 'read-only', text, stopsWrites: true };
+  }
+  if (facts.are_databases_read_only) {
+    const text = `Each database of ${server} has default_transaction_read_only = on, so clients cannot write. Run: alter database NAME reset default_transaction_read_only`;
+    return { word: 'read-only', text, stopsWrites: true };
   }
   if (facts.xid_age >= MOST_XID_AGE) {
     const text = `${server} refuses writes to avoid a transaction ID wraparound. End old transactions, and run VACUUM in every database.`;
-    return { word: 'wraparound', text };
+    return { word: 'wraparound', text, stopsWrites: true };
   }
   if (facts.awaited_lsn === null || facts.awaited_lsn !== before?.awaited_lsn) return null;
   const text = `${server} has flushed no WAL for ${PERIOD_MS / 1000} s, although sessions wait for that. Check the disk of pg_wal.`;
-  return { word: 'writes stalled', text };
+  return { word: 'writes stalled', text, stopsWrites: true };
 }
 
 function loginConcern(server: ServerId, error: unknown): Concern {
@@ -93,5 +110,7 @@ function loginConcern(server: ServerId, error: unknown): Concern {
     codeOf(error) === TOO_MANY_CONNECTIONS
       ? 'all connections are in use. End idle sessions, or raise max_connections.'
       : `${reasonOf(error).slice(0, 300)}. See the log of the server.`;
-  return { word: 'no new connections', text: `A new client cannot log in to ${server}: ${advice}` };
+  const text = `A new client cannot log in to ${server}: ${advice}`;
+  // Other clients have other passwords.
+  return { word: 'no new connections', text, ...(codeOf(error) === WRONG_PASSWORD ? {} : { stopsWrites: true }) };
 }

@@ -3,7 +3,7 @@ import { isPaused } from './facts.js';
 import type { Facts } from './facts.js';
 
 /** Why a standby does not replay all that it receives; null if it does. */
-export function replayConcern(server: ServerId, facts: Facts): { [K in keyof Concern]: string } | null {
+export function replayConcern(server: ServerId, facts: Facts): (Concern & { word: string; text: string }) | null {
   if (facts.recovery_target !== null) {
     const text = `${server} has ${facts.recovery_target} set, so a promotion would drop the WAL after that target. Remove the setting from postgresql.conf and postgresql.auto.conf, and restart the server.`;
     return { word: 'recovery target', text };

@@ -1,3 +1,4 @@
+import type { ServerId } from '../../../../sentinel/index.js';
 import { isOwnAddress, ownInterfaces } from '../../../endpoint/own-address.js';
 import type { Failure } from '../connection/failure.js';
 import { settingOf } from '../connection/reply.js';
@@ -6,6 +7,8 @@ import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
 import { checkCommands } from './commands.js';
 import { checkConfigFile } from './config-file.js';
 import type { Finding } from './finding.js';
+import { checkFit, readProfile } from './fit.js';
+import type { Profiles } from './fit.js';
 
 /** What a new connection has found. */
 export interface Audit {
@@ -15,6 +18,12 @@ export interface Audit {
   readonly access: readonly Finding[];
 }
 
+export interface AuditOptions extends SessionOptions {
+  readonly server: ServerId;
+  /** Shared by the servers of a group. */
+  readonly profiles: Profiles;
+}
+
 /** How long the login with the questions may take, and how long the write, in ms. */
 const LIMIT_MS = 2000;
 
@@ -22,7 +31,7 @@ const LIMIT_MS = 2000;
  * Tries with a connection of its own what a failover needs, and what a new client does. The connection of the probes is
  * logged in already, so it notices neither a new password nor a full server. Changes nothing.
  */
-export async function audit(options: SessionOptions, { triesWrite }: { triesWrite: boolean }): Promise<Audit> {
+export async function audit(options: AuditOptions, { triesWrite }: { triesWrite: boolean }): Promise<Audit> {
   const session = createSession(options);
   try {
     const found = await session.run<Audit>({
@@ -37,16 +46,17 @@ export async function audit(options: SessionOptions, { triesWrite }: { triesWrit
   }
 }
 
-async function checkSetup(
-  peer: RedisPeer,
-  { address, hasLeases = false }: SessionOptions,
-): Promise<readonly Finding[]> {
-  const [file, readOnly] = await Promise.all([
+async function checkSetup(peer: RedisPeer, options: AuditOptions): Promise<readonly Finding[]> {
+  const { address, server, profiles, hasLeases = false } = options;
+  const [file, readOnly, profile] = await Promise.all([
     checkConfigFile(peer, isOwnAddress(address.host, ownInterfaces())),
     peer.link.call('CONFIG', 'GET', 'replica-read-only'),
+    readProfile(peer.link),
   ]);
-  const commands = await checkCommands(peer.link, hasLeases);
-  return [...commands, ...file, ...(hasLeases && settingOf(readOnly) === 'no' ? [WRITABLE_REPLICA] : [])];
+  profiles.set(server, profile);
+  const others = [...profiles].flatMap(([each, theirs]) => (each === server ? [] : [theirs]));
+  const [commands, fit] = await Promise.all([checkCommands(peer.link, hasLeases), checkFit(profile, others, options)]);
+  return [...commands, ...fit, ...file, ...(hasLeases && settingOf(readOnly) === 'no' ? [WRITABLE_REPLICA] : [])];
 }
 
 const WRITABLE_REPLICA: Finding = {
@@ -60,6 +70,7 @@ function refusing({ result, why }: Failure): Finding {
   }
   return {
     word: 'no new connections',
+    stopsWrites: true,
     problem: 'serves its old connections, but no new one',
     hint: 'compare connected_clients with maxclients, and check packet filters and TLS certificates',
   };
@@ -73,6 +84,7 @@ function checkWrite(session: Session): Promise<readonly Finding[]> {
 
 const PAUSED: Finding = {
   word: 'writes paused',
+  stopsWrites: true,
   problem: 'answers reads, but no writes',
   hint: 'if CLIENT PAUSE was sent to it, end that with CLIENT UNPAUSE',
 };

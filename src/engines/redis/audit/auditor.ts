@@ -37,7 +37,9 @@ export function createAuditor({ server, timers, audit }: AuditorOptions): (resul
     if (confirmed.length === 0) return result;
     const concerns = confirmed.map((finding) => concernOf(server, finding, result));
     const isUnpromotable = confirmed.some((finding) => finding.isUnpromotable === true);
-    return { ...result, concerns, ...(isUnpromotable ? { isUnpromotable } : {}) };
+    const isMisconfigured = result.role === 'replica' && confirmed.some((finding) => finding.isMisconfigured === true);
+    const refusal = result.refusal ?? (isMisconfigured ? 'misconfigured' : null);
+    return { ...result, concerns, refusal, ...(isUnpromotable ? { isUnpromotable } : {}) };
   };
 }
 
@@ -58,11 +60,13 @@ function newKnowledge(instance: string): Knowledge {
 /** Without the cause, so that all monitors have the same text. */
 function concernOf(
   server: ServerId,
-  { problem, hint, word, isUnpromotable }: Finding,
+  { problem, hint, word, isUnpromotable, isMisconfigured, stopsWrites }: Finding,
   { role }: ServerReport,
 ): Concern {
+  const replicasWord = isUnpromotable === true ? 'not promotable' : isMisconfigured === true ? 'misconfigured' : null;
   return {
-    word: word ?? (isUnpromotable === true && role === 'replica' ? 'not promotable' : null),
+    word: word ?? (role === 'replica' ? replicasWord : null),
+    ...(stopsWrites && { stopsWrites }),
     text: `${server} ${problem}. ${hint.charAt(0).toUpperCase()}${hint.slice(1)}`,
   };
 }

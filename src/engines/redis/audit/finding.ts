@@ -6,6 +6,10 @@ export interface Finding extends Advice {
   readonly word?: string;
   /** A promotion would fail. */
   readonly isUnpromotable?: true;
+  /** A promotion would work, but the server would be a bad master. */
+  readonly isMisconfigured?: true;
+  /** A new client cannot write to it. */
+  readonly stopsWrites?: true;
   /** The cause, where only the server's own host can see it. */
   readonly cause?: string;
 }

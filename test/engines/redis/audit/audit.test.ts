@@ -9,7 +9,7 @@ import { freshHost } from '../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis } from '../../../kit/servers/redis-server.js';
 import type { RedisProcess } from '../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { LIMIT_MS, attach, closeAttached } from '../kit.js';
+import { LIMIT_MS, attach, attacher, closeAttached } from '../kit.js';
 
 describe('the audit of a Redis server', function () {
   this.timeout(30_000);
@@ -24,12 +24,17 @@ describe('the audit of a Redis server', function () {
     ((await attach(id, { hasLeases: true }).advise?.(LIMIT_MS)) ?? []).map(({ problem }) => problem).join('\n');
 
   /** Probes with one connection until a report is as wanted. Each call begins a period of the audits later. */
-  function watch({ id }: RedisProcess): (isWanted: (report: ServerReport) => boolean) => Promise<ServerReport> {
+  function watch(
+    { id }: RedisProcess,
+    other?: RedisProcess,
+  ): (isWanted: (report: ServerReport) => boolean) => Promise<ServerReport> {
     let skippedMs = 0;
     const timers = { ...systemTimers, nowMs: () => systemTimers.nowMs() + skippedMs };
-    const toServer = attach(id, { hasLeases: true, isAudited: true, timers });
+    const attachInGroup = attacher({ hasLeases: true, isAudited: true, timers });
+    const [toServer, toOther] = [attachInGroup(id), other && attachInGroup(other.id)];
     return async (isWanted) => {
       skippedMs += 10_000;
+      await toOther?.advise?.(LIMIT_MS);
       let report = answered(await toServer.probe(LIMIT_MS));
       const look = async () => {
         report = answered(await toServer.probe(LIMIT_MS));
@@ -69,6 +74,31 @@ describe('the audit of a Redis server', function () {
     expect([report.isUnpromotable, report.concerns?.[0]?.word]).to.deep.equal([true, 'not promotable']);
     await server.cli('ACL', 'SETUSER', 'default', '+replicaof');
     expect((await until((each) => !isConcerned(each))).isUnpromotable).to.equal(undefined);
+  });
+
+  it('shows a replica as misconfigured while it would evict keys that a larger server keeps', async () => {
+    const [replica, other] = await Promise.all([
+      start('replicaof 127.0.0.1 1', 'maxmemory 100kb', 'maxmemory-policy allkeys-lru'),
+      start(),
+    ]);
+    const until = watch(replica, other);
+    const { concerns, refusal } = await until(isConcerned);
+    expect([concerns?.[0]?.word, refusal === null]).to.deep.equal(['misconfigured', false]);
+    await other.cli('CONFIG', 'SET', 'maxmemory', '100kb');
+    await until((report) => !isConcerned(report));
+  });
+
+  it('shows a replica as misconfigured while the others could not log in to it', async () => {
+    const [replica, other] = await Promise.all([
+      start('replicaof 127.0.0.1 1'),
+      start('masteruser copier', 'masterauth watchword'),
+    ]);
+    const until = watch(replica, other);
+    const { concerns, refusal } = await until(isConcerned);
+    expect(refusal).to.equal('misconfigured');
+    expect(concerns?.[0]?.text).to.include('refuses the masteruser').and.not.include('watchword');
+    await replica.cli('ACL', 'SETUSER', 'copier', 'on', '>watchword', '+psync', '+replconf', '+ping');
+    expect((await until((report) => !isConcerned(report))).refusal).to.equal(null);
   });
 
   for (const [word, command] of [

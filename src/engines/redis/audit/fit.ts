@@ -1,0 +1,80 @@
+// Whether a server fits the others of its group. Settings and users are not replicated, and a replica ignores those that
+// would show a difference. So the audits of a group tell each other what they have read.
+import type { ServerId } from '../../../../sentinel/index.js';
+import { loginWords } from '../connection/auth.js';
+import { parseInfo, parseWhole } from '../connection/info.js';
+import type { RedisLink } from '../connection/link.js';
+import { settingOf, textOf } from '../connection/reply.js';
+import { createSession } from '../session/session.js';
+import type { RedisPeer, SessionOptions } from '../session/session.js';
+import type { Finding } from './finding.js';
+
+/** What the last audit of a server has read. */
+export interface Profile {
+  /** `maxmemory`; infinite without a limit. */
+  readonly limitBytes: number;
+  /** Whether it holds more than that, and would evict keys as the master. */
+  readonly wouldEvict: boolean;
+  /** The words behind AUTH with which it logs in to a master; null if it has none. */
+  readonly login: readonly string[] | null;
+}
+
+export type Profiles = Map<ServerId, Profile>;
+
+/** Settings that the server does not tell count as absent. */
+export async function readProfile(link: RedisLink): Promise<Profile> {
+  const setting = async (name: string) => settingOf(await link.call('CONFIG', 'GET', name)) || null;
+  const [memory, user, password] = await Promise.all([
+    link.call('INFO', 'memory'),
+    setting('masteruser'),
+    setting('masterauth'),
+  ]);
+  const fields = parseInfo(textOf(memory));
+  const bytes = (name: string): number => parseWhole(fields.get(name)) ?? 0;
+  const limitBytes = bytes('maxmemory') || Number.POSITIVE_INFINITY;
+  const isOver = bytes('used_memory') - bytes('mem_not_counted_for_evict') > limitBytes;
+  return {
+    limitBytes,
+    wouldEvict: isOver && fields.get('maxmemory_policy') !== 'noeviction',
+    login: password === null ? null : loginWords({ user, password }),
+  };
+}
+
+/** A cache whose servers have the same limit is always near it, and evicts no more after a failover than before. */
+export async function checkFit(
+  own: Profile,
+  others: readonly Profile[],
+  options: SessionOptions,
+): Promise<readonly Finding[]> {
+  const isSmall = own.wouldEvict && others.some(({ limitBytes }) => limitBytes > own.limitBytes);
+  return [...(isSmall ? [SMALL] : []), ...((await refusesLogin(others, options)) ? [CLOSED] : [])];
+}
+
+const SMALL: Finding = {
+  problem: 'holds more data than its maxmemory allows, so it would evict keys as the master',
+  hint: 'give it the maxmemory of the other servers, with CONFIG SET and in its redis.conf',
+  isMisconfigured: true,
+};
+
+const CLOSED: Finding = {
+  problem: 'refuses the masteruser and masterauth of another server, which could not be its replica',
+  hint: 'users and passwords are not replicated: create the same on every server',
+  isMisconfigured: true,
+};
+
+const LOGIN_LIMIT_MS = 2000;
+
+/** Quorate's own login needs no trial. A connection that has tried another one is of no further use. */
+async function refusesLogin(others: readonly Profile[], options: SessionOptions): Promise<boolean> {
+  const own = JSON.stringify(loginWords(options.auth));
+  const logins = others.flatMap(({ login }) => (login === null || JSON.stringify(login) === own ? [] : [login]));
+  if (logins.length === 0) return false;
+  const task = async ({ link }: RedisPeer): Promise<boolean> =>
+    (await Promise.all(logins.map((login) => link.call('AUTH', ...login)))).some(({ kind }) => kind === 'error');
+  const session = createSession(options);
+  try {
+    return await session.run({ kind: 'question', limitMs: LOGIN_LIMIT_MS, task, otherwise: () => false });
+  } finally {
+    await session.close();
+  }
+}
