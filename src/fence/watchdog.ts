@@ -92,7 +92,7 @@ export class Watchdog {
         ? `The watchdog of ${server} does not work (${this.#failure}), so nothing stops this server if its monitor dies. ` +
           'Repair nftables on that host, or set watchdog: false for this group.'
         : `The watchdog device on the host of ${server} does not work (${this.#failure}), so it does not reset that host. ` +
-          'Load its driver (softdog where there is no hardware), end other programs that use it, or remove watchdog_device.';
+          'Load its driver (softdog where there is no hardware) or end the program that uses it, and restart quorated there.';
     return [{ word: null, text }];
   }
 

@@ -61,7 +61,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   it('give their services no more rights than the guide says', async () => {
     const units = [...readText('docs/guide/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
-    expect(units).to.have.length(5);
+    expect(units).to.have.length(6);
     for (const [, unit = '', exposure] of units) {
       const output = await site.host('10.0.0.5').run(`systemd-analyze security --no-pager ${unit} | tail -1`);
       expect(output).to.include(`: ${exposure} OK`);
@@ -203,9 +203,21 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await pair[0].run('ts undrain 10.0.0.5');
   });
 
+  // These hosts are containers. test/device has the device itself.
+  it('say so if their watchdog device is missing, and keep their master', async () => {
+    const master = await site.master();
+    const host = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');
+    const edit = (script: string) =>
+      host.run(`sed -i '${script}' /etc/quorate/quorate.yaml && systemctl restart quorated`);
+    await edit('/^monitor:/a \\  watchdog_device: /dev/watchdog');
+    const note = `The watchdog device on the host of ${host.address}:6379 does not work (there is no /dev/watchdog)`;
+    await waitFor('the note', async () => (await master.attempt('ts show server')).output.includes(note));
+    await edit('/watchdog_device/d');
+  });
+
   it('give an application its own socket and nothing else, and the monitor no file of root', async () => {
     const host = site.host('10.0.0.6');
-    const rights = ['block', 'process', 'wire'].map((name) => `/run/quorate-rights/quorate-${name}`);
+    const rights = ['block', 'process', 'watchdog', 'wire'].map((name) => `/run/quorate-rights/quorate-${name}`);
     const [own, other] = ['/run/quorate-members/reports/socket', '/run/quorate-members/volume/socket'];
     const secrets = ['/etc/quorate/secret', '/etc/quorate/redis-password'];
     const state = '/var/lib/quorate/state.json';

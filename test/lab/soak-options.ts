@@ -2,6 +2,8 @@ import { parseArgs } from 'node:util';
 
 export interface SoakOptions {
   readonly engine: 'redis' | 'postgres';
+  /** With PostgreSQL: all of the time with synchronous replication. */
+  readonly isSync: boolean;
   readonly minutes: number;
   /** The same seed gives the same faults; their effects depend on the machine as well. */
   readonly seed: number;
@@ -14,6 +16,7 @@ Random faults, one after the other, on real servers with clients on all sides. S
 every write. Exit code 1: two masters took writes, or a write is lost that a master with a majority had acknowledged.
 
   --engine E    redis (default), or postgres: half of the time asynchronous, half synchronous
+  --sync        with postgres: synchronous all of the time
   --minutes N   how long (default 10, with postgres 30; at most 600)
   --seed N      repeats a sequence of faults
 `;
@@ -23,6 +26,7 @@ export function readSoakOptions(args: readonly string[], anySeed: number): SoakO
     args: [...args],
     options: {
       engine: { type: 'string', default: 'redis' },
+      sync: { type: 'boolean', default: false },
       minutes: { type: 'string' },
       seed: { type: 'string', default: String(anySeed) },
       help: { type: 'boolean', default: false },
@@ -34,5 +38,6 @@ export function readSoakOptions(args: readonly string[], anySeed: number): SoakO
   if (!Number.isSafeInteger(seed) || seed < 0) throw new Error(`--seed ${values.seed} is not a whole number`);
   const { engine } = values;
   if (engine !== 'redis' && engine !== 'postgres') throw new Error(`--engine ${engine} is neither redis nor postgres`);
-  return { engine, minutes, seed, wantsHelp: values.help };
+  if (values.sync && engine !== 'postgres') throw new Error('--sync needs --engine postgres');
+  return { engine, isSync: values.sync, minutes, seed, wantsHelp: values.help };
 }

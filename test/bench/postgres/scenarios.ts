@@ -21,6 +21,10 @@ export const SCENARIOS: readonly Scenario[] = [
   fault('kill', ({ hosts }) => hosts[0].server.signal('SIGKILL')),
   fault('frozen', ({ hosts }) => hosts[0].server.signal('SIGSTOP')),
   fault('cut', ({ network }) => network.cut(between([1], [2, 3, CLIENT_HOST]))),
+  fault('supervisor-killed-and-cut', ({ pids, network }) => {
+    process.kill(pids['monitor'] ?? pids['patroni'] ?? Number.NaN, 'SIGKILL');
+    network.cut(between([1], [2, 3, CLIENT_HOST]));
+  }),
   fault('move', (cluster) => void cluster.move().catch(() => undefined)),
   { ...fault('move-pgbouncer', (cluster) => void cluster.move()), isPooled: true },
   fault('reader', ({ hosts }) => hosts[0].server.signal('SIGKILL'), holdUpReplay),

@@ -17,9 +17,6 @@ export interface SplitScenario {
   aftermath(lab: Lab, master: number): Promise<void>;
 }
 
-/** The runs of scenarios in which only the servers' own limit stops the old master. Each takes half a minute. */
-const SLOW_RUNS = 3;
-
 /** The time from the end or hang of a monitor to the cut. It is longer than a lease. */
 const KNOWN_MS = 2500;
 const WOKEN_MS = 2000;
@@ -52,13 +49,13 @@ export const SPLIT_SCENARIOS: readonly SplitScenario[] = [
 type Parts = Pick<SplitScenario, 'mostRuns' | 'fault'> & Partial<SplitScenario>;
 
 function scenario(name: string, title: string, parts: Parts): SplitScenario {
-  const yardstickRuns = parts.mostRuns > SLOW_RUNS ? 2 : 1;
-  return { name, title, yardstickRuns, aftermath: async () => undefined, ...parts };
+  return { name, title, yardstickRuns: 2, aftermath: async () => undefined, ...parts };
 }
 
 function withoutMonitor(signal: 'SIGKILL' | 'SIGSTOP', earlierMs: number): Parts {
   return {
-    mostRuns: SLOW_RUNS,
+    mostRuns: 100,
+    yardstickRuns: 1,
     fault: async (lab, master) => {
       lab.host(master).monitor.kill(signal);
       if (earlierMs > 0) await pause(timers, earlierMs);

@@ -103,7 +103,7 @@ describe('application groups', () => {
     running.push(await fleet.run(1, 'primary', '--health', url(1), '--', ...slow, ...work.command(1, 9100)));
     await fleet.shows(3, 'primary', /\.5 leader .* not ready/);
     running.push(await fleet.run(2, 'primary', ...plain(2)));
-    await fleet.shows(1, 'primary', /^degraded[^]*\.5 leader \.5 \.6 not ready.*\n\.6 standby \.5 - ok/);
+    await fleet.shows(1, 'primary', /^no-writes[^]*\.5 leader \.5 \.6 not ready.*\n\.6 standby \.5 - ok/);
     expect(await fleet.get(1, '/v2/ping/net/primary/se/')).to.equal('down 503');
     writeFileSync(gate, '');
     expect(await fleet.settle('primary')).to.equal(1);

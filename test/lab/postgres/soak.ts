@@ -30,27 +30,31 @@ const COMBINED: Readonly<Record<string, Befall>> = {
   'port closed': closePort,
   'planned move': (_, host) => void tsOn(host, 'failover'),
   'agent killed': (_, { agent }) => agent.kill('SIGKILL'),
+  'agent hung': (_, { agent }) => agent.kill('SIGSTOP'),
+  'monitor killed': (_, { monitor }) => monitor.kill('SIGKILL'),
+  'monitor hung': (_, { monitor }) => monitor.kill('SIGSTOP'),
+  'monitor and agent killed': (_, { monitor, agent }) => [monitor, agent].forEach((each) => each.kill('SIGKILL')),
   crashed: (lab, host) => lab.crash(host),
 };
 
-/** If the host were cut off at the same moment, nobody would fence its server in time. */
+/** Faults of several hosts. */
 const ALONE: Readonly<Record<string, Befall>> = {
-  'monitor killed': (_, { monitor }) => monitor.kill('SIGKILL'),
-  'monitor hung': (_, { monitor }) => monitor.kill('SIGSTOP'),
-  'agent hung': (_, { agent }) => agent.kill('SIGSTOP'),
   'both other monitors killed': (lab, host) => lab.others(host).forEach(({ monitor }) => monitor.kill('SIGKILL')),
   'all crashed': (lab) => Promise.all(lab.hosts.map((host) => lab.crash(host))),
 };
 
 const CHAPTER_MS = 3 * 60_000;
+/** A master without its monitor is replaced only after some seconds. Half of these faults last that long. */
+const UNGUARDED_MS = 9000;
 
-/** Random faults, half of the time with asynchronous replication and half with synchronous. @returns the exit code */
-export async function soakPostgres({ minutes, seed }: SoakOptions): Promise<number> {
+/** Random faults, by default half of the time with asynchronous replication. @returns the exit code */
+export async function soakPostgres({ minutes, seed, isSync }: SoakOptions): Promise<number> {
   const random = randomOf(seed);
   const violations: string[] = [];
-  for (const acknowledgements of [0, 1]) {
+  const kinds = isSync ? [1] : [0, 1];
+  for (const acknowledgements of kinds) {
     const lab = await openPostgresLab({ postgres: { acknowledgements } });
-    const endMs = timers.nowMs() + minutes * 30_000;
+    const endMs = timers.nowMs() + (minutes * 60_000) / kinds.length;
     const sums = { rounds: 0, acknowledged: 0, lost: 0, recovered: 0, phantom: 0 };
     try {
       await lab.settle();
@@ -124,6 +128,7 @@ async function oneRound(lab: PostgresLab, random: Random): Promise<void> {
   const first = await strike({ ...COMBINED, ...ALONE });
   if (first in COMBINED && random.roll(3) === 0)
     await strike(Object.fromEntries(Object.entries(COMBINED).filter(([name]) => name !== first)));
+  if (names.some((name) => name.startsWith('monitor')) && random.roll(2) === 0) await pause(timers, UNGUARDED_MS);
   process.stderr.write(`${new Date().toISOString().slice(11, 23)} ${names.join(', then ')}`);
   const mendedMs = timers.nowMs();
   await lab.mend();
