@@ -22,6 +22,12 @@ export interface FencerOptions extends MasterLimitsOptions {
   readonly openProcesses: () => AskedProgram;
 }
 
+/**
+ * The limits of a fence after the watchdog has stopped the server, in ms. No promise is left to keep, and a monitor that
+ * has just started or woken up is slow: it must not kill a server for its own lateness.
+ */
+const UNHURRIED = { askMs: 800, limitMs: 1600 };
+
 /** Fences and unfences the servers of a group. Each server gets one action at a time, and the latest request wins. */
 export interface Fencer {
   /** Must be called before connecting to a server: its process can only be stopped if the PID was learnt in time. */
@@ -65,10 +71,13 @@ export function createFencer(given: FencerOptions): Fencer {
     watch: (engineServer) => void fences.set(engineServer.server, fenceFor(options, engineServer)),
     require: (leastReplicas) => limits.require(leastReplicas),
     fence: async (server, request) => {
+      const expired = options.watchdogs?.find((watchdog) => watchdog.hasExpired());
       // Behind a closed port the server would seem to hang, and be killed.
-      for (const watchdog of options.watchdogs ?? []) if (watchdog.hasExpired()) await watchdog.settled();
+      if (expired !== undefined) await expired.settled();
       const found = fences.get(server);
-      return found === undefined ? unknown(server) : askToFence(options, found, request);
+      const patient =
+        expired === undefined || request.limitMs >= UNHURRIED.limitMs ? request : { ...request, ...UNHURRIED };
+      return found === undefined ? unknown(server) : askToFence(options, found, patient);
     },
     unfence: (server, limitMs, token) => {
       const found = fences.get(server);

@@ -122,6 +122,8 @@ export class Watchdog {
     const delayMs = failure !== null ? RETRY_MS : order.kind === 'expire' ? ADMISSION_MS / 2 : Number.POSITIVE_INFINITY;
     this.#repeatAtMs = timers.nowMs() + delayMs;
     if (result === 'done' && order.kind !== 'expire') this.#expiresAtMs = untilOf(order);
+    // An earlier run of the monitor may have armed the port.
+    if (result === 'done' && detail === 'expired') this.#expiresAtMs = Number.NEGATIVE_INFINITY;
   }
 }
 

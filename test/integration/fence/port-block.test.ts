@@ -150,10 +150,11 @@ describe('the block of a port', function () {
       const options = { program: openOn(wire.near), timers, log: listLog([]) };
       expect(await prepareWatchdogs(options, servers)).to.equal(true);
       const watchdog = new Watchdog(options);
-      return async (order: WatchdogOrder): Promise<void> => {
+      return async (order: WatchdogOrder): Promise<Watchdog> => {
         watchdog.follow(order);
         await watchdog.settled();
         expect(watchdog.concerns(server)).to.deep.equal([]);
+        return watchdog;
       };
     };
     const expiry = () => waitFor('the lease to end', async () => !(await reaches(wire.far, '10.99.0.1')));
@@ -194,7 +195,8 @@ describe('the block of a port', function () {
 
     it('outlives its monitor; the next one lifts it only if the server has no watchdog any more', async () => {
       await (await start())(forMs(0));
-      await start();
+      const next = await (await start())({ kind: 'expire', server });
+      expect(next.hasExpired()).to.equal(true);
       expect(await whoReaches('10.99.0.1')).to.deep.equal(['monitor']);
       await start([]);
       expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
