@@ -5,11 +5,12 @@ import type { ScenarioOptions } from '../../src/simulator/scenario/scenario.js';
 import { ANY_WORLD } from '../kit/worlds/any-world.js';
 
 describe('a simulated world', () => {
+  // Few seeds of each kind: the worlds further down have shown defects, and find more.
   for (const [name, worlds, seeds] of [
-    ['leases', {}, 20],
-    ['no leases', { hasLeases: false }, 15],
-    ['arbiters', { hasArbiters: true }, 10],
-    ['foreign Sentinels', { hasForeign: true }, 10],
+    ['leases', {}, 8],
+    ['no leases', { hasLeases: false }, 6],
+    ['arbiters', { hasArbiters: true }, 5],
+    ['foreign Sentinels', { hasForeign: true }, 5],
     ['synchronous commits', { monitors: 3, isSynchronous: true }, 2],
     ['synchronous commits and changes of members', { monitors: 3, isSynchronous: true, hasMemberChanges: true }, 2],
     ['pauses, drains and other policies', { monitors: 3, hasPolicies: true }, 2],

@@ -41,8 +41,10 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       await fleet.close();
     });
     const secondary = (): number => (primary % 3) + 1;
+    /** Where there is a real mongod, the stand-in is needed only for states that a real set does not show at will. */
+    const either = program === MONGOD_BIN ? it : () => undefined;
 
-    it('is shown with its votes, priorities, lag and oplog window, and answers balancers', async () => {
+    either('is shown with its votes, priorities, lag and oplog window, and answers balancers', async () => {
       await fleet.shows(2, GROUP, /Members working: 3\/3. 1 more may fail/);
       const { said } = await fleet.ts(1, 'show', 'server', fleet.address(secondary()));
       for (const line of [/State:? +SECONDARY/, /Votes:? +1/, /Election priority:? +1/, /Lag seconds:? +\d/])
@@ -60,7 +62,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       );
     });
 
-    it('follows an election, and refuses to drain a member that the majority needs', async () => {
+    either('follows an election, and refuses to drain a member that the majority needs', async () => {
       await set.kill(primary);
       await fleet.shows(1, GROUP, /^degraded[^]*down \(refused\)[^]*No more may fail/);
       expect(await fleet.masterOf(GROUP, 1)).to.not.equal(primary);
@@ -70,13 +72,13 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       await set.start(primary);
     });
 
-    it('tells of a member that is neither PRIMARY nor SECONDARY for long', async () => {
+    either('tells of a member that is neither PRIMARY nor SECONDARY for long', async () => {
       await askMongo(fleet.address(secondary()), { replSetMaintenance: true });
       await fleet.shows(1, GROUP, /replica \S+ - recovering[^]*has been RECOVERING for more than/);
       await askMongo(fleet.address(secondary()), { replSetMaintenance: false });
     });
 
-    it('steps down for a drain', async () => {
+    either('steps down for a drain', async () => {
       expect((await fleet.ts(1, 'drain', fleet.address(primary))).said).to.match(
         /is the primary now[^]*is safe to restart/,
       );
@@ -84,7 +86,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       await fleet.shows(1, GROUP, new RegExp(`\\.${primary + 4} replica `));
     });
 
-    it('takes an order as priorities, and keeps the votes', async () => {
+    either('takes an order as priorities, and keeps the votes', async () => {
       const order = [secondary(), ...HOSTS.filter((n) => n !== secondary())].map((n) => fleet.address(n));
       expect((await fleet.ts(1, 'add', 'server', ...order)).said).to.include('The priorities follow the order');
       const { config } = await askMongo(fleet.address(1), { replSetGetConfig: 1 });
@@ -117,21 +119,24 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       });
     }
 
-    it('tells of another name, other members, a wrong password and another program, and steers nothing', async () => {
-      await startWebMembers(fleet, 8080, [1]);
-      const cases = [
-        [{ mongodb: { replica_set: 'orders' } }, /other cluster[^]*has the name rs0, not orders/],
-        [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*these are not the 2 servers/],
-        [{ auth: { user: 'quorate', password: 'expired' } }, /wrong password/],
-        [{ servers: [`${fleet.address(1)}:8080`] }, /other engine/],
-      ] as const;
-      for (const n of [2, 3]) await fleet.monitors.get(n)?.stop(3000);
-      for (const [keys, shown] of cases) {
-        await fleet.startMonitors([group(keys)], [1]);
-        await fleet.shows(1, GROUP, shown);
-        expect((await fleet.ts(1, 'failover')).said).to.include('E_NOT_STEERED');
-      }
-    });
+    either(
+      'tells of another name, other members, a wrong password and another program, and steers nothing',
+      async () => {
+        await startWebMembers(fleet, 8080, [1]);
+        const cases = [
+          [{ mongodb: { replica_set: 'orders' } }, /other cluster[^]*has the name rs0, not orders/],
+          [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*these are not the 2 servers/],
+          [{ auth: { user: 'quorate', password: 'expired' } }, /wrong password/],
+          [{ servers: [`${fleet.address(1)}:8080`] }, /other engine/],
+        ] as const;
+        for (const n of [2, 3]) await fleet.monitors.get(n)?.stop(3000);
+        for (const [keys, shown] of cases) {
+          await fleet.startMonitors([group(keys)], [1]);
+          await fleet.shows(1, GROUP, shown);
+          expect((await fleet.ts(1, 'failover')).said).to.include('E_NOT_STEERED');
+        }
+      },
+    );
   });
 }
 

@@ -11,7 +11,8 @@ import { GROUP, Site } from '../site.js';
 
 /** It writes every command to its append-only file, and starts fenced. */
 const AOF = ['appendonly yes', 'appendfsync always', 'min-replicas-to-write 1000000'];
-const SETTINGS = { group: { min_healthy_replicas: 0 } };
+/** Each of the many writes is flushed, and the monitors wait for the same disk. A short lease could end meanwhile. */
+const SETTINGS = { group: { min_healthy_replicas: 0, lease: '3s', replica_timeout: '2s' } };
 const LONELY_KEYS = 50;
 
 describe('a returning master with writes that no other server has', function () {

@@ -141,6 +141,10 @@ export class Fleet {
 
   /** The status and the body of an answer of the monitor. */
   async get(n: number, path: string): Promise<string> {
+    if (this.network === null) {
+      const asked = fetch(`http://${this.address(n)}:8379${path}`, { signal: AbortSignal.timeout(5000) });
+      return asked.then(async (answer) => `${await answer.text()} ${answer.status}`).catch(() => ' 000');
+    }
     return (
       await this.exec(n, [
         'curl',

@@ -1,12 +1,10 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { VirtualAddressResult } from '../../../sentinel/index.js';
 import type { VirtualAddressReport } from '../../../src/virtual-address/mover.js';
 import type { VirtualAddress } from '../../../src/config/virtual-address.js';
+import { bundled } from '../hosts/bundled.js';
 import type { Network } from '../hosts/network.js';
 
 /** The arguments for a mover. */
@@ -48,9 +46,7 @@ export class MoverClient {
     plan: MoverPlan,
     prefix: readonly string[] = [],
   ): Promise<MoverClient> {
-    const loader = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href;
-    const script = join(import.meta.dirname, 'mover-host.ts');
-    const command = [process.execPath, '--import', loader, script, JSON.stringify(plan)];
+    const command = [process.execPath, bundled('addresses/mover-host.ts'), JSON.stringify(plan)];
     const client = new MoverClient(spawn('/usr/sbin/ip', [...network.inside(host), ...prefix, ...command]));
     await client.next();
     return client;

@@ -1,9 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import { ROOT } from '../../kit/source/source-tree.js';
 import { namespaceName, removeLab, removeLeftovers } from '../hosts/leftovers.js';
@@ -54,11 +52,7 @@ groups:
     virtual_addresses: [{ address: "${address}", interface: ${interfaceName} }]
 `;
     writeFileSync(file, text);
-    const loader = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href;
-    const program = `import { runTs } from '${pathToFileURL(join(ROOT, 'src/cli/main.ts')).href}';
-process.exitCode = await runTs(process.argv.slice(1), process);`;
-    const command = [process.execPath, '--import', loader, '--input-type=module', '-e', program];
-    const words = [...network.inside(1), ...prefix, ...command, '--', 'check', 'config', file];
+    const words = [...network.inside(1), ...prefix, process.execPath, join(ROOT, 'bin/ts'), 'check', 'config', file];
     const { status, stdout, stderr } = spawnSync('/usr/sbin/ip', words, { encoding: 'utf8', timeout: LIMIT_MS });
     const told = stderr
       .split('\n')

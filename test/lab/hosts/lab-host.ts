@@ -1,7 +1,5 @@
 import { mkdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { PORTS } from '../../../src/local-hosts/free-ports.js';
 import type { MonitorPlan } from '../../../src/local-hosts/monitor-process.js';
 import { startProcess } from '../../../src/local-hosts/process-handle.js';
@@ -11,6 +9,7 @@ import { askRedis } from '../../../src/local-hosts/redis-client.js';
 import { prepareRedis } from '../../../src/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import type { MonitorProgram } from './monitor-program.js';
+import { bundled } from './bundled.js';
 import type { Network } from './network.js';
 import type { Route } from './relay.js';
 import { TOOL_PATH } from './system-tool.js';
@@ -72,9 +71,7 @@ export async function startMonitor(plan: HostPlan, server: ProcessHandle | null)
 
 /** Starts a script of the lab on a host. */
 export function startScript({ script, name, argument, host, dir, network }: Script): Promise<ProcessHandle> {
-  const loader = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href;
-  const file = join(import.meta.dirname, '..', script);
-  const args = ['--import', loader, file, JSON.stringify(argument)];
+  const args = [bundled(script), JSON.stringify(argument)];
   const logFile = join(dir, `${name}.log`);
   return startOn(network, host, { name, command: process.execPath, args, cwd: dir, logFile });
 }

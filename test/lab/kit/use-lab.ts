@@ -1,3 +1,5 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { startBothClients } from './both-clients.js';
 import type { Lab } from './lab.js';
 import { openLab } from './open-lab.js';
@@ -16,7 +18,13 @@ export function useLab(options: Parameters<typeof openLab>[0], take: (lab: Lab) 
 
   beforeEach(() => lab?.settle());
 
-  afterEach(() => lab?.restore());
+  afterEach(async function () {
+    for (const { dir } of this.currentTest?.state === 'failed' ? (lab?.hosts ?? []) : []) {
+      const file = join(dir, 'quorated.log');
+      if (existsSync(file)) process.stderr.write(`--- ${file}\n${readFileSync(file, 'utf8').slice(-12_000)}\n`);
+    }
+    await lab?.restore();
+  });
 
   after(() => lab?.close());
 }

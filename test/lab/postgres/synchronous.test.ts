@@ -5,7 +5,7 @@ import { signal } from '../../../src/postgres-agent/server/processes.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { between } from '../hosts/cut.js';
-import { awaitFork, closePort, dropNewConnections } from './kit/faults.js';
+import { awaitFork, dropNewConnections } from './kit/faults.js';
 import { tsOn } from './kit/postgres-lab.js';
 import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
@@ -25,11 +25,10 @@ describe('PostgreSQL with acknowledgements: 1', () => {
   );
   beforeEach(() => lab.startWriters(master, { isHostile: false }));
 
+  // The later tests kill the master, and close its port.
   const faults: readonly (readonly [string, () => unknown])[] = [
-    ['is killed', () => master.server.signal('SIGKILL')],
     ['hangs', () => master.server.signal('SIGSTOP')],
     ['is cut off', () => lab.cutOff(master)],
-    ['has its port closed', () => closePort(lab, master)],
   ];
   for (const [what, befall] of faults) {
     it(`loses no acknowledged write when the master ${what}`, async () => {

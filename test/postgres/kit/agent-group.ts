@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { APP } from '../../../src/local-hosts/postgres/postgres-host.js';
+import { runCommand } from '../../kit/run-command.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { AgentHost } from './agent-host.js';
 import type { HostOptions } from './agent-host.js';
@@ -21,7 +22,7 @@ export class AgentGroup {
   /** Gives the first host a database, runs `sql` in it, and opens it through its agent. */
   async startMaster(sql = ''): Promise<AgentHost> {
     const [host] = this.hosts;
-    await initDatabase(host);
+    await copyDatabase(host);
     await host.files.start();
     await host.files.sql(
       `create role ${APP} login; create table public.keys (key text); grant all on public.keys to ${APP}; ${sql}`,
@@ -57,6 +58,19 @@ export class AgentGroup {
 /** Makes a new database with small files of WAL. */
 export async function initDatabase({ files }: AgentHost): Promise<void> {
   await files.run(['initdb', '--no-sync', '--no-locale', '--encoding=UTF8', '--wal-segsize=1', '-D', files.dataDir]);
+}
+
+let template: string | null = null;
+
+/** The same from a copy, which takes a tenth of the time. So the masters of all groups have one system identifier. */
+async function copyDatabase(host: AgentHost): Promise<void> {
+  const { dataDir } = host.files;
+  if (template !== null) return void (await runCommand('cp', ['-aT', template, dataDir]));
+  await initDatabase(host);
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-pg-template-'));
+  process.once('exit', () => rmSync(dir, { recursive: true, force: true }));
+  await runCommand('cp', ['-aT', dataDir, dir]);
+  template = dir;
 }
 
 /** The hook that ends the groups of each test. @returns the function that makes a group */
