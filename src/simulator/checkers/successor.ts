@@ -26,6 +26,7 @@ export function watchSuccessors(site: Site): Observer {
   const reigns = new Map<ServerId, Reign>();
   const floors = new Map<string, Heard>();
   const calm = createCalm(site);
+  const heardAtMs = new Map<Host, Map<MonitorId, number>>([...site.hosts.values()].map((host) => [host, new Map()]));
   const decisions = watchDecisions(site, ({ host, table, before }) => {
     // A successor that another leader has recorded is not a new choice. If a promotion fails, the next best server is
     // chosen.
@@ -41,7 +42,8 @@ export function watchSuccessors(site: Site): Observer {
       const isOther = voter === host.monitor ? ownFloor === null : !isRelated(floor, ownFloor);
       return [{ floor, excuse: isOther ? 'floor/other-history' : null }];
     });
-    judge({ site, host, table, reign: reigns.get(table.master), floors: known, calmSinceMs: calm.sinceMs });
+    const silenceMs = (monitor: MonitorId): number => site.agenda.now - (heardAtMs.get(host)?.get(monitor) ?? 0);
+    judge({ site, host, table, reign: reigns.get(table.master), floors: known, calmSinceMs: calm.sinceMs, silenceMs });
   });
   return {
     ...decisions,
@@ -49,6 +51,7 @@ export function watchSuccessors(site: Site): Observer {
     onWrite: ({ id, lineage, position }) => void reigns.set(id, { lineage, offset: position.offset }),
     onDelivered: (to, from, message) => {
       decisions.onDelivered?.(to, from, message);
+      heardAtMs.get(to)?.set(from, site.agenda.now);
       if (message.kind !== 'vote' || !message.isGranted) return;
       const key = `${message.epoch} ${to.monitor}`;
       const known = floors.get(key) ?? { voters: new Set([to.monitor]), floors: [] };
@@ -118,6 +121,8 @@ interface KnownFloor {
 }
 
 interface Choice {
+  /** For how long the leader has had no message of that monitor. */
+  readonly silenceMs: (monitor: MonitorId) => number;
   readonly site: Site;
   readonly host: Host;
   readonly table: Table;
@@ -167,7 +172,7 @@ function judge(choice: Choice): void {
 function checkDrain(choice: Choice, target: ModelServer, other: ModelServer): void {
   const { site, host } = choice;
   const keeper = keeperOf(site, target);
-  if (keeper === null || keeper.drainedSinceMs === null || !isGuarded(site, host, target)) return;
+  if (keeper === null || keeper.drainedSinceMs === null || !isGuarded(choice, target)) return;
   const isKnown = site.agenda.now - Math.max(keeper.drainedSinceMs, keeper.awakeSinceMs) >= CALM_MS;
   if (!isKnown || whyPassedOver(choice, other) !== null) return;
   throw new Violation('drain', `${host.monitor} chose ${target.id} on a drained host, and ${other.id} is as good`);
@@ -179,7 +184,7 @@ function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
   if ((keeperOf(site, other)?.drainedSinceMs ?? null) !== null) return 'best-successor/drained';
   const losses = (table.shortLived ?? []).filter((lost) => lost === other.id).length;
   if (losses > 1 || table.failed?.server === other.id) return 'best-successor/failed-before';
-  if (!isGuarded(site, host, other)) return 'best-successor/keeper-absent';
+  if (!isGuarded(choice, other)) return 'best-successor/keeper-absent';
   if (site.agenda.now - calmSinceMs(host.monitor, other.id) < CALM_MS || !isWellKnown(choice, other))
     return 'best-successor/not-known-yet';
   // If a master was restarted, its replicas cannot be compared with what was seen before.
@@ -210,11 +215,13 @@ function isWellKnown(
 }
 
 /** Whether the leader hears the keeper of the server, and that keeper a majority. Other servers can be passed over. */
-function isGuarded(site: Site, leader: Host, server: ModelServer): boolean {
+function isGuarded({ site, host: leader, silenceMs }: Choice, server: ModelServer): boolean {
   const { lease, actsFrom } = site.configOf(leader.monitor);
   if (lease === null && actsFrom !== 'own-host') return true;
   const keeper = keeperOf(site, server);
   if (keeper === null || !isAwake(keeper) || !site.network.carries(keeper.n, leader.n)) return false;
+  // A line that has just become slow carries every message, but none arrives for a while.
+  if (keeper !== leader && silenceMs(keeper.monitor) > Math.max(CALM_MS, lease?.lengthMs ?? 0)) return false;
   const heard = [...site.hosts.values()].filter((each) => isAwake(each) && site.network.carries(each.n, keeper.n));
   const monitors = new Set(heard.map(({ monitor }) => monitor));
   return electoratesOf(site, leader.disk).every((voters) => isMajorityOf(voters, monitors));
