@@ -7,6 +7,7 @@ import type { KeyCommand } from './keyboard.js';
 import { DEMO_GROUP } from './stage.js';
 import type { TsCommand } from '../local-hosts/ts-command.js';
 import type { DemoEngine } from './engines.js';
+import { START_LIMIT_MS } from './tour-acts.js';
 
 /** The demo for a person at a keyboard. */
 export interface Show {
@@ -28,7 +29,6 @@ export interface ShowParts {
   readonly hasKeys: boolean;
 }
 
-const SETTLE_LIMIT_MS = 30_000;
 const WATCH_EVERY_MS = 250;
 
 /** The demo while it waits for the user. */
@@ -42,7 +42,7 @@ export function newShow(parts: ShowParts): Show {
   };
   return {
     begin: async () => {
-      await cluster.settle(SETTLE_LIMIT_MS);
+      await cluster.settle(START_LIMIT_MS);
       await showTable(parts);
       say(
         invitation({

@@ -11,6 +11,7 @@ import type { DemoEngine, DemoWriter } from './engines.js';
 /** What the acts of the tour work with. */
 export interface Tour {
   readonly cluster: Cluster;
+  /** The master of the beginning comes first. On a busy machine that need not be the first address. */
   readonly hosts: readonly Host[];
   readonly ts: TsCommand;
   readonly timers: Timers;
@@ -29,6 +30,8 @@ export type Figures = Readonly<Record<string, number | string | Readonly<Record<
 
 /** No act may take longer. */
 export const ACT_LIMIT_MS = 30_000;
+/** The start includes the first copies, which PostgreSQL flushes file by file. */
+export const START_LIMIT_MS = 120_000;
 /** How long the writer runs undisturbed before and after, so that a gap has two ends. */
 export const QUIET_MS = 500;
 
@@ -93,7 +96,8 @@ async function settled(cluster: Cluster): Promise<Figures> {
   return {};
 }
 
-function masterHost(tour: Tour): Promise<Host> {
+/** The host of the master, as soon as all monitors name one. */
+export function masterHost(tour: Tour): Promise<Host> {
   return waitForMaster(tour, ({ master }) => master !== null);
 }
 

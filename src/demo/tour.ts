@@ -2,7 +2,17 @@ import { AppError } from '../platform/errors.js';
 import type { Timers } from '../platform/timers.js';
 import type { Cluster } from '../local-hosts/cluster.js';
 import { pause } from '../platform/timers.js';
-import { ACT_LIMIT_MS, ACTS, QUIET_MS, type Figures, type Tour, type TourAct, waitForWrites } from './tour-acts.js';
+import {
+  ACT_LIMIT_MS,
+  ACTS,
+  QUIET_MS,
+  START_LIMIT_MS,
+  masterHost,
+  type Figures,
+  type Tour,
+  type TourAct,
+  waitForWrites,
+} from './tour-acts.js';
 import type { TsCommand } from '../local-hosts/ts-command.js';
 import type { DemoEngine } from './engines.js';
 
@@ -32,8 +42,9 @@ export async function runTour(parts: TourParts): Promise<void> {
   const { cluster, engine, group, timers } = parts;
   const writer = engine.write({ addresses: cluster.hosts.map(({ address }) => address), group, timers });
   try {
-    await cluster.settle(ACT_LIMIT_MS);
-    const tour = { ...parts, writer, hosts: cluster.hosts };
+    await cluster.settle(START_LIMIT_MS);
+    const first = await masterHost({ ...parts, writer, hosts: cluster.hosts });
+    const tour = { ...parts, writer, hosts: [first, ...cluster.hosts.filter((host) => host !== first)] };
     await waitForWrites(tour, 'any server', () => true);
     await pause(timers, QUIET_MS);
     for (const act of ACTS) parts.onStep(await limited(act, tour));
