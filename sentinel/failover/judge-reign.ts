@@ -1,9 +1,9 @@
 import { successors } from '../detection/successor.js';
 import { keepersVerdict, troubleOf } from '../detection/trouble.js';
-import { viewsOf } from '../detection/verdict.js';
+import { countAgreeing, viewsOf } from '../detection/verdict.js';
 import { isMasterOpen } from '../fencing/master-open.js';
 import { isOutOfUse, keptMaster } from '../lease/lease.js';
-import { serversOf } from '../members/members.js';
+import { needed, serversOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import { STABLE_MS, isRepeated, noteCrash } from '../state/failures.js';
@@ -21,7 +21,9 @@ export function judgeReign(state: State): void {
   const { master } = table;
   const { reign } = state;
   const health = healthOf(state, master);
-  if (state.isOdown && isOutOfUse(health) && keepersVerdict(state, master) === null) noteCrash(state);
+  // With a small quorum, a monitor that is cut off would take its own trouble for a crash.
+  const isLost = state.isOdown && isOutOfUse(health) && countAgreeing(state, master) >= needed(state);
+  if (isLost && keepersVerdict(state, master) === null) noteCrash(state);
   const evidence = reasonToGiveUp(state, master);
   if (evidence !== null && hasBetterSuccessor(state)) {
     reign.givenUp = { evidence, atMs: state.now };

@@ -68,6 +68,11 @@ describe('a simulated world', () => {
     [906_000_185, { hasMemberChanges: true }, 'only the new host remembers that it is being added'],
     [908_000_515, { hasMemberChanges: true }, 'neither the only voter nor a removed host remembers the new one'],
     [26_212_468, { isMixed: true }, 'the line of the only keeper that is not drained has just become slow'],
+    [
+      26_213_338,
+      { isMixed: true },
+      'the quorum is 1, and a monitor was cut off from the master twice before it crashes',
+    ],
     [908_000_582, { hasLeases: false }, 'only one monitor remembers the history that the master has left'],
     [908_002_142, { hasLeases: false }, 'the monitor of a replica has an old floor, and the others accept the master'],
   ] as const) {
