@@ -39,8 +39,9 @@ export function bestForcible(state: State, servers: readonly ServerId[] = server
 export function knownLack(state: State, server: ServerId): number | null {
   const { floor } = state.record;
   const position = healthOf(state, server).report?.position ?? null;
-  const lack = floor === null || position === null ? null : lagBehind(floor, position);
-  if (floor === null || position === null || lack === null) return null;
+  if (floor === null || position === null) return null;
+  const lack = lagBehind(floor, position);
+  if (lack === null) return null;
   const others = serversOf(state).flatMap((each) => healthOf(state, each).report?.position ?? []);
   const ahead = others.filter((other) => other.history === floor.history);
   return Math.max(lack, ...ahead.map((other) => lagBehind(other, position) ?? 0));
