@@ -66,12 +66,17 @@ export function relief(state: State): ServerId | null {
   return master === undefined || !isInNeed(state, master) || !canActOn(state, master) ? null : betterOff(state);
 }
 
-/** The server that could relieve the master, even if no move is due yet; null when there is none. */
+/**
+ * The server that could relieve the master, even if no move is due yet; null when there is none. A server that has
+ * failed before may fail again, so it only replaces a master that takes no writes at all.
+ */
 export function betterOff(state: State): ServerId | null {
+  const master = state.record.table?.master;
+  const isMasterRefusing = master !== undefined && isRefusing(healthOf(state, master));
   const isBetterOff = (server: ServerId): boolean =>
     !isRefusing(healthOf(state, server)) &&
     !isSoonFull(state, server) &&
-    troubleOf(state, server) === null &&
+    (isMasterRefusing || troubleOf(state, server) === null) &&
     isWellReached(state, server) &&
     !isTooLate(state, latenessBeside(state, server));
   return successors(state).find(isBetterOff) ?? null;
