@@ -74,6 +74,7 @@ describe('a simulated world', () => {
       'the quorum is 1, and a monitor was cut off from the master twice before it crashes',
     ],
     [27_001_109, { isMixed: true }, 'the master refuses writes, and the only replica could not be opened earlier'],
+    [27_102_926, { isMixed: true }, 'the only voter loses its disk, with a table that nobody else has stored'],
     [908_000_582, { hasLeases: false }, 'only one monitor remembers the history that the master has left'],
     [908_002_142, { hasLeases: false }, 'the monitor of a replica has an old floor, and the others accept the master'],
   ] as const) {

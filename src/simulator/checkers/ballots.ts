@@ -13,6 +13,7 @@ export function watchBallots(site: Site): Observer {
     site,
     forgottenEpochs: new Map(),
     forgottenVotes: new Map(),
+    forgottenTables: new Map(),
     promised: new Map(),
     votes: new Map(),
     grants: new Map(),
@@ -21,10 +22,13 @@ export function watchBallots(site: Site): Observer {
     stood: new Set([0]),
   };
   return {
-    onForgotten: ({ monitor }) => forget(book, monitor),
+    onForgotten: ({ monitor }) => {
+      forget(book, monitor);
+      forgetTables(book, monitor);
+    },
     onStored: (host, record) => {
       checkPromise(book, host, record);
-      if (record.table !== null) checkText(book, record.table);
+      if (record.table !== null) checkText(book, host, record.table);
     },
     onEffect: (host, effect) => {
       if (effect.kind === 'send' && effect.message.kind === 'vote' && effect.message.isGranted) {
@@ -55,18 +59,29 @@ function forget({ site, promised, votes, stood, forgottenEpochs, forgottenVotes 
   }
 }
 
+/** A table that no other monitor has ever stored is lost with this one's state. Its version may be used again. */
+function forgetTables({ tables, forgottenTables }: Book, monitor: MonitorId): void {
+  for (const [key, { table, holders }] of tables) {
+    if (holders.size > 1 || !holders.has(monitor)) continue;
+    tables.delete(key);
+    forgottenTables.set(key, table);
+  }
+}
+
 interface Book {
   readonly site: Site;
-  /** What was dropped from `promised` and `votes` when a monitor lost its state. */
+  /** What was dropped from `promised`, `votes` and `tables` when a monitor lost its state. */
   readonly forgottenEpochs: Map<MonitorId, number>;
   readonly forgottenVotes: Map<string, MonitorId>;
+  readonly forgottenTables: Map<string, Table>;
   readonly promised: Map<MonitorId, number>;
   /** The candidate that each voter voted for, by voter and epoch. */
   readonly votes: Map<string, MonitorId>;
   /** The voters of each candidate, by epoch and candidate. */
   readonly grants: Map<string, Set<MonitorId>>;
   readonly leaders: Map<number, MonitorId>;
-  readonly tables: Map<string, Table>;
+  /** Each table with the monitors that have ever stored it, by epoch and version. */
+  readonly tables: Map<string, { readonly table: Table; readonly holders: Set<MonitorId> }>;
   /** The epochs in which a monitor stood for election. */
   readonly stood: Set<number>;
 }
@@ -111,11 +126,16 @@ function checkLeader(book: Book, { monitor, disk }: Host, { epoch, site }: { epo
   book.leaders.set(epoch, monitor);
 }
 
-function checkText(book: Book, table: Table): void {
+function checkText(book: Book, { monitor }: Host, table: Table): void {
   const key = `${table.epoch}/${table.version}`;
-  const before = book.tables.get(key);
-  if (before === undefined) book.tables.set(key, table);
-  else if (before !== table && JSON.stringify(before) !== JSON.stringify(table)) {
+  const { table: before, holders } = book.tables.get(key) ?? { table, holders: new Set<MonitorId>() };
+  if (differs(before, table))
     throw new Violation('table', `two tables are version ${key}: ${JSON.stringify(before)}, ${JSON.stringify(table)}`);
-  }
+  if (differs(book.forgottenTables.get(key) ?? table, table)) book.site.excuse('table/state-lost');
+  book.forgottenTables.delete(key);
+  book.tables.set(key, { table: before, holders: holders.add(monitor) });
+}
+
+function differs(a: Table, b: Table): boolean {
+  return a !== b && JSON.stringify(a) !== JSON.stringify(b);
 }

@@ -14,6 +14,7 @@ export const EXCUSES = [
   'writes-under-lease/opened-by-leader',
   'epochs/state-lost',
   'votes/state-lost',
+  'table/state-lost',
   'floor/held-nowhere',
   'floor/never-acknowledged',
   'floor/seen-only-by-keeper',

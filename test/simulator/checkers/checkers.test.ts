@@ -52,6 +52,17 @@ describe('the checker of ballots', () => {
     const other = recordOf({ votedFor: M(5), table: tableOf({ master: S(6) }) });
     expect(() => watch.onStored?.(host(6), other)).to.throw('two tables are version 1/1');
   });
+
+  it('forgets a table only with the state of the one monitor that has stored it', () => {
+    const replaceAfter = (holders: readonly number[]) => () => {
+      const { watch, host } = onBallots();
+      for (const n of holders) watch.onStored?.(host(n), recordOf({ votedFor: M(5) }));
+      watch.onForgotten?.(host(5));
+      watch.onStored?.(host(5), recordOf({ votedFor: M(5), table: tableOf({ master: S(6) }) }));
+    };
+    expect(replaceAfter([5])).to.not.throw();
+    expect(replaceAfter([5, 6])).to.throw('two tables are version 1/1');
+  });
 });
 
 describe('the checker of late actions', () => {
