@@ -1,6 +1,6 @@
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Evidence } from './message.js';
-import type { MuteCause, RefusedVote, Setback } from './outcome.js';
+import type { MuteCause, PowerFenceFailed, RefusedVote, Setback } from './outcome.js';
 import type { Former, Version } from './table.js';
 import type { WriteRefusal, WriteStopCause } from './report.js';
 
@@ -143,13 +143,7 @@ type FailoverEvent =
   | { readonly kind: 'noSuccessor' }
   /** This server could not be promoted, and there is no other one to try. */
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
-  /** The host of this lost master could not be switched off, so `target` is not promoted yet. */
-  | {
-      readonly kind: 'powerFenceFailed';
-      readonly server: ServerId;
-      readonly target: ServerId;
-      readonly setback: Setback;
-    }
+  | PowerFenceFailed
   /** The master answers, but gives its role away: it refuses writes, or its keeper is overloaded. */
   | { readonly kind: 'reliefStarted'; readonly server: ServerId; readonly cause: WriteRefusal | 'monitor-late' }
   /** A planned move to this server was undone. */

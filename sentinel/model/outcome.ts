@@ -136,12 +136,7 @@ export type NoMove =
   /** The master was lost during a planned move, and nobody can take its place. */
   | { readonly kind: 'noReplicaLeft' }
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
-  | {
-      readonly kind: 'powerFenceFailed';
-      readonly server: ServerId;
-      readonly target: ServerId;
-      readonly setback: Setback;
-    }
+  | PowerFenceFailed
   | { readonly kind: 'serverSilent'; readonly server: ServerId }
   | { readonly kind: 'serverUnfit'; readonly server: ServerId; readonly unfit: Unfit }
   /** The master takes writes, and these servers would not. */
@@ -229,6 +224,14 @@ export type Late =
   | { readonly kind: 'paused' }
   /** The core gave no answer. Only the shell notices this. */
   | { readonly kind: 'unanswered' };
+
+/** The host of this lost master could not be switched off, so `target` is not promoted yet. */
+export interface PowerFenceFailed {
+  readonly kind: 'powerFenceFailed';
+  readonly server: ServerId;
+  readonly target: ServerId;
+  readonly setback: Setback;
+}
 
 /** A planned move was undone: the old master serves as before. */
 export interface WentBack {

@@ -142,7 +142,10 @@ function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Pa
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
     ...(rejoin === 'manual' ? { rejoin } : {}),
     ...(neverPromoted.length === 0 ? {} : { neverPromoted }),
-    ...(power && { powerFence: { command: power.command, check: power.check, timeoutMs: power.timeout } }),
+    ...(power && {
+      hasPowerFence: true,
+      powerFence: { command: power.command, check: power.check, timeoutMs: power.timeout },
+    }),
     ...(depends_on === undefined ? {} : { dependsOn: depends_on }),
     ...(labels === undefined ? {} : { labels }),
   };

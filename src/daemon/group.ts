@@ -129,11 +129,7 @@ class RunningGroup implements Group {
     const { seed, record, timers } = options;
     this.#unixOffsetMs = options.unixOffsetMs();
     this.#noteGroup = groupTeller(options.engine);
-    const config = {
-      ...options.config,
-      unixOffsetMs: this.#unixOffsetMs,
-      hasPowerFence: options.powerFence !== undefined,
-    };
+    const config = { ...options.config, unixOffsetMs: this.#unixOffsetMs };
     this.#state = create(config, { seed, now: timers.nowMs(), record });
     this.#turn();
   }
