@@ -3,6 +3,7 @@ import type { MonitorId } from '../model/ids.js';
 import { membershipOf } from '../members/membership.js';
 import { agreementMs } from '../members/pace.js';
 import type { Outcome } from '../model/outcome.js';
+import { healthOf } from '../state/server-health.js';
 import { emit, send } from '../state/state.js';
 import { masterAfter } from './underway.js';
 import type { PendingRequest, State } from '../state/state.js';
@@ -54,5 +55,6 @@ function outcomeOf(state: State, task: Task): Outcome {
   if (task.kind === 'settle' && task.pause !== undefined) return { kind: 'pauseSet', pause: task.pause };
   if (task.kind === 'settle') return { kind: 'orderSet', order, master, isNew: true };
   const former = task.kind === 'handover' ? task.former : null;
-  return { kind: 'masterMoved', master, former, followers: order.filter((server) => server !== master) };
+  const followers = order.filter((server) => server !== master && !healthOf(state, server).isDown);
+  return { kind: 'masterMoved', master, former, followers };
 }
