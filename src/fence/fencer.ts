@@ -109,7 +109,7 @@ interface ServerFence {
   readonly engineServer: EngineServer;
   readonly ladder: Ladder;
   readonly queue: ActionQueue;
-  /** When its block is set again; null while it has none. */
+  /** When its block is set again, or looked for; null while it certainly has none. */
   renewAtMs: number | null;
 }
 
@@ -164,7 +164,7 @@ const RENEW_MS = 1000;
 
 async function maybeRenewBlock({ log, portBlock, timers }: Means, fence: ServerFence): Promise<void> {
   const { server } = fence.engineServer;
-  fence.renewAtMs = portBlock.isBlocked(server) ? (fence.renewAtMs ?? timers.nowMs() + RENEW_MS) : null;
+  fence.renewAtMs = portBlock.mayBeBlocked(server) ? (fence.renewAtMs ?? timers.nowMs() + RENEW_MS) : null;
   if (fence.renewAtMs === null || timers.nowMs() < fence.renewAtMs) return;
   fence.renewAtMs = Number.POSITIVE_INFINITY;
   const { result, detail } = await portBlock.renew(server, RENEW_MS);
@@ -175,15 +175,11 @@ async function maybeRenewBlock({ log, portBlock, timers }: Means, fence: ServerF
 /** Limit for asking a blocked server to refuse writes, and for removing its block, in ms. */
 const READMIT_LIMIT_MS = 1000;
 
-/**
- * A replica refuses writes by itself. A master is asked again to do so: the script that kept it busy may have ended. A
- * master that is only perhaps blocked may be open under a lease, and is left alone.
- */
+/** A replica refuses writes by itself. A master is asked again to do so: the script that kept it busy may have ended. */
 function maybeReadmit(options: Means, { engineServer, queue }: ServerFence, { role }: ServerReport): void {
   const { limits, log, portBlock } = options;
   const { server } = engineServer;
-  const isDue = role === 'replica' ? portBlock.mayBeBlocked(server) : portBlock.isBlocked(server);
-  if (!isDue || !queue.isIdle()) return;
+  if (!portBlock.isBlocked(server) || !queue.isIdle()) return;
   const limitMs = READMIT_LIMIT_MS;
   const begin = async (isWanted: () => boolean): Promise<ActionResult> => {
     if (role === 'master') {

@@ -37,4 +37,20 @@ describe('the list of blocked servers', () => {
     await portBlock.unblock(SERVER6, LIMIT_MS);
     expect(asked).to.deep.equal([`block ${SERVER4}`, `unblock ${SERVER4}`]);
   });
+
+  it('learns later of a block that came into force after its request had failed', async () => {
+    const { portBlock } = blockWith('failed late', 'done was not cut off', `done ${SERVER4}`, 'done is cut off');
+    await portBlock.block(SERVER4, LIMIT_MS);
+    await portBlock.unblock(SERVER4, LIMIT_MS);
+    await portBlock.renew(SERVER4, LIMIT_MS);
+    expect(portBlock.isBlocked(SERVER4)).to.equal(true);
+  });
+
+  it('is read again if it could not be read at the start, until there is an answer', async () => {
+    const { asked, portBlock } = blockWith('failed late', 'failed late', 'done ');
+    await portBlock.retain([SERVER4], LIMIT_MS);
+    for (let times = 0; times < 3; times += 1) await portBlock.renew(SERVER4, LIMIT_MS);
+    expect(asked).to.deep.equal(['list', 'list', 'list']);
+    expect(portBlock.mayBeBlocked(SERVER4)).to.equal(false);
+  });
 });

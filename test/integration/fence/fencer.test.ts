@@ -257,6 +257,29 @@ describe('the fencer', () => {
     });
   }
 
+  it('names and lifts the block of a master, also if the request for it got no answer', async () => {
+    const server = await startServer();
+    let isInForce = false;
+    const nftables = {
+      ask: async (line: string) => {
+        const wasInForce = isInForce;
+        if (line !== 'list') isInForce = line.startsWith('block');
+        if (isInForce && !wasInForce) return { isAnswered: false, reason: 'does not answer' } as const;
+        return { isAnswered: true, line: `done ${isInForce ? server.id : ''}` } as const;
+      },
+      close: async () => undefined,
+    };
+    const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftables);
+    const look = async () => JSON.stringify(fencer.completeProbe(server.id, await toServer.probe(LIMIT_MS)));
+    await server.cli('ACL', 'SETUSER', 'default', '-config');
+    await fencer.fence(server.id, FENCE);
+    expect(bed.rungs()).to.include('block failed');
+    await server.restart();
+    await waitFor('the note', async () => (await look()).includes('Quorate has blocked'));
+    await waitFor('the block is removed', () => !isInForce);
+    expect(await server.cli('SET', 'key', 'x')).to.match(/^NOREPLICAS/);
+  });
+
   it('does nothing if no process listens', async () => {
     const server = await startServer();
     const { fencer } = await bed.start(server);
