@@ -12,8 +12,10 @@ export interface ClientCheckOptions {
   readonly timers: Timers;
 }
 
-/** Time between two checks, and the limit of one, in ms. Each costs a login. */
+/** Time between two checks, and the limit of one, in ms. */
 const PERIOD_MS = 5000;
+/** Time until the next check after one that has found nothing, in ms. A login costs as much as a second of probes. */
+const QUIET_PERIOD_MS = 10_000;
 const TOO_MANY_CONNECTIONS = '53300';
 const WRONG_PASSWORD = '28P01';
 /** PostgreSQL gives out no transaction ID when only three million are left. */
@@ -82,7 +84,9 @@ export class ClientCheck {
       .then((found) => [found, writeConcern(server, found, this.#before)] as const)
       .catch((error: unknown) => [null, loginConcern(server, error)] as const);
     session.close();
-    if (round === this.#round) [this.#before, this.concern] = [facts, concern];
+    if (round !== this.#round) return;
+    [this.#before, this.concern] = [facts, concern];
+    if (concern === null && facts?.awaited_lsn === null) this.#dueAtMs = timers.nowMs() + QUIET_PERIOD_MS;
   }
 }
 
