@@ -47,6 +47,7 @@ function ownConcerns({ overview: { node }, nodes }: ClusterView): readonly Conce
   const alarm = (what: string, advice: string) => ({
     word: `${what} alarm`,
     text: `${node} has a ${what} alarm, so publishers wait on all nodes. ${advice}`,
+    stopsWrites: true as const,
   });
   const partition = `${node} is partitioned from ${listOf(own.partitions)}. Choose the side that you trust, and restart the nodes of the other side`;
   const missing = nodes.filter(({ running }) => !running).map(({ name }) => name);
