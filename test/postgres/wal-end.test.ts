@@ -1,5 +1,8 @@
+import { chownSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { placeSince, readerOf } from '../../src/engines/postgres/sql/facts.js';
+import { historyName, offsetOf, segmentName } from '../../src/engines/postgres/sql/timeline.js';
 import { pause, systemTimers } from '../../src/platform/timers.js';
 import { waitFor } from '../kit/wait-for.js';
 import { signalOne } from '../lab/postgres/kit/faults.js';
@@ -26,6 +29,27 @@ describe('the end of the WAL', () => {
       return parts.every((part) => Number(part) > bytes - 8192);
     });
   }
+
+  it('may be the first page of a new timeline, which a standby was receiving when it crashed', async () => {
+    const [standby] = lab.others(master);
+    await master.server.sql('checkpoint');
+    const lsn = await valueOf(master, 'select pg_current_wal_flush_lsn()');
+    const hasReplayed = `select pg_last_wal_replay_lsn() >= '${lsn}'`;
+    await waitFor('the replay', async () => (await valueOf(standby, hasReplayed)) === 't');
+    await standby.server.sql('checkpoint');
+    const timeline = Number(await valueOf(master, 'select timeline_id from pg_control_checkpoint()'));
+    const wal = join(standby.server.dataDir, 'pg_wal');
+    const segmentOf = (number: number) => segmentName(number, offsetOf(lsn), 2 ** 24);
+    const begun = readFileSync(join(wal, segmentOf(timeline))).fill(0, 8192);
+    const files = { [historyName(timeline + 1)]: `${timeline}\t${lsn}\tpromoted\n`, [segmentOf(timeline + 1)]: begun };
+    for (const [name, content] of Object.entries(files)) {
+      writeFileSync(join(wal, name), content);
+      chownSync(join(wal, name), statSync(wal).uid, statSync(wal).gid);
+    }
+    standby.server.signal('SIGKILL');
+    await lab.shows(master, /down/);
+    await lab.awaitSameRows(await lab.settle(20_000));
+  });
 
   it('may be an incomplete record of more than max_lag: a promotion drops it, and the new master stays', async () => {
     await sendPartOfRecord(5_000_000);

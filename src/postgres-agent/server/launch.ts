@@ -12,6 +12,7 @@ import { listensWell } from '../../engines/postgres/host/wanted-settings.js';
 import { NO_RECOVERY_TARGET } from '../../engines/postgres/sql/recovery-targets.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
+import { removeUnfinishedSwitch } from './own-wal.js';
 import { isInState } from './processes.js';
 import { settlePromotion } from './promotion.js';
 import { placeOptions, readControl, readSetting, runProgram } from './run-program.js';
@@ -45,6 +46,8 @@ export async function clearTheWay(site: Site): Promise<void> {
   );
   const reached = Math.max(...timelines);
   if (found !== null) await settlePromotion(site, found, reached);
+  // A full disk must not keep the server from starting.
+  await removeUnfinishedSwitch(site, reached).catch(() => undefined);
   forgetLaterTimelines(site, reached);
 }
 

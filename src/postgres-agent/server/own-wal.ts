@@ -4,8 +4,8 @@ import { basename, join } from 'node:path';
 import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
-import { lineOf, offsetOf } from '../../engines/postgres/sql/timeline.js';
-import { flush, historyFile, segmentsOf, timelinesIn } from './files.js';
+import { lineOf, lsnOf, offsetOf } from '../../engines/postgres/sql/timeline.js';
+import { flush, historyFile, removeSegments, segmentsOf, timelinesIn } from './files.js';
 import { runProgram } from './run-program.js';
 
 /** Notes that this server writes the timeline as a primary. */
@@ -51,6 +51,18 @@ export async function hasWalAfter(site: Site, lsn: string): Promise<boolean> {
   const timeline = Math.max(...timelinesIn(site).withWal);
   const [{ begin }] = lineOf(timeline, readOrEmpty(historyFile(site, timeline)));
   return offsetOf(lsn) < begin || isInOwnWal(site, timeline, ['-s', lsn, '-n', '1']);
+}
+
+/**
+ * A standby receives the first file of a new timeline from its beginning. After a crash in between, PostgreSQL prefers
+ * that incomplete file to the whole one of the old timeline, and may not find its checkpoint. So the file is removed if it
+ * has no record of the new timeline. `reached` is the timeline in the control file. Rejects if it cannot tell.
+ */
+export async function removeUnfinishedSwitch(site: Site, reached: number): Promise<void> {
+  const timeline = Math.max(...timelinesIn(site).withWal);
+  if (timeline <= reached || segmentsOf(site, timeline).length !== 1) return;
+  const [{ begin }] = lineOf(timeline, readOrEmpty(historyFile(site, timeline)));
+  if (begin > 0 && !(await hasWalAfter(site, lsnOf(begin)))) removeSegments(site, timeline);
 }
 
 async function isWritten(file: string): Promise<boolean> {
