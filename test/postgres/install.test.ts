@@ -218,9 +218,9 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   it('have logged no defect, and no start that has failed', async () => {
     for (const host of site.hosts) {
       const log = await host.run('journalctl -u quorated -u quorate-postgres -o cat');
-      expect(
-        log.match(/^.*(?:defect: please report this|the server does not start|the stop command has failed).*$/gm),
-      ).to.equal(null);
+      const alarming = /^.*(?:defect: please report this|the server does not start|the stop command has failed).*$/gm;
+      const lines = log.match(alarming) ?? [];
+      expect(lines, lines.join('\n')).to.deep.equal([]);
     }
   });
 
