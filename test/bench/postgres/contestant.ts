@@ -45,7 +45,10 @@ export function quorate(name: string, postgres: PostgresLabOptions['postgres']):
       pooler: isPooled ? PGBOUNCER : null,
       pids: { monitor: master.monitor.pid(), agent: master.agent.pid() },
       move: () => tsOn(master, 'failover'),
-      countKept: async () => (await lab.report()).lostAndFound,
+      countKept: async () => {
+        await lab.mend();
+        return (await lab.report()).lostAndFound;
+      },
       close: lab.close,
     };
   };
