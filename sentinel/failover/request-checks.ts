@@ -42,15 +42,18 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
   if (early !== null) return answer(state, id, from, early);
   const coordinator = from === null ? coordinatorOf(state) : state.config.self;
   const deadlineMs = state.now + requestLimitMs(state);
-  if (coordinator !== state.config.self) {
-    state.requests.set(id, { change, from, to: coordinator, sinceMs: state.now, deadlineMs, weighedSinceMs: null });
-    return send(state, coordinator, { kind: 'ask', id, change });
-  }
+  if (coordinator !== state.config.self)
+    return handOver(state, id, { change, from, to: coordinator, sinceMs: state.now, deadlineMs, weighedSinceMs: null });
   const outcome = settled(state, change) ?? busy(state, change);
   if (outcome !== null) return answer(state, id, from, outcome);
   state.requests.set(id, { change, from, to: null, sinceMs: state.now, deadlineMs, weighedSinceMs: state.now });
   if (change.kind === 'add') invite(state, change.monitor);
   probeNow(state);
+}
+
+function handOver(state: State, id: string, request: PendingRequest & { readonly to: MonitorId }): void {
+  state.requests.set(id, request);
+  send(state, request.to, { kind: 'ask', id, change: request.change });
 }
 
 /** A reset needs no leader, and is never handed on. */
@@ -72,6 +75,12 @@ export function weighRequests(state: State): void {
     }
     if (hasNewCoordinator(state, request)) {
       answer(state, id, request.from, settled(state, request.change) ?? { kind: 'otherLeader' });
+      continue;
+    }
+    // The keeper was out of reach when the operator asked. Now it renews its lease, and no other monitor is elected.
+    const keeper = state.reignSinceMs > request.sinceMs ? null : usableKeeper(state);
+    if (request.from === null && keeper !== null && keeper !== state.config.self) {
+      handOver(state, id, { ...request, to: keeper, weighedSinceMs: null });
       continue;
     }
     if (isTooEarlyToStand(state) || isBeingFenced(state)) continue;
@@ -157,12 +166,18 @@ function whyLate(state: State, { to }: PendingRequest): Outcome {
  * asked.
  */
 function coordinatorOf(state: State): MonitorId {
-  const { table } = state.record;
-  const keeper = table === null ? null : keeperOf(state, table.master);
+  const keeper = usableKeeper(state);
+  if (keeper !== null) return keeper;
   const usable = usableVoters(state);
-  if (keeper !== null && usable.includes(keeper)) return keeper;
   const leader = usable.find((voter) => (state.peers.get(voter)?.heartbeat?.leads ?? null) !== null);
   return leader ?? (canLead(state) ? state.config.self : (usable[0] ?? state.config.self));
+}
+
+/** The keeper of the master, if it is present and able to vote. */
+function usableKeeper(state: State): MonitorId | null {
+  const { table } = state.record;
+  const keeper = table === null ? null : keeperOf(state, table.master);
+  return keeper !== null && usableVoters(state).includes(keeper) ? keeper : null;
 }
 
 /** All monitors link with the new one, so that it hears enough of them to know what it may promise. */
