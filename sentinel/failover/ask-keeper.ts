@@ -2,7 +2,7 @@ import { isImpossible } from '../consensus/epoch-check.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { probeSoon } from '../detection/probe.js';
 import { isKeptHere, isPresent, keeperOf } from '../members/members.js';
-import { actionLimitMs } from '../members/pace.js';
+import { actionLimitMs, writeMs } from '../members/pace.js';
 import type { AskedAction, ServerAction } from '../model/action.js';
 import type { Effect } from '../model/effect.js';
 import type { MonitorId } from '../model/ids.js';
@@ -12,6 +12,7 @@ import type { ActRefusal, Setback } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { OpenQuestion } from '../state/asked-actions.js';
 import { endAction } from './end-action.js';
+import { awaitedAction } from './underway.js';
 import { emit, save, send } from '../state/state.js';
 import type { State } from '../state/state.js';
 
@@ -27,6 +28,7 @@ export function askKeepers(state: State): void {
   state.effects = state.effects.flatMap((effect) =>
     isLeadersAction(effect) && !isKeptHere(state, effect.server) ? ask(state, effect) : effect,
   );
+  maybeAskAgain(state);
 }
 
 /** What a leader does to servers. Only the keeper of a server fences it and keeps its history; a power fence needs no keeper. */
@@ -65,8 +67,26 @@ function ask(state: State, action: LeadersAction): readonly Effect[] {
     return [];
   }
   const withinMs = actionLimitMs(state, server);
-  asked.open.set(asked.seq, { action: kind, server, epoch, keeper, untilMs: now + 2 * withinMs });
+  const repeat = { action, atMs: now + writeMs(state), beginByMs: now + withinMs };
+  asked.open.set(asked.seq, { action: kind, server, epoch, keeper, untilMs: now + 2 * withinMs, repeat });
   return [{ kind: 'send', to: keeper, message: { kind: 'act', epoch, seq: asked.seq, heard, withinMs, action } }];
+}
+
+/**
+ * A request or its reply is lost when a link is replaced. So the leader repeats the request for which it waits, with the
+ * time that is left. An earlier one is not repeated: it would overtake the later ones.
+ */
+function maybeAskAgain(state: State): void {
+  const { asked, now } = state;
+  const { seq } = asked;
+  const { repeat, keeper = null, epoch = null } = asked.open.get(seq) ?? {};
+  if (repeat === undefined || keeper === null || epoch === null || now < repeat.atMs) return;
+  const { action } = repeat;
+  const isAwaited = epoch === leadsEpoch(state) && awaitedAction(state)?.action === action.kind;
+  const [heard, withinMs] = [latestHeard(state, keeper), Math.floor(repeat.beginByMs - now)];
+  repeat.atMs = now + writeMs(state);
+  if (isAwaited && heard !== null && withinMs > 0)
+    send(state, keeper, { kind: 'act', epoch, seq, heard, withinMs, action });
 }
 
 /**
@@ -116,11 +136,18 @@ function takeQuestion(state: State, from: MonitorId, { epoch, seq }: Pick<Act, '
   return asked;
 }
 
-/** The leader asks this monitor to act on its server. */
+/** The leader asks this monitor to act on its server. A repeated request is not judged again, and gets the same reply. */
 export function onAct(state: State, from: MonitorId, act: Act): void {
   const { epoch, seq, action } = act;
+  const known = state.asked.received.get(from);
+  if (known?.epoch === epoch && known.seq === seq) {
+    if (known.reply !== null) send(state, from, known.reply);
+    return;
+  }
   const refusal = whyNot(state, act);
-  if (refusal !== null) return send(state, from, { kind: 'actRefused', epoch, seq, refusal });
+  const reply = refusal && ({ kind: 'actRefused', epoch, seq, refusal } as const);
+  state.asked.received.set(from, { epoch, seq, reply });
+  if (reply !== null) return send(state, from, reply);
   // A majority has voted for this leader, so nobody leads an earlier epoch any more.
   if (epoch > state.record.promised) save(state, { promised: epoch, votedFor: null });
   emit(state, { kind: 'performFor', asker: { monitor: from, epoch, seq }, action });
@@ -129,7 +156,10 @@ export function onAct(state: State, from: MonitorId, act: Act): void {
 /** Tells the leader how its action ended. */
 export function onPerformedFor(state: State, input: Extract<Input, { readonly kind: 'performedFor' }>): void {
   const { asker, server, result } = input;
-  send(state, asker.monitor, { kind: 'acted', epoch: asker.epoch, seq: asker.seq, result });
+  const reply = { kind: 'acted', epoch: asker.epoch, seq: asker.seq, result } as const;
+  const known = state.asked.received.get(asker.monitor);
+  if (known?.epoch === asker.epoch && known.seq === asker.seq) known.reply = reply;
+  send(state, asker.monitor, reply);
   probeSoon(state, server);
 }
 

@@ -1,12 +1,15 @@
-import type { Action } from '../model/action.js';
+import type { Action, AskedAction } from '../model/action.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { Message } from '../model/message.js';
 
-/** The actions that this monitor asks the keepers of other servers to do. */
+/** The actions that this monitor asks the keepers of other servers to do, and those that it is asked for. */
 export interface AskedActions {
   /** Number of the latest request. */
   seq: number;
   /** The requests without an answer, by their number. */
   readonly open: Map<number, OpenQuestion>;
+  /** The latest request of each leader to this monitor, with its reply; that is null while the action runs. */
+  readonly received: Map<MonitorId, { readonly epoch: Epoch; readonly seq: number; reply: Message | null }>;
 }
 
 /** An action whose end is not known yet. */
@@ -19,9 +22,11 @@ export interface OpenQuestion {
   readonly keeper: MonitorId | null;
   /** When it counts as failed, on the clock of the steps. */
   readonly untilMs: number;
+  /** For a request that was sent: when it is repeated, and until when the keeper may begin. */
+  readonly repeat?: { readonly action: AskedAction; atMs: number; readonly beginByMs: number };
 }
 
 /** No action was asked for. */
 export function newAskedActions(): AskedActions {
-  return { seq: 0, open: new Map() };
+  return { seq: 0, open: new Map(), received: new Map() };
 }

@@ -76,6 +76,7 @@ describe('a simulated world', () => {
     [27_001_109, { isMixed: true }, 'the master refuses writes, and the only replica could not be opened earlier'],
     [27_102_926, { isMixed: true }, 'the only voter loses its disk, with a table that nobody else has stored'],
     [28_000_987, { isMixed: true }, 'an operator asks a monitor that reaches the keeper only a moment later'],
+    [28_000_660, { isMixed: true }, 'the reply of the keeper that has promoted its server is lost'],
     [908_000_582, { hasLeases: false }, 'only one monitor remembers the history that the master has left'],
     [908_002_142, { hasLeases: false }, 'the monitor of a replica has an old floor, and the others accept the master'],
   ] as const) {

@@ -13,7 +13,8 @@ export function watchLateActions(site: Site): Observer {
       if (effect.kind === 'send' && effect.message.kind === 'act') {
         const { epoch, seq, withinMs } = effect.message;
         const key = keyOf({ monitor: host.monitor, epoch, seq });
-        waitsUntilMs.set(key, site.agenda.now + (2 * withinMs) / host.clock.rate);
+        // A repetition does not change for how long the leader waits.
+        if (!waitsUntilMs.has(key)) waitsUntilMs.set(key, site.agenda.now + (2 * withinMs) / host.clock.rate);
       }
       if (effect.kind !== 'performFor') return;
       const { asker, action } = effect;

@@ -46,6 +46,18 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     expect(lab.passWell(20).leadership).to.not.equal('promoting');
   });
 
+  it('repeats its question while the keeper may still begin, with the time that is left', () => {
+    const lab = inMove('promoting', { ...OWN_HOST, actionLimitMs: 5000 });
+    const { seq, withinMs } = question(lab);
+    lab.take();
+    const repeated = lab.passWell(withinMs).sent('act');
+    expect(repeated.length).to.be.above(1);
+    for (const each of repeated) expect([each.seq, each.action]).to.deep.equal([seq, PROMOTE]);
+    expect(repeated.at(-1)?.withinMs).to.be.within(1, withinMs / 2);
+    lab.take();
+    expect(lab.passWell(withinMs - 10).sent('act')).to.deep.equal([]);
+  });
+
   it('gives up at once when the keeper has ended', () => {
     const lab = inMove('promoting', OWN_HOST).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     expect(lab.leadership).to.not.equal('promoting');
@@ -93,6 +105,20 @@ describe('a keeper that a leader asks for an action', () => {
     expect(ask(lab).wanted('performFor')).to.deep.equal([{ kind: 'performFor', asker, action: PROMOTE }]);
     lab.feed({ kind: 'performedFor', asker, server: S(6), result: DONE });
     expect(lab.sent('acted')).to.deep.equal([{ kind: 'acted', epoch: E(1), seq: 3, result: DONE }]);
+  });
+
+  it('performs a repeated request once, and repeats its reply', () => {
+    const lab = ask(ask(keeper()));
+    lab.feed({ kind: 'performedFor', asker: { monitor: M(5), epoch: E(1), seq: 3 }, server: S(6), result: DONE });
+    lab.take();
+    expect(ask(lab).wanted('performFor')).to.deep.equal([]);
+    expect(lab.sent('acted')).to.deep.equal([{ kind: 'acted', epoch: E(1), seq: 3, result: DONE }]);
+  });
+
+  it('keeps to its refusal when a repetition comes in time: the leader may have gone on', () => {
+    const lab = keeper();
+    expect(refusal(ask(lab, tooLate(lab)))).to.include('came too late');
+    expect(ask(lab.passWell(100)).wanted('performFor')).to.deep.equal([]);
   });
 
   it('has promised the epoch of that leader from then on', () => {
