@@ -17,6 +17,8 @@ export interface ConflictDetectorOptions extends AssignmentOptions {
 const PROBE_MS = 15;
 /** Number of probes in that time. */
 const PROBES = 3;
+/** How long a report waits for the answer, in ms. No failover depends on it, and a busy host reads it late. */
+const REPORT_WAIT_MS = 150;
 /** A probe older than this is repeated. */
 const FRESH_MS = 500;
 /** Shortest time between two findings about the same stranger. */
@@ -69,8 +71,10 @@ export class ConflictDetector {
 
   /** The MAC address that answers for the address now, or the one in the neighbour table; null when none is known. */
   async findHolder(limitMs: number): Promise<string | null> {
-    const { link, wanted } = this.#options;
+    const { link, timers, wanted } = this.#options;
+    const untilMs = timers.nowMs() + REPORT_WAIT_MS;
     await this.#probed();
+    while (this.#holder === null && timers.nowMs() < untilMs) await pause(timers, PROBE_MS);
     if (this.#holder !== null) return this.#holder.mac;
     const entries = await link.kernel.neighbours(limitMs);
     const known = entries.isDone ? entries.value : [];

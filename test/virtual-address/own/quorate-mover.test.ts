@@ -180,6 +180,12 @@ describe('a virtual address that Quorate moves itself', () => {
     expect(here()).to.have.length(1);
   });
 
+  it('is reported with its holder, also if a busy host reads the answer late', async () => {
+    const { mover, settled, link, timers } = moverWith();
+    timers.after(100, () => link.hear(frameOf(STRANGER)));
+    expect((await settled(mover.report()))[0]?.seenAt).to.equal('02:00:00:00:00:09');
+  });
+
   it('causes a report if another machine announces it, once in ten seconds, and is announced again for a host of the group', async () => {
     for (const [host, more] of [
       ['10.0.0.6', 2],
