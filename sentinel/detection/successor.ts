@@ -275,7 +275,7 @@ function hearsEnough(state: State, keeper: MonitorId): boolean {
 }
 
 /** Whether the last report is fresh enough to judge by. After a probe without an answer it may be out of date. */
-function isHeardAfresh(state: State, server: ServerId): boolean {
+export function isHeardAfresh(state: State, server: ServerId): boolean {
   return isReachable(state, server) && missingMs(healthOf(state, server), state.now) < positionWaitMs(state);
 }
 

@@ -1,4 +1,5 @@
 import { forkOf } from './fork.js';
+import { isHeardAfresh } from '../detection/successor.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import { isKeptHere, keeperOf } from '../members/members.js';
@@ -102,12 +103,15 @@ function lostHistoryOf(state: State, server: ServerId, { instance }: ServerRepor
   return known === undefined || (known.instance !== instance && known.state !== 'underway') ? null : known;
 }
 
-/** Whether the new master reports its role, and an old master on this host was fenced before its last report. */
+/**
+ * Whether the new master reports its role, and an old master on this host was fenced before its last report. A fenced
+ * server also waits until the new master answers: that one may have lost its data since it was last heard.
+ */
 function isComparable(state: State, server: ServerId, master: ServerId): boolean {
   const { report, reportedAtMs } = healthOf(state, server);
   if (healthOf(state, master).report?.role !== 'master') return false;
   if (report?.role !== 'master' || !isKeptHere(state, server)) return true;
-  return state.guard.state === 'fenced' && (reportedAtMs ?? 0) > state.guard.sinceMs;
+  return state.guard.state === 'fenced' && (reportedAtMs ?? 0) > state.guard.sinceMs && isHeardAfresh(state, master);
 }
 
 /** Whether the server surely has no extra writes. An open master elsewhere may have taken one since its last report. */
