@@ -77,6 +77,7 @@ export function weighRequests(state: State): void {
       answer(state, id, request.from, settled(state, request.change) ?? { kind: 'otherLeader' });
       continue;
     }
+    if (isNewLeaseAwaited(state, request)) continue;
     // The keeper was out of reach when the operator asked. Now it renews its lease, and no other monitor is elected.
     const keeper = state.reignSinceMs > request.sinceMs ? null : usableKeeper(state);
     if (request.from === null && keeper !== null && keeper !== state.config.self) {
@@ -115,6 +116,12 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
 function hasNewCoordinator(state: State, { sinceMs }: PendingRequest): boolean {
   const refusal = leaseForbids(state, state.config.self);
   return state.reignSinceMs > sinceMs && refusal?.kind === 'leasePromised' && refusal.keeper === coordinatorOf(state);
+}
+
+/** Whether the master has changed since the request, and its keeper is about to get the lease. An election would prevent that. */
+function isNewLeaseAwaited(state: State, { sinceMs }: PendingRequest): boolean {
+  if (state.config.lease === null || state.reignSinceMs <= sinceMs || state.isOdown) return false;
+  return (usableKeeper(state) ?? state.config.self) !== state.config.self;
 }
 
 /** Whether an election could not be won yet. A lost one spends an epoch, and may cost the master its lease. */

@@ -78,6 +78,7 @@ describe('a simulated world', () => {
     [28_000_987, { isMixed: true }, 'an operator asks a monitor that reaches the keeper only a moment later'],
     [28_000_660, { isMixed: true }, 'the reply of the keeper that has promoted its server is lost'],
     [28_114_651, { isMixed: true }, 'an old master restarts after its successor has lost power and its data'],
+    [28_113_007, { isMixed: true }, 'an old request still waits on a monitor when the master is moved'],
     [908_000_582, { hasLeases: false }, 'only one monitor remembers the history that the master has left'],
     [908_002_142, { hasLeases: false }, 'the monitor of a replica has an old floor, and the others accept the master'],
   ] as const) {
