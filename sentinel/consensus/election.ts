@@ -1,8 +1,8 @@
 import { highestKnown, isImpossible, tellImpossible } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
-import type { Epoch, MonitorId } from '../model/ids.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { freeAtMs, isOutOfUse, leaseForbids } from '../lease/lease.js';
-import { electorates, isEnough, isPresent, mutedReason, neededOf, votersOf } from '../members/members.js';
+import { electorates, isEnough, isPresent, keeperOf, mutedReason, neededOf, votersOf } from '../members/members.js';
 import { isSameElectorate } from '../members/membership.js';
 import type { Vote, VoteRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
@@ -146,11 +146,11 @@ function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusa
     return { kind: 'epochPromised', epoch: promised, to: votedFor };
   }
   if (table !== null && !isFencedHere(state, table.master)) return { kind: 'masterOpen', master: table.master };
-  return leaseForbids(state, from) ?? whyNotNow(state, request);
+  return leaseForbids(state, from) ?? whyNotNow(state, from, request);
 }
 
 /** Refuses to replace a living master, or any during a pause, and a new change while this monitor works on one. */
-function whyNotNow(state: State, request: VoteRequest): VoteRefusal | null {
+function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
   const { table } = state.record;
   if (table === null || table.phase !== 'stable') return null;
   if (request.purpose === 'failover') {
@@ -159,9 +159,17 @@ function whyNotNow(state: State, request: VoteRequest): VoteRefusal | null {
     const leftMs = request.isRequested === true || !isRuleOn(state.config, 'counted-pause') ? 0 : pauseLeftMs(state);
     return leftMs > 0 ? { kind: 'failoversPaused', leftMs } : null;
   }
-  // A master that is only fenced is no reason to refuse: it gets its lease under a table of the latest epoch.
-  if (state.isOdown && isOutOfUse(healthOf(state, table.master))) return { kind: 'masterDown', master: table.master };
+  if (state.isOdown && isBeyondHelp(state, table.master, from)) return { kind: 'masterDown', master: table.master };
   return AT_LEISURE.has(state.leadership.state) ? null : { kind: 'busy' };
+}
+
+/**
+ * Whether a new table of the candidate would not bring the master back. A fenced master gets its lease under a table of
+ * the latest epoch. One that was not opened may wait for such a table, too, and only its keeper knows that.
+ */
+function isBeyondHelp(state: State, master: ServerId, candidate: MonitorId): boolean {
+  const health = healthOf(state, master);
+  return isOutOfUse(health) && (health.evidence !== 'not-opened' || keeperOf(state, master) !== candidate);
 }
 
 /** States in which this monitor works on no change. In `looking` it only waits for its turn. */
