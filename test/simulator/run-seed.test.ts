@@ -79,6 +79,10 @@ describe('a simulated world', () => {
     [28_000_660, { isMixed: true }, 'the reply of the keeper that has promoted its server is lost'],
     [28_114_651, { isMixed: true }, 'an old master restarts after its successor has lost power and its data'],
     [28_113_007, { isMixed: true }, 'an old request still waits on a monitor when the master is moved'],
+    [28_107_139, { isMixed: true }, 'the master is moved just after the monitor of a replica has ended'],
+    [28_112_920, { isMixed: true }, 'a synchronous group loses the monitor of a replica, and then its master'],
+    [28_104_838, { isMixed: true }, 'the third loss of a master ends the wait for `confirm_delay`'],
+    [28_117_800, { isMixed: true }, 'the best replica was too slow to be opened earlier'],
     [908_000_582, { hasLeases: false }, 'only one monitor remembers the history that the master has left'],
     [908_002_142, { hasLeases: false }, 'the monitor of a replica has an old floor, and the others accept the master'],
   ] as const) {

@@ -3,6 +3,7 @@ import { isAwake } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
+import { isSeenByMajority } from '../model/voters.js';
 import { isWanted, watchDecisions } from './decisions.js';
 import type { Decision } from './decisions.js';
 
@@ -30,11 +31,38 @@ function shortestMs(site: Site, ms: number): number {
 /** After this time without any trouble no monitor finds a master down, in virtual ms. `downAfterMs` is added. */
 const SETTLED_MS = 2000;
 
-/** Checks that a master which was well for all monitors is not replaced before `confirm_delay` has passed since. */
+/** So many losses of a master are a crash loop, unless it has served for `stableMs` between two of them. */
+const CRASH_LOOP = { losses: 3, stableMs: 30_000 };
+
+/** When clients have lost each server as their master, since it last served for a long time. */
+function createLosses(site: Site): { readonly update: () => void; readonly of: (id: ServerId) => readonly number[] } {
+  const losses = new Map<ServerId, readonly number[]>();
+  const servesSinceMs = new Map<ServerId, number>();
+  const update = (): void => {
+    const { now } = site.agenda;
+    for (const server of site.servers.values()) {
+      const sinceMs = servesSinceMs.get(server.id);
+      if (server.isUp && server.role === 'replica') losses.delete(server.id);
+      if (server.isWritable && isSeenByMajority(site, server)) servesSinceMs.set(server.id, sinceMs ?? now);
+      else if (sinceMs !== undefined) {
+        const earlier = now - sinceMs < CRASH_LOOP.stableMs ? (losses.get(server.id) ?? []) : [];
+        losses.set(server.id, [...earlier, now]);
+        servesSinceMs.delete(server.id);
+      }
+    }
+  };
+  return { update, of: (id) => losses.get(id) ?? [] };
+}
+
+/**
+ * Checks that a master which was well for all monitors is not replaced before `confirm_delay` has passed since. In a
+ * crash loop the time counts from the first loss.
+ */
 export function watchConfirmDelay(site: Site): Observer {
   const downAfterMs = Math.max(...[...site.hosts.keys()].map((monitor) => site.configOf(monitor).downAfterMs));
   const troubledMs = new Map<ServerId, number>();
   const lastWell = new Map<ServerId, { readonly atMs: number; readonly instance: string }>();
+  const losses = createLosses(site);
   const isWell = (server: ModelServer): boolean =>
     server.isWritable &&
     [...site.hosts.values()].every((host) => isAwake(host) && site.network.reaches(host.n, server.n));
@@ -43,8 +71,12 @@ export function watchConfirmDelay(site: Site): Observer {
     const well = lastWell.get(table.master);
     if (!isLoss(decision) || isWanted(host) || well === undefined) return;
     const lastedMs = site.agenda.now - well.atMs;
-    if (lastedMs >= shortestMs(site, site.configOf(host.monitor).confirmDelayMs ?? 0)) return;
+    const delayMs = shortestMs(site, site.configOf(host.monitor).confirmDelayMs ?? 0);
+    if (lastedMs >= delayMs) return;
     if (site.servers.get(table.master)?.instance !== well.instance) return site.excuse('confirm-delay/restarted');
+    const lostAtMs = losses.of(table.master);
+    if (lostAtMs.length >= CRASH_LOOP.losses && site.agenda.now - Math.min(...lostAtMs) >= delayMs)
+      return site.excuse('confirm-delay/crash-loop');
     throw new Violation(
       'confirm-delay',
       `${host.monitor} replaces ${table.master}, which was well ${Math.round(lastedMs)} ms ago`,
@@ -54,6 +86,7 @@ export function watchConfirmDelay(site: Site): Observer {
     ...watchDecisions(site, judge),
     onMoment: () => {
       const { now } = site.agenda;
+      losses.update();
       for (const server of site.servers.values()) {
         if (!isWell(server)) troubledMs.set(server.id, now);
         else if (now - (troubledMs.get(server.id) ?? 0) > downAfterMs + SETTLED_MS)

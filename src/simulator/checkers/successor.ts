@@ -15,6 +15,9 @@ import { watchDecisions } from './decisions.js';
  */
 const CALM_MS = 1500;
 
+/** After so many attempts in vain a server counts as one that cannot be opened. */
+const FAILED_OPENINGS = 3;
+
 /** Interval at which servers are compared with their earlier state, in virtual ms. */
 const SAMPLE_MS = 50;
 
@@ -27,6 +30,7 @@ export function watchSuccessors(site: Site): Observer {
   const floors = new Map<string, Heard>();
   const calm = createCalm(site);
   const heardAtMs = new Map<Host, Map<MonitorId, number>>([...site.hosts.values()].map((host) => [host, new Map()]));
+  const openings = new Map<ServerId, number>();
   const decisions = watchDecisions(site, ({ host, table, before }) => {
     // A successor that another leader has recorded is not a new choice. If a promotion fails, the next best server is
     // chosen.
@@ -43,11 +47,18 @@ export function watchSuccessors(site: Site): Observer {
       return [{ floor, excuse: isOther ? 'floor/other-history' : null }];
     });
     const silenceMs = (monitor: MonitorId): number => site.agenda.now - (heardAtMs.get(host)?.get(monitor) ?? 0);
-    judge({ site, host, table, reign: reigns.get(table.master), floors: known, calmSinceMs: calm.sinceMs, silenceMs });
+    const reign = reigns.get(table.master);
+    judge({ site, host, table, reign, floors: known, calmSinceMs: calm.sinceMs, silenceMs, openings });
   });
   return {
     ...decisions,
     onMoment: () => calm.updateOften(),
+    onEffect: (host, effect) => {
+      decisions.onEffect?.(host, effect);
+      if (effect.kind === 'unfence') openings.set(effect.server, (openings.get(effect.server) ?? 0) + 1);
+      if (effect.kind === 'announce' && effect.announcement.kind === 'serverOpened')
+        openings.delete(effect.announcement.server);
+    },
     onWrite: ({ id, lineage, position }) => void reigns.set(id, { lineage, offset: position.offset }),
     onDelivered: (to, from, message) => {
       decisions.onDelivered?.(to, from, message);
@@ -123,6 +134,8 @@ interface KnownFloor {
 interface Choice {
   /** For how long the leader has had no message of that monitor. */
   readonly silenceMs: (monitor: MonitorId) => number;
+  /** How often a monitor has tried to open each server since that last succeeded. */
+  readonly openings: ReadonlyMap<ServerId, number>;
   readonly site: Site;
   readonly host: Host;
   readonly table: Table;
@@ -184,6 +197,7 @@ function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
   if ((keeperOf(site, other)?.drainedSinceMs ?? null) !== null) return 'best-successor/drained';
   const losses = (table.shortLived ?? []).filter((lost) => lost === other.id).length;
   if (losses > 1 || table.failed?.server === other.id) return 'best-successor/failed-before';
+  if ((choice.openings.get(other.id) ?? 0) >= FAILED_OPENINGS) return 'best-successor/not-opened';
   if (!isGuarded(choice, other)) return 'best-successor/keeper-absent';
   if (site.agenda.now - calmSinceMs(host.monitor, other.id) < CALM_MS || !isWellKnown(choice, other))
     return 'best-successor/not-known-yet';

@@ -25,10 +25,12 @@ export const EXCUSES = [
   'best-successor/second-master',
   'best-successor/drained',
   'best-successor/failed-before',
+  'best-successor/not-opened',
   'needless-failover/after-switchover',
   'needless-failover/looks-empty',
   'acknowledged-writes/came-back-empty',
   'confirm-delay/restarted',
+  'confirm-delay/crash-loop',
   'recovery/foreign-voter',
   'recovery/longer-limit',
 ] as const;

@@ -1,5 +1,6 @@
 import type { CoreConfig } from '../../../sentinel/index.js';
 import type { GroupSize, PlannedFault } from './fault-mix.js';
+import type { LastingTrouble } from './lasting-trouble.js';
 
 /** The part of a scenario on which further settings and faults are built. */
 export interface Drawn {
@@ -9,6 +10,7 @@ export interface Drawn {
   readonly members?: number;
   readonly settings: Partial<CoreConfig>;
   readonly faults: readonly PlannedFault[];
+  readonly lastingTrouble: LastingTrouble | null;
 }
 
 /** The size of its world. */

@@ -4,7 +4,8 @@ import { happen, revive } from './faults.js';
 import type { ModelServer } from '../model/model-server.js';
 import { writableServers } from '../model/group-health.js';
 import { Violation } from '../model/violation.js';
-import { isSeenByMajority } from '../model/voters.js';
+import { isAwake } from '../model/host.js';
+import { isSeenByMajority, keeperOf } from '../model/voters.js';
 import type { World } from '../world/world.js';
 
 /** Trouble that does not end. The master is lost during it, and must still be replaced. */
@@ -50,6 +51,11 @@ const WITHOUT_KEEPER: ReadonlySet<Loss> = new Set<Loss>([
   'cut',
   'pauseHost',
 ]);
+
+/** Whether the monitor of a replica and the master's keeper are both out of reach in the end. */
+export function losesTwoMonitors({ conditions, loss }: LastingTrouble): boolean {
+  return conditions.misses === 'monitor' && WITHOUT_KEEPER.has(loss) && loss !== 'closePort';
+}
 
 const NORMAL: Conditions = { diskMs: 1, diskJitterMs: 0, delayMs: 1, jitterMs: 0, lossPerMille: 0, misses: 'nobody' };
 
@@ -187,9 +193,15 @@ function wait(world: World, lost: ModelServer | null): void {
 
 /** Whether all replicas receive the stream. Restarted replicas need a while for that. */
 function hasSuccessors(world: World, master: ModelServer): boolean {
-  return [...world.servers.values()].every(
-    (each) => each === master || (each.isUp && each.role === 'replica' && each.isLinked && each.hasSynced),
-  );
+  return [...world.servers.values()]
+    .filter((each) => each !== master && canBeRedirected(world, each))
+    .every((each) => each.isUp && each.role === 'replica' && each.isLinked && each.hasSynced);
+}
+
+/** Where only its own monitor acts on a server, a server without one keeps the master that it had before a move. */
+function canBeRedirected(world: World, server: ModelServer): boolean {
+  const keeper = keeperOf(world, server);
+  return keeper === null || isAwake(keeper) || world.configOf(keeper.monitor).actsFrom !== 'own-host';
 }
 
 /** Whether a server takes writes that a majority of the monitors can reach, and so most clients. */

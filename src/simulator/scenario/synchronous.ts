@@ -4,6 +4,7 @@ import { sizeOf } from './drawn.js';
 import type { Drawn } from './drawn.js';
 import { calm, serversOf } from './fault-mix.js';
 import type { GroupSize, PlannedFault } from './fault-mix.js';
+import { losesTwoMonitors } from './lasting-trouble.js';
 
 /** Gives these decisions random numbers of their own. */
 const SYNC_DICE = 32_452_843;
@@ -13,9 +14,11 @@ const ACTION_LIMIT_MS = 5000;
 
 /** The same scenario with synchronous commits, and with the faults that are dangerous for them. */
 export function synchronous<T extends Drawn>(scenario: T): T {
-  const { seed, servers, members, settings } = scenario;
+  const { seed, servers, members, settings, lastingTrouble } = scenario;
   const random = createSeededRandom(seed + SYNC_DICE);
-  const acknowledgements = Math.min(servers, members ?? servers) > 3 ? random.between(1, 2) : 1;
+  const drawn = Math.min(servers, members ?? servers) > 3 ? random.between(1, 2) : 1;
+  // With one acknowledgement, two servers that nobody can stop may go on committing. So no failover would be safe.
+  const acknowledgements = lastingTrouble !== null && losesTwoMonitors(lastingTrouble) ? 2 : drawn;
   const size = sizeOf(scenario);
   const plot = {
     size,
