@@ -1,6 +1,6 @@
-import type { CoreConfig } from '../../../sentinel/index.js';
 import { createSeededRandom } from '../model/seeded-random.js';
 import type { SeededRandom } from '../model/seeded-random.js';
+import type { Drawn } from './drawn.js';
 import { calm } from './fault-mix.js';
 import type { GroupSize, PlannedFault } from './fault-mix.js';
 import type { LastingTrouble } from './lasting-trouble.js';
@@ -22,17 +22,7 @@ export function actedOnAtHome({ seed, monitors, servers, settings, faults, lasti
 }
 
 /** The part of a scenario that is changed. */
-interface Changed {
-  readonly settings: Partial<CoreConfig>;
-  readonly faults: readonly PlannedFault[];
-  readonly lastingTrouble: LastingTrouble | null;
-}
-
-interface Drawn extends Changed {
-  readonly seed: number;
-  readonly monitors: number;
-  readonly servers: number;
-}
+type Changed = Pick<Drawn, 'settings' | 'faults' | 'lastingTrouble'>;
 
 /** A leader asks over a slow link, and crashes while its question is on the way. Another leader is elected. */
 function outliveLeader(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
