@@ -55,7 +55,9 @@ export function watchSuccessors(site: Site): Observer {
     onMoment: () => calm.updateOften(),
     onEffect: (host, effect) => {
       decisions.onEffect?.(host, effect);
-      if (effect.kind === 'unfence') openings.set(effect.server, (openings.get(effect.server) ?? 0) + 1);
+      // An open master gets the same action when it needs another number of replicas.
+      if (effect.kind === 'unfence' && site.servers.get(effect.server)?.isFenced === true)
+        openings.set(effect.server, (openings.get(effect.server) ?? 0) + 1);
       if (effect.kind === 'announce' && effect.announcement.kind === 'serverOpened')
         openings.delete(effect.announcement.server);
     },
