@@ -52,9 +52,9 @@ const WITHOUT_KEEPER: ReadonlySet<Loss> = new Set<Loss>([
   'pauseHost',
 ]);
 
-/** Whether the monitor of a replica and the master's keeper are both out of reach in the end. */
+/** Whether the master's keeper is out of reach in the end, and the monitor of a replica can store no plan either. */
 export function losesTwoMonitors({ conditions, loss }: LastingTrouble): boolean {
-  return conditions.misses === 'monitor' && WITHOUT_KEEPER.has(loss) && loss !== 'closePort';
+  return conditions.misses !== 'nobody' && WITHOUT_KEEPER.has(loss) && loss !== 'closePort';
 }
 
 const NORMAL: Conditions = { diskMs: 1, diskJitterMs: 0, delayMs: 1, jitterMs: 0, lossPerMille: 0, misses: 'nobody' };
