@@ -21,7 +21,8 @@ export interface Excuses {
    * Why nobody could fence the server, because its keeper was dead or paused, and the others could not prevent that
    * either. Their excuses: the host was removed; or it was cut off from the majority before they noticed the dead
    * keeper; or it came back, or woke up, while it was already being replaced; or it kept so many replicas without the
-   * majority that its own limit could not stop it. Null when it has no excuse.
+   * majority that its own limit could not stop it; or only that limit could stop it, and asks for no replica. Null when
+   * it has no excuse.
    */
   excuseOf(server: ModelServer): Excuse | null;
 }
@@ -115,15 +116,19 @@ export function createExcuses(site: Site): Excuses {
       const isJustBack = backMs < returnMs + uncorrectedMs(site, server);
       if (isCutInTime) return 'one-writer/cut-off-without-keeper';
       if (isJustBack) return 'one-writer/just-returned';
-      return unseen.get(server.n) === true ? 'one-writer/kept-its-replicas' : null;
+      const needsNone = isOutOfReach(site) && (server.replicaRule?.least ?? 0) === 0;
+      return needsNone || unseen.get(server.n) === true ? 'one-writer/kept-its-replicas' : null;
     },
   };
 }
 
-/** Where only its keeper can change a server, the others can just take its replicas away. Then its own limit stops it. */
+/** Whether only its keeper can change a server. The others can just take its replicas away, so that its own limit stops it. */
+function isOutOfReach(site: Site): boolean {
+  return [...site.hosts.keys()].some((monitor) => site.configOf(monitor).actsFrom === 'own-host');
+}
+
 function uncorrectedMs(site: Site, { replicaRule }: ModelServer): number {
-  const isOutOfReach = [...site.hosts.keys()].some((monitor) => site.configOf(monitor).actsFrom === 'own-host');
-  return isOutOfReach ? (replicaRule?.withinMs ?? 0) : 0;
+  return isOutOfReach(site) ? (replicaRule?.withinMs ?? 0) : 0;
 }
 
 function hasEnoughReplicas(site: Site, { id, replicaRule }: ModelServer): boolean {
