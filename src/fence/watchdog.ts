@@ -119,7 +119,9 @@ export class Watchdog {
     if (failure !== null && this.#failure === null) log.warn({ server, reason: failure }, 'the watchdog does not work');
     if (failure === null && this.#failure !== null) log.info({ server }, 'the watchdog works again');
     this.#failure = failure;
-    const delayMs = failure !== null ? RETRY_MS : order.kind === 'expire' ? ADMISSION_MS / 2 : Number.POSITIVE_INFINITY;
+    // A device that another group still keeps from being opened may turn out not to work.
+    const isProvisional = order.kind === 'expire' || detail === 'untried';
+    const delayMs = failure !== null ? RETRY_MS : isProvisional ? ADMISSION_MS / 2 : Number.POSITIVE_INFINITY;
     this.#repeatAtMs = timers.nowMs() + delayMs;
     if (result === 'done' && order.kind !== 'expire') this.#expiresAtMs = untilOf(order);
     // An earlier run of the monitor may have armed the port.

@@ -42,7 +42,7 @@ describe('quorate-watchdog with a watchdog card', function () {
       echo "device ${DEVICE}7" > /allowed; echo "renew ${A} $(after 60) ${DEVICE}" | quorate-watchdog /allowed; ${STATE}`,
     );
     expect(answersIn(lines).join(' | ')).to.equal(
-      'done | active | done | done | active | done | inactive | done | done | inactive | ' +
+      'done | active | done untried | done untried | active | done | inactive | done | done | inactive | ' +
         "failed there is no /dev/watchdog7 | refused is not the watchdog_device of this host's configuration | " +
         'inactive | survived',
     );
