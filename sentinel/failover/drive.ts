@@ -6,6 +6,7 @@ import { LEAVE_MS, maybeMarkLeave, whyNotLeave } from './data-quorum.js';
 import { confirmByMs, needsPowerFence } from './power-fence.js';
 import { fire } from './transitions.js';
 import type { LeadershipEvent } from './transitions.js';
+import { masterAfter } from './underway.js';
 import { TELL_LIMIT_MS, isKeeperOpening, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
 import { catchUpByMs, isEqual, isNear, maybeMark } from './handover.js';
 import { isKeeperGone } from '../lease/unguarded.js';
@@ -14,6 +15,7 @@ import { electionMs, writeMs } from '../members/pace.js';
 import { isBeingStored, isStoredByMajority } from '../consensus/table-write.js';
 import type { ServerId } from '../model/ids.js';
 import type { RefusedVote } from '../model/outcome.js';
+import { isAnswering } from '../detection/successor.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -108,7 +110,7 @@ function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | 
 
 function whileOpening(state: State, leadership: Underway): LeadershipEvent | null {
   if (isMasterOpen(state)) return { kind: 'open' };
-  if (isLeftFenced(state)) return { kind: 'unkept' };
+  if (isLeftFenced(state)) return whileLeftFenced(state, masterAfter(leadership.task));
   if (state.now - leadership.sinceMs >= TELL_LIMIT_MS && !isKeeperMissed(state)) return { kind: 'late' };
   // Until the keeper has opened the master, probes would only take time from it.
   if (!isKeeperOpening(state))
@@ -116,6 +118,18 @@ function whileOpening(state: State, leadership: Underway): LeadershipEvent | nul
       state,
       serversOf(state).filter((server) => !healthOf(state, server).isDown),
     );
+  return null;
+}
+
+/**
+ * The leader opens the master right after an answer: one that hangs would execute the command when it wakes up, perhaps
+ * beside its successor. The leader waits for that answer until the master is down.
+ */
+function whileLeftFenced(state: State, master: ServerId): LeadershipEvent | null {
+  const health = healthOf(state, master);
+  if (health.answeredAtMs === state.now) return { kind: 'unkept' };
+  if (health.isDown && !isAnswering(state, master)) return { kind: 'late' };
+  hurry(state, [master]);
   return null;
 }
 

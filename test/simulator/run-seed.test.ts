@@ -83,6 +83,7 @@ describe('a simulated world', () => {
     [28_112_920, { isMixed: true }, 'a synchronous group loses the monitor of a replica, and then its master'],
     [28_203_670, { isMixed: true }, 'the monitor of a witness has a full disk, and then the master is cut off'],
     [28_216_646, { isMixed: true }, 'one of two servers wakes up as a master, without its monitor or a watchdog'],
+    [28_306_597, { isMixed: true }, 'a successor loses its monitor and hangs before it is opened'],
     [28_104_838, { isMixed: true }, 'the third loss of a master ends the wait for `confirm_delay`'],
     [28_117_800, { isMixed: true }, 'the best replica was too slow to be opened earlier'],
     [908_000_582, { hasLeases: false }, 'only one monitor remembers the history that the master has left'],
