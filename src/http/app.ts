@@ -112,7 +112,7 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
   const history = createHistoryHandlers({ supervisor, nowMs });
   const lost = createLostHandlers({ supervisor, nowMs });
   const diagnosis = createDiagnosisHandlers(options);
-  const host = createHostHandlers({ supervisor, nowMs });
+  const host = createHostHandlers(supervisor);
   const page = createPageHandlers(options);
   const access = createAccess(options);
   const { begin, admit } = createChangeAudit({ audit, operatorOf: access.operatorOf, nowMs });

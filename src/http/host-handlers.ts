@@ -1,7 +1,6 @@
 import type { RequestHandler } from 'express';
 import type { DoneDocument } from '../api/documents/done.js';
 import type { Supervisor } from '../api/supervisor.js';
-import { createSharedAnswers } from '../clients/shared-answers.js';
 import { doneText, findGroup } from './group-handlers.js';
 import { readDrainClaim, readNothing } from './requests/request-body.js';
 
@@ -12,16 +11,11 @@ export interface HostHandlers {
   readonly inGroup: (verb: 'drain' | 'undrain' | 'rebalance') => RequestHandler;
 }
 
-export interface HostHandlersOptions {
-  readonly supervisor: Supervisor;
-  readonly nowMs: () => number;
-}
-
 /** Failures are thrown as AppError and answered in one place. */
-export function createHostHandlers({ supervisor, nowMs }: HostHandlersOptions): HostHandlers {
-  const checks = createSharedAnswers({ make: () => Promise.resolve(supervisor.host.check()), nowMs });
+export function createHostHandlers(supervisor: Supervisor): HostHandlers {
   return {
-    show: async (_request, response) => void response.json(await checks.get('')),
+    // Not cached: operators restart the host on this answer.
+    show: (_request, response) => void response.json(supervisor.host.check()),
     mark: (isDrained) => async (request, response) => {
       await supervisor.host.mark(isDrained, readDrainClaim(request.body));
       const text = isDrained ? 'This host is marked as drained.' : 'This host is not drained any more.';

@@ -26,6 +26,19 @@ describe('the HTTP server', () => {
     expect(json).to.have.nested.property('groups[1].state', 'no-quorum');
   });
 
+  it('never repeats that the host is safe to restart, however long the last check took', async () => {
+    const { host } = bed.supervisor;
+    const safe = host.check();
+    host.check = () => {
+      // Blocks the thread, as a busy machine does.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+      return safe;
+    };
+    expect((await ask(bed, '/api/v1/host')).json).to.include({ is_safe: true });
+    host.check = () => ({ ...safe, is_safe: false });
+    expect((await ask(bed, '/api/v1/host')).json).to.include({ is_safe: false });
+  });
+
   it('shows one group as indented JSON that must not be cached', async () => {
     const { status, headers, json, text } = await ask(bed, '/api/v1/groups/telemetry');
     expect(status).to.equal(200);
