@@ -3,8 +3,7 @@ import { onVirtualAddressDoubt, onVirtualAddressIncident } from './fencing/virtu
 import { newAskedActions } from './state/asked-actions.js';
 import { newVirtualAddressHold } from './state/virtual-address-state.js';
 import { correctServers } from './repair/reconcile.js';
-import type { CoreConfig } from './model/config.js';
-import { periodsOf } from './model/config.js';
+import { periodsOf, type CoreConfig } from './model/config.js';
 import { nextDeadline } from './deadline.js';
 import { drive } from './failover/drive.js';
 import { onDiscovered, onReset, withKnown } from './members/discovery.js';
@@ -36,17 +35,15 @@ import { maybeBeat, onHeartbeat, onStrangersHeartbeat } from './consensus/heartb
 import { judgeMaster } from './detection/verdict.js';
 import { expireRequests, onAsked, onRequest, weighRequests } from './failover/request-checks.js';
 import type { GroupPicture } from './show/picture.js';
-import type { DurableRecord } from './model/record.js';
+import { EMPTY_RECORD, type DurableRecord } from './model/record.js';
 import { maybeAdoptLostChange, maybeCatchUp, onTable, onWrite, onWritten } from './consensus/table-write.js';
 import { onHistoryGivenUp, onHistoryProgress, onHistoryResult } from './repair/keep-history.js';
 import { maybeSavePause } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
-import { announce } from './state/state.js';
-import type { State } from './state/state.js';
+import { announce, type State } from './state/state.js';
 import { maybeTilt } from './tilt.js';
 import { judgeAll, onConnectionLost, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
 import { announceLasting } from './show/lasting-events.js';
-import { EMPTY_RECORD } from './model/record.js';
 import { isImpossible } from './consensus/epoch-check.js';
 
 /** What a monitor starts with: the seed of its random numbers, the time, and the record on its disk. */

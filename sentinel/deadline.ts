@@ -1,8 +1,7 @@
 import { isCalm } from './detection/probe.js';
 import { catchUpByMs } from './failover/handover.js';
-import { suspicionMs } from './state/detector.js';
+import { suspicionMs, type ServerHealth } from './state/detector.js';
 import { firstLeaseMs } from './members/pace.js';
-import type { ServerHealth } from './state/detector.js';
 import { GUARD_RETRY_MS } from './fencing/guard.js';
 import { TELL_LIMIT_MS } from './fencing/master-open.js';
 import { freeAtMs, leaseEndMs } from './lease/lease.js';

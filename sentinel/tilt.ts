@@ -1,8 +1,7 @@
 import { forgetSilence } from './state/detector.js';
 import { endRequests } from './failover/request-answers.js';
 import { majorityTripMs } from './members/pace.js';
-import { announce } from './state/state.js';
-import type { State } from './state/state.js';
+import { announce, type State } from './state/state.js';
 
 /**
  * A step that comes much too late means that this process, or its machine, was paused. Silence during the pause says

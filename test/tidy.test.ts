@@ -4,8 +4,7 @@ import { expect } from 'chai';
 import { inlineCode } from './kit/source/markdown.js';
 import { findCycle, importsOf, targetsOf } from './kit/source/source-imports.js';
 import { functionsOf } from './kit/source/source-functions.js';
-import { ROOT, listFiles, placesOf, readSources, readText } from './kit/source/source-tree.js';
-import type { SourceFile } from './kit/source/source-tree.js';
+import { ROOT, listFiles, placesOf, readSources, readText, type SourceFile } from './kit/source/source-tree.js';
 
 const CORE = readSources('sentinel');
 const SHELL = [...readSources('src'), ...readSources('packages')];

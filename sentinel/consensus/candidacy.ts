@@ -20,8 +20,7 @@ import { agreementMs, candidateStepMs, isRestOver, patienceMs, voteDelayMs } fro
 import { roll } from '../state/random.js';
 import { isUseless, loneWitness } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, type State } from '../state/state.js';
 import {
   canServe,
   isReachable,
@@ -34,8 +33,7 @@ import {
   successors,
   isNearFloor,
 } from '../detection/successor.js';
-import { compareTables, forcedTarget, isAtRest } from '../model/table.js';
-import type { Table } from '../model/table.js';
+import { compareTables, forcedTarget, isAtRest, type Table } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
 
 /**

@@ -10,8 +10,7 @@ import { isFencedHere } from '../fencing/guard.js';
 import { patienceMs, voteDelayMs } from '../members/pace.js';
 import { onTable } from './table-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, save, send, sendAll } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, save, send, sendAll, type State } from '../state/state.js';
 import { pauseLeftMs } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 

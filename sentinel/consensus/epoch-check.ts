@@ -2,8 +2,7 @@ import type { Epoch, MonitorId } from '../model/ids.js';
 import { votersOf } from '../members/members.js';
 import { witnessesNeeded } from '../model/quorum.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, type State } from '../state/state.js';
 
 /**
  * How far an epoch may be above every known one before it counts as a mistake. Failed elections follow each other more

@@ -22,8 +22,7 @@ import { openFailureHere } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
 import { masterFence } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
-import { announce, emit, send } from '../state/state.js';
-import type { Peer, State } from '../state/state.js';
+import { announce, emit, send, type Peer, type State } from '../state/state.js';
 import { compareTables, isAtRest } from '../model/table.js';
 import { obstacleHere } from '../fencing/write-stop.js';
 

@@ -5,8 +5,7 @@ import type { Heartbeat } from '../model/message.js';
 import { electionMs, noteWritten, patienceMs } from '../members/pace.js';
 import { majorityOf, witnessesNeeded } from '../model/quorum.js';
 import type { DurableRecord } from '../model/record.js';
-import { announce, save, writeDown } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, save, writeDown, type State } from '../state/state.js';
 import { compareTables } from '../model/table.js';
 
 /** How long a monitor that cannot write waits before it tries its disk again, in ms. */

@@ -12,13 +12,20 @@ import type { DurableRecord } from '../model/record.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, save, send, sendAll } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, save, send, sendAll, type State } from '../state/state.js';
 import { currentPause, noteNewPause } from '../state/pause.js';
 import { recentLosses } from '../state/failures.js';
 import { newReign } from '../state/reign.js';
-import { MOST_SHORT_LIVED, compareTables, isSameOrder, isSound } from '../model/table.js';
-import type { Membership, Pause, Phase, Table } from '../model/table.js';
+import {
+  MOST_SHORT_LIVED,
+  compareTables,
+  isSameOrder,
+  isSound,
+  type Membership,
+  type Pause,
+  type Phase,
+  type Table,
+} from '../model/table.js';
 import { probeSoon, wantReports } from '../detection/probe.js';
 
 /** What a leader changes in the table; the rest stays as it is. */

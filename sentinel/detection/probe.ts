@@ -5,19 +5,16 @@ import { hasLostData } from './lost-data.js';
 import { missingBytes } from './selection.js';
 import { keepersVerdict } from './trouble.js';
 import { STABLE_MS, extended, noteCrash } from '../state/failures.js';
-import { judge, missingMs, onProbed, suspicionMs } from '../state/detector.js';
-import type { ServerHealth, Standpoint } from '../state/detector.js';
+import { judge, missingMs, onProbed, suspicionMs, type ServerHealth, type Standpoint } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import { maybeAdopt } from '../members/discovery.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isKeptHere, keeperOf, serverKeptHere, serversOf } from '../members/members.js';
 import { holdsLease, keptMaster } from '../lease/lease.js';
 import { firstLeaseMs, probePeriodMs, usualMs } from '../members/pace.js';
-import { isLinkedTo } from '../model/report.js';
-import type { ProbeResult, ServerReport } from '../model/report.js';
+import { isLinkedTo, type ProbeResult, type ServerReport } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
-import { announce, emit, sendAll } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, emit, sendAll, type State } from '../state/state.js';
 
 /** Takes in the result of a probe. */
 export function onProbeResult(state: State, server: ServerId, told: ProbeResult): void {

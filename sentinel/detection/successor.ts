@@ -9,8 +9,16 @@ import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { isTooLate, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { exclusion, isRefusing, missingBytes, rank, rulesAmong } from './selection.js';
-import type { Candidate, Exclusion, Rules } from './selection.js';
+import {
+  exclusion,
+  isRefusing,
+  missingBytes,
+  rank,
+  rulesAmong,
+  type Candidate,
+  type Exclusion,
+  type Rules,
+} from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { troubleOf } from './trouble.js';

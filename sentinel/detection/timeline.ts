@@ -1,8 +1,7 @@
 import { sharedHistory } from '../model/position.js';
 import type { ServerId } from '../model/ids.js';
 import type { ServerReport } from '../model/report.js';
-import { save } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { save, type State } from '../state/state.js';
 
 /** Notes the timeline in a report, unless the server has other data than the group. */
 export function noteTimeline(state: State, server: ServerId, { timeline, position }: ServerReport): void {

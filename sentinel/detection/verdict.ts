@@ -3,8 +3,7 @@ import { isEnough, isLive, isNewlyLinked, keeperOf, quorumOf, votersOf } from '.
 import type { Evidence, View } from '../model/message.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, type State } from '../state/state.js';
 
 /** How each monitor that is present sees the server; this monitor's own view comes first. */
 export function viewsOf(state: State, server: ServerId): readonly { monitor: MonitorId; view: View }[] {

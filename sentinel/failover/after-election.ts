@@ -3,18 +3,15 @@ import { isFencedHere } from '../fencing/guard.js';
 import type { Epoch, ServerId } from '../model/ids.js';
 import { unguardedUntilMs } from '../lease/unguarded.js';
 import { serversOf, settledVoters } from '../members/members.js';
-import { afterChange, isSameElectorate } from '../members/membership.js';
-import type { MemberChange } from '../members/membership.js';
+import { afterChange, isSameElectorate, type MemberChange } from '../members/membership.js';
 import { furthest, sharedHistory } from '../model/position.js';
 import { loneWitness } from '../detection/reach.js';
 import type { Change } from '../model/request.js';
-import { nextTable, startWrite } from '../consensus/table-write.js';
-import type { TableChange } from '../consensus/table-write.js';
+import { nextTable, startWrite, type TableChange } from '../consensus/table-write.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { leavingServer } from './data-quorum.js';
 import { endRequests } from './request-answers.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, type State } from '../state/state.js';
 import {
   canServe,
   chooseSuccessor,
@@ -25,8 +22,7 @@ import {
   whyUnfit,
 } from '../detection/successor.js';
 import { noReplica } from '../detection/force.js';
-import { forcedTarget } from '../model/table.js';
-import type { Pause, Table } from '../model/table.js';
+import { forcedTarget, type Pause, type Table } from '../model/table.js';
 import { emitPromote } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 import { isRefusing } from '../detection/selection.js';

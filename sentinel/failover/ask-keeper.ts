@@ -13,8 +13,7 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import type { OpenQuestion } from '../state/asked-actions.js';
 import { endAction } from './end-action.js';
 import { awaitedAction } from './underway.js';
-import { emit, save, send } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { emit, save, send, type State } from '../state/state.js';
 
 /** The end of an action, as the shell reports it. */
 type Performed = Extract<Input, { readonly kind: 'performed' }>;

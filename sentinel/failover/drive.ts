@@ -4,8 +4,7 @@ import type { Campaigning, Leadership, Looking, Underway } from '../state/leader
 import { isBeingWon, isVoid, tally } from '../consensus/election.js';
 import { LEAVE_MS, maybeMarkLeave, whyNotLeave } from './data-quorum.js';
 import { confirmByMs, needsPowerFence } from './power-fence.js';
-import { fire } from './transitions.js';
-import type { LeadershipEvent } from './transitions.js';
+import { fire, type LeadershipEvent } from './transitions.js';
 import { masterAfter } from './underway.js';
 import { TELL_LIMIT_MS, isKeeperOpening, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
 import { catchUpByMs, isEqual, isNear, maybeMark } from './handover.js';

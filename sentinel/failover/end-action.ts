@@ -4,8 +4,7 @@ import { hasLostWrites } from '../detection/successor.js';
 import type { Action } from '../model/action.js';
 import type { ServerId } from '../model/ids.js';
 import type { State } from '../state/state.js';
-import { fire } from './transitions.js';
-import type { LeadershipEvent } from './transitions.js';
+import { fire, type LeadershipEvent } from './transitions.js';
 import { awaitedAction } from './underway.js';
 
 /** How an action on a server ended, for a leader that waits for it. */

@@ -1,9 +1,7 @@
 import { fewAcknowledgers } from './data-quorum.js';
-import { hostOf } from '../model/ids.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
+import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import { isLive, neededOf, serversOf, settledVoters, usableVoters } from '../members/members.js';
-import { afterChange, isAbout, isSameMembership, membershipOf } from '../members/membership.js';
-import type { MemberChange } from '../members/membership.js';
+import { afterChange, isAbout, isSameMembership, membershipOf, type MemberChange } from '../members/membership.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
 import type { State } from '../state/state.js';

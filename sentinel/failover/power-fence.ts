@@ -7,8 +7,7 @@ import type { ServerId } from '../model/ids.js';
 import type { Setback } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Idle, Underway } from '../state/leadership.js';
-import { announce, emit } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, emit, type State } from '../state/state.js';
 import { endRequests } from './request-answers.js';
 import { masterAfter, proceed, proceedPromoting } from './underway.js';
 

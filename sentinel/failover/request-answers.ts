@@ -4,9 +4,8 @@ import { membershipOf } from '../members/membership.js';
 import { agreementMs } from '../members/pace.js';
 import type { Outcome } from '../model/outcome.js';
 import { healthOf } from '../state/server-health.js';
-import { emit, send } from '../state/state.js';
+import { emit, send, type PendingRequest, type State } from '../state/state.js';
 import { masterAfter } from './underway.js';
-import type { PendingRequest, State } from '../state/state.js';
 
 /** How long an operator waits at most for an answer, in ms. A move needs some agreements, and the time to catch up. */
 export function requestLimitMs(state: State): number {

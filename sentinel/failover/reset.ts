@@ -17,11 +17,9 @@ import {
   settledVoters,
 } from '../members/members.js';
 import { afterLoss, isSameElectorate, membershipOf } from '../members/membership.js';
-import { hostOf } from '../model/ids.js';
-import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import { hostOf, type Epoch, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
-import { compareTables } from '../model/table.js';
-import type { Membership } from '../model/table.js';
+import { compareTables, type Membership } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { voterCounts } from '../show/voter-count.js';

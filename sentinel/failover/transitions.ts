@@ -42,8 +42,7 @@ import { isStoredByMajority, resendWrite } from '../consensus/table-write.js';
 import type { RefusedVote, Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests, postponeRequests } from './request-answers.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, type State } from '../state/state.js';
 import { probeNow } from '../detection/probe.js';
 
 /** What can happen to a monitor's leadership. */

@@ -3,8 +3,7 @@ import type { ServerId } from '../model/ids.js';
 import type { Action } from '../model/action.js';
 import { startWrite } from '../consensus/table-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, emit } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, emit, type State } from '../state/state.js';
 import type { Table } from '../model/table.js';
 import { isLossAccepted, neededWitnesses } from '../detection/witnesses.js';
 

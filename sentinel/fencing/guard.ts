@@ -5,8 +5,7 @@ import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import { extended, isRepeated } from '../state/failures.js';
-import { newGuard } from '../state/guard-state.js';
-import type { Guard, Obstacle } from '../state/guard-state.js';
+import { newGuard, type Guard, type Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
 import { requiredReplicas, strangersOf } from '../members/strangers.js';
 import { mostLateMs } from '../members/pace.js';
@@ -14,8 +13,7 @@ import { isComparisonDue } from '../detection/lost-data.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentPause } from '../state/pause.js';
-import { announce, emit } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, emit, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
 /**

@@ -2,11 +2,9 @@ import { isKeeperGone } from '../lease/unguarded.js';
 import { isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
-import { compareTables } from '../model/table.js';
-import type { Table } from '../model/table.js';
+import { compareTables, type Table } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, type State } from '../state/state.js';
 
 /** Whether clients can write to the master of the table, as far as this monitor knows. */
 export function isMasterOpen(state: State): boolean {

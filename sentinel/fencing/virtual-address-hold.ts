@@ -1,14 +1,12 @@
 import { isVirtualAddressFree } from './virtual-address-free.js';
-import { newVirtualAddressHold } from '../state/virtual-address-state.js';
-import type { VirtualAddressHold } from '../state/virtual-address-state.js';
+import { newVirtualAddressHold, type VirtualAddressHold } from '../state/virtual-address-state.js';
 import type { Action } from '../model/action.js';
 import type { VirtualAddressResult } from '../model/input.js';
 import { holdsLease, isRegaining, leaseEndMs } from '../lease/lease.js';
 import { isKeptHere } from '../members/members.js';
 import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, emit } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, emit, type State } from '../state/state.js';
 
 /** Time from a failed release to the next attempt, in ms. */
 const RELEASE_RETRY_MS = 50;

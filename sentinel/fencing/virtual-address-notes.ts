@@ -1,7 +1,6 @@
 import { hostOf } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, type State } from '../state/state.js';
 
 /** Notes that another machine or program has interfered with an address of this group. */
 export function onVirtualAddressIncident(state: State, { kind, text }: AddressIncident): void {

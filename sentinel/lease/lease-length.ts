@@ -1,7 +1,6 @@
 import type { CoreConfig, LeaseLength } from '../model/config.js';
 import { majorityTripMs, mostLateMs } from '../members/pace.js';
-import { save } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { save, type State } from '../state/state.js';
 
 /** Factor by which a lease is lengthened in one step. The voters have to write each new length to disk once. */
 const STEP = 1.25;

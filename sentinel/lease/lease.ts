@@ -8,10 +8,8 @@ import type { VoteRefusal } from '../model/outcome.js';
 import { mostLateMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf, viewOf } from '../state/server-health.js';
-import { announce, send, sendAll } from '../state/state.js';
-import type { State } from '../state/state.js';
-import { compareTables } from '../model/table.js';
-import type { Table } from '../model/table.js';
+import { announce, send, sendAll, type State } from '../state/state.js';
+import { compareTables, type Table } from '../model/table.js';
 import { lacksToken } from './token.js';
 import { isBlind, unguardedUntilMs } from './unguarded.js';
 

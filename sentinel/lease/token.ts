@@ -6,8 +6,7 @@
 import { isEnough, isPresent, mutedReason } from '../members/members.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { compareTables } from '../model/table.js';
-import type { Version } from '../model/table.js';
+import { compareTables, type Version } from '../model/table.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 

@@ -1,7 +1,6 @@
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isMember, ownRemoval, serversOf, votersOf } from './members.js';
-import { emit } from '../state/state.js';
-import type { Peer, State } from '../state/state.js';
+import { emit, type Peer, type State } from '../state/state.js';
 
 /** How long the link to a monitor that is to be added is kept, in ms: longer than the request may take. */
 const GUEST_MS = 15_000;

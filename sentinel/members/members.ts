@@ -1,11 +1,9 @@
-import { hostOf } from '../model/ids.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
+import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { MuteCause } from '../model/outcome.js';
 import { majorityOf, votesNeeded } from '../model/quorum.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { KeeperBook, Peer, State } from '../state/state.js';
-import { compareTables } from '../model/table.js';
-import type { Former } from '../model/table.js';
+import { compareTables, type Former } from '../model/table.js';
 
 /** Every server of the group, in the order of the table. In drop-in mode: those that this monitor found itself. */
 export function serversOf({ config, record: { table, discovered } }: State): readonly ServerId[] {

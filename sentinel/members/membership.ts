@@ -2,10 +2,8 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { ownRemoval, serversOf, settledVoters } from './members.js';
 import type { Removal } from '../model/announcement.js';
 import type { Change } from '../model/request.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
-import { MOST_FORMER, isSameOrder } from '../model/table.js';
-import type { Former, Membership, Table } from '../model/table.js';
+import { announce, type State } from '../state/state.js';
+import { MOST_FORMER, isSameOrder, type Former, type Membership, type Table } from '../model/table.js';
 
 /** A change of the members of a group. */
 export type MemberChange = Extract<Change, { kind: 'add' | 'remove' }>;

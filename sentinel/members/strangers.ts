@@ -1,6 +1,5 @@
 import type { ServerId } from '../model/ids.js';
-import { isLinkedTo } from '../model/report.js';
-import type { ServerReport } from '../model/report.js';
+import { isLinkedTo, type ServerReport } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { leastReplicas, ownRemoval, serversOf } from './members.js';

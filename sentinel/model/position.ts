@@ -1,5 +1,4 @@
-import { MOST_ANCESTORS } from './report.js';
-import type { Position } from './report.js';
+import { MOST_ANCESTORS, type Position } from './report.js';
 
 /**
  * Up to which offset `position` has the writes of `reference`, counted in the youngest history that both share. If both

@@ -5,8 +5,7 @@ import type { ActionResult } from '../model/action.js';
 import { isKeptHere, keeperOf } from '../members/members.js';
 import type { ServerReport } from '../model/report.js';
 import type { LostHistory } from '../state/lost-history.js';
-import { announce, emit } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, emit, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
 /** Time between two attempts to keep a history, in ms. */

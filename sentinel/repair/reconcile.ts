@@ -15,10 +15,8 @@ import {
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { forgetHistory, mayDiscard, mayFollow, mayHoldMore } from './keep-history.js';
-import { announce, emit } from '../state/state.js';
-import type { State } from '../state/state.js';
-import { compareTables } from '../model/table.js';
-import type { Table } from '../model/table.js';
+import { announce, emit, type State } from '../state/state.js';
+import { compareTables, type Table } from '../model/table.js';
 import { hasLostData } from '../detection/lost-data.js';
 import { isReachable } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';

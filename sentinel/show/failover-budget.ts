@@ -3,8 +3,7 @@ import { TELL_LIMIT_MS } from '../fencing/master-open.js';
 import { askedLengthMs } from '../lease/lease-length.js';
 import { freeAtMs } from '../lease/lease.js';
 import { actionLimitMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../members/pace.js';
-import { hostOf } from '../model/ids.js';
-import type { ServerId } from '../model/ids.js';
+import { hostOf, type ServerId } from '../model/ids.js';
 import type { State } from '../state/state.js';
 import { withoutHost } from './without-host.js';
 

@@ -1,16 +1,12 @@
 import { successors, whyExcluded } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
-import { troubleOf } from '../detection/trouble.js';
-import type { Trouble } from '../detection/trouble.js';
+import { troubleOf, type Trouble } from '../detection/trouble.js';
 import { isMember, serversOf, votersOf } from '../members/members.js';
-import { hostOf } from '../model/ids.js';
-import type { ServerId } from '../model/ids.js';
+import { hostOf, type ServerId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
-import { failoverBudget } from './failover-budget.js';
-import type { FailoverBudget } from './failover-budget.js';
-import { lossOf } from './host-loss.js';
-import type { HostLoss } from './host-loss.js';
+import { failoverBudget, type FailoverBudget } from './failover-budget.js';
+import { lossOf, type HostLoss } from './host-loss.js';
 
 /**
  * What would happen in a group now, as far as this monitor can see. The functions that decide are asked, so this is

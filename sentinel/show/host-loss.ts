@@ -1,12 +1,9 @@
-import { currentBackoff } from '../detection/confirmation.js';
-import type { Backoff } from '../detection/confirmation.js';
+import { currentBackoff, type Backoff } from '../detection/confirmation.js';
 import { successors, whyExcluded } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
-import { linkedReplicas } from '../fencing/write-stop.js';
-import type { WriteStop } from '../fencing/write-stop.js';
+import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
 import { hasQuorum, isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
-import { hostOf } from '../model/ids.js';
-import type { ServerId } from '../model/ids.js';
+import { hostOf, type ServerId } from '../model/ids.js';
 import type { VoterCount } from '../model/quorum.js';
 import type { PauseNotice } from '../model/table.js';
 import { pauseNotice } from '../state/pause.js';

@@ -2,8 +2,7 @@ import { isMasterOpen } from '../fencing/master-open.js';
 import { writeStop } from '../fencing/write-stop.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
-import { announce } from '../state/state.js';
-import type { State } from '../state/state.js';
+import { announce, type State } from '../state/state.js';
 
 /** Time between two looks, in ms. They cost too much for every step. */
 const LOOK_MS = 250;

@@ -1,8 +1,7 @@
 import { isReachable } from '../detection/successor.js';
 import { viewsOf } from '../detection/verdict.js';
 import { keeperOf, usableVoters, votersOf } from '../members/members.js';
-import { hostOf } from '../model/ids.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
+import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import { isDrained } from '../state/pause.js';
 import type { State } from '../state/state.js';

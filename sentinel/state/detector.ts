@@ -3,8 +3,7 @@ import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import type { Fault, Position, ProbeResult, ServerReport } from '../model/report.js';
 import type { Streak } from './reign.js';
-import { measured } from './recent.js';
-import type { Recent } from './recent.js';
+import { measured, type Recent } from './recent.js';
 
 /** What one monitor knows of one server from its own probes. Times are monotonic ms. */
 export interface ServerHealth {

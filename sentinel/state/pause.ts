@@ -1,8 +1,7 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Failure, Pause, PauseNotice, Table } from '../model/table.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { save } from './state.js';
-import type { State } from './state.js';
+import { save, type State } from './state.js';
 
 /**
  * The pause of automatic failovers that is in force; null if there is none, or if it has ended.

@@ -1,5 +1,4 @@
-import { newHealth } from './detector.js';
-import type { ServerHealth } from './detector.js';
+import { newHealth, type ServerHealth } from './detector.js';
 import type { ServerId } from '../model/ids.js';
 import type { HistoryProgress, View } from '../model/message.js';
 import type { ServerReport } from '../model/report.js';

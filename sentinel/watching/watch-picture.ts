@@ -4,12 +4,10 @@ import type { View } from '../model/message.js';
 import { lagBehind } from '../model/position.js';
 import type { Note } from '../show/note.js';
 import type { GroupPicture, MonitorPicture, ServerPicture } from '../show/picture.js';
-import { concernStatus, mostFrequent } from '../show/status.js';
-import type { PlainStatus, Status } from '../show/status.js';
+import { concernStatus, mostFrequent, type PlainStatus, type Status } from '../show/status.js';
 import type { ServerHealth } from '../state/detector.js';
 import { claimants, isAgreedDown, isReached } from './merge.js';
-import { freshObservations } from './watch-state.js';
-import type { HeardObservation, Watch } from './watch-state.js';
+import { freshObservations, type HeardObservation, type Watch } from './watch-state.js';
 import { concernNotes } from '../show/concerns.js';
 
 /** A watched group in the same form as every other group. */

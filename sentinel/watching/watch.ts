@@ -1,15 +1,19 @@
 import { periodsOf } from '../model/config.js';
 import type { Happening } from '../model/announcement.js';
-import { epoch, hostOf } from '../model/ids.js';
-import type { MonitorId, ServerId } from '../model/ids.js';
+import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { Message, Observation, View } from '../model/message.js';
 import type { ProbeResult } from '../model/report.js';
-import { forgetSilence, judge, newHealth, onProbed } from '../state/detector.js';
-import type { ServerHealth } from '../state/detector.js';
+import { forgetSilence, judge, newHealth, onProbed, type ServerHealth } from '../state/detector.js';
 import { agreementOnDown, electedMaster, isAgreedDown } from './merge.js';
-import { freshObservations, ownObservation, TELL_PERIOD_MS } from './watch-state.js';
-import type { Watch, WatchConfig, WatchEffect } from './watch-state.js';
+import {
+  freshObservations,
+  ownObservation,
+  TELL_PERIOD_MS,
+  type Watch,
+  type WatchConfig,
+  type WatchEffect,
+} from './watch-state.js';
 import { concernsIn } from '../show/concerns.js';
 
 /** Begins to watch a group whose servers elect their master themselves. */

@@ -1,6 +1,5 @@
 import type { GroupPicture } from '../../sentinel/index.js';
-import { groupDocument } from './documents/group.js';
-import type { GroupDocument } from './documents/group.js';
+import { groupDocument, type GroupDocument } from './documents/group.js';
 import type { Supervisor } from './supervisor.js';
 
 /** Makes the documents of the groups that a monitor supervises. */

@@ -1,7 +1,6 @@
 import { createHash, createHmac } from 'node:crypto';
 import { isSameText } from '../platform/secrets.js';
-import { authorization, signedText } from './signed-request.js';
-import type { SignedRequest } from './signed-request.js';
+import { authorization, signedText, type SignedRequest } from './signed-request.js';
 
 /** The content of the header `Authorization`; the other signed parts are in the request itself. */
 export type Claim = Pick<SignedRequest, 'nonce' | 'user' | 'digest'> & {

@@ -1,12 +1,10 @@
 import { Command } from 'commander';
 import { AppError } from '../platform/errors.js';
 import { COMMANDS } from './command-list.js';
-import type { CommandEntry } from './option-list.js';
-import { COMMON_OPTIONS, OPTIONS } from './option-list.js';
+import { COMMON_OPTIONS, OPTIONS, type CommandEntry } from './option-list.js';
 import type { FailoverOptions } from './client/options.js';
 import { renderHelp } from './help-text.js';
-import { CHANGE_GOES_ON } from './terminal/io.js';
-import type { Io } from './terminal/io.js';
+import { CHANGE_GOES_ON, type Io } from './terminal/io.js';
 import { readColorChoice } from './terminal/style.js';
 import { runCommand } from './run-command.js';
 

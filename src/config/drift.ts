@@ -1,5 +1,4 @@
-import { hostOf } from '../../sentinel/index.js';
-import type { Table } from '../../sentinel/index.js';
+import { hostOf, type Table } from '../../sentinel/index.js';
 import { AppError } from '../platform/errors.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
 import type { Issue } from './file/problem.js';

@@ -3,15 +3,12 @@ import type { MonitorConfig } from './config.js';
 import { certificateFindings } from './checks/certificate-checks.js';
 import { crossIssues } from './checks/cross-checks.js';
 import { isHomeless, withOwnAddress } from './checks/monitor-address.js';
-import type { Issue } from './file/problem.js';
-import { describeIssue, fromSchema } from './file/problem.js';
+import { describeIssue, fromSchema, type Issue } from './file/problem.js';
 import { pathText } from './file/path.js';
 import { configSchema } from './file/schema.js';
 import { settle } from './settle.js';
-import type { SideFile } from './file/side-files.js';
-import { readSideFiles } from './file/side-files.js';
-import type { Problem, Source } from './file/source.js';
-import { parseSource } from './file/source.js';
+import { readSideFiles, type SideFile } from './file/side-files.js';
+import { parseSource, type Problem, type Source } from './file/source.js';
 
 /** What a configuration needs to know of the host. */
 export interface Surroundings {

@@ -4,8 +4,7 @@ import { AppError } from '../platform/errors.js';
 import { isOwnAddress, ownInterfaces } from '../endpoint/own-address.js';
 import type { MonitorConfig } from './config.js';
 import { loadConfig } from './load.js';
-import { closeToOthers } from './file/side-files.js';
-import type { SideFile } from './file/side-files.js';
+import { closeToOthers, type SideFile } from './file/side-files.js';
 
 /** Largest configuration, and largest file that it names, in bytes. */
 const FILE_LIMIT_BYTES = 4 * 1024 * 1024;

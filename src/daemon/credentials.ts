@@ -1,8 +1,7 @@
 import type { MonitorConfig } from '../config/config.js';
 import type { NotificationConfig } from '../config/notifications.js';
 import type { Log } from '../platform/log.js';
-import { createMonitorTls } from '../tls/monitor-tls.js';
-import type { MonitorTls } from '../tls/monitor-tls.js';
+import { createMonitorTls, type MonitorTls } from '../tls/monitor-tls.js';
 
 /** The secrets and certificates of the monitors, and those for notifications. They can change while the monitor runs. */
 export interface Credentials {

@@ -3,30 +3,23 @@ import type { Change, DurableRecord, MonitorId } from '../../sentinel/index.js';
 import type { VirtualAddressFinding } from '../virtual-address/mover.js';
 import type { GroupParts, WatchedParts } from './build-group.js';
 import type { GroupConfig } from '../config/config.js';
-import { createDoubleIdentities } from './double-identity.js';
-import type { DoubleIdentities } from './double-identity.js';
+import { createDoubleIdentities, type DoubleIdentities } from './double-identity.js';
 import type { RungReport } from '../fence/rung.js';
-import { createEventFunnel } from './event-funnel.js';
-import type { EventFunnel } from './event-funnel.js';
-import { startGroup } from './group.js';
-import type { Group } from './group.js';
+import { createEventFunnel, type EventFunnel } from './event-funnel.js';
+import { startGroup, type Group } from './group.js';
 import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
-import { createPeerLinks } from '../peers/links.js';
-import type { PeerLinks } from '../peers/links.js';
+import { createPeerLinks, type PeerLinks } from '../peers/links.js';
 import { createWantedPeers } from '../peers/wanted-peers.js';
 import { knownPeers } from './known-peers.js';
 import type { DaemonOptions } from './daemon-options.js';
 import { HostSteering } from './requests/host-control.js';
 import { createRequests } from './requests/pending-requests.js';
-import { createRelays } from './requests/relay.js';
-import type { Relays } from './requests/relay.js';
+import { createRelays, type Relays } from './requests/relay.js';
 import type { Supervisor } from '../api/supervisor.js';
-import { watchGroup } from './watched-group.js';
-import type { GroupSurroundings } from './watched-group.js';
+import { watchGroup, type GroupSurroundings } from './watched-group.js';
 import { remarkOn } from '../api/documents/events/event-remark.js';
 import { requestEvent } from '../api/documents/events/request-event.js';
-import { answerOf } from '../texts/refusals.js';
-import type { Answer } from '../texts/refusals.js';
+import { answerOf, type Answer } from '../texts/refusals.js';
 
 /** A running monitor: its groups, its links to the others, and what its ports may ask of it. */
 export interface Daemon {

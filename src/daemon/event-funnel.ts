@@ -1,14 +1,11 @@
 import type { Announcement, MonitorId } from '../../sentinel/index.js';
-import { eventDocument } from '../api/documents/events/event.js';
-import type { EventRemark } from '../api/documents/events/event.js';
+import { eventDocument, type EventRemark } from '../api/documents/events/event.js';
 import type { CrashPoint, Supervisor } from '../api/supervisor.js';
 import { createEventIds } from '../api/documents/events/told-event.js';
 import type { EventFile } from '../event-history/event-file.js';
-import { createEventHistory } from '../event-history/event-history.js';
-import type { EventHistory } from '../event-history/event-history.js';
+import { createEventHistory, type EventHistory } from '../event-history/event-history.js';
 import type { Channel } from '../notifications/channels/channel.js';
-import { createNotifier } from '../notifications/notifier.js';
-import type { Notifier } from '../notifications/notifier.js';
+import { createNotifier, type Notifier } from '../notifications/notifier.js';
 import type { ProgressFile } from '../notifications/progress-file.js';
 import type { TopicMessage } from '../peers/message-codec.js';
 import type { Log } from '../platform/log.js';

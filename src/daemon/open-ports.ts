@@ -13,10 +13,8 @@ import { putFailoverFirst } from './failover-first.js';
 import type { HttpServer, HttpServerOptions } from '../http/server.js';
 import { keepPictures } from './kept-pictures.js';
 import type { Log } from '../platform/log.js';
-import { createRespServer } from '../resp/server.js';
-import type { RespServerOptions } from '../resp/server.js';
-import { processorMs } from '../platform/timers.js';
-import type { Timers } from '../platform/timers.js';
+import { createRespServer, type RespServerOptions } from '../resp/server.js';
+import { processorMs, type Timers } from '../platform/timers.js';
 import { createServedTls } from '../tls/served-tls.js';
 
 /** The file with the search domains of a host. */

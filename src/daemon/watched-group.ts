@@ -1,5 +1,14 @@
-import { createWatch, stepWatch, watchDeadline, watchPicture } from '../../sentinel/index.js';
-import type { GroupPicture, Input, Preview, ServerId, WatchEffect } from '../../sentinel/index.js';
+import {
+  createWatch,
+  stepWatch,
+  watchDeadline,
+  watchPicture,
+  type GroupPicture,
+  type Input,
+  type Preview,
+  type ServerId,
+  type WatchEffect,
+} from '../../sentinel/index.js';
 import type { WatchedEngine, WatchedServer } from '../engines/contract/engine.js';
 import type { Cancel } from '../platform/timers.js';
 import type { Group, GroupOptions } from './group.js';

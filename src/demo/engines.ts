@@ -1,12 +1,10 @@
 import { using } from '../engines/postgres/host/local-session.js';
 import { firstValue, openSession } from '../engines/postgres/sql/session.js';
-import { startCluster } from '../local-hosts/cluster.js';
-import type { Cluster, ClusterPlan } from '../local-hosts/cluster.js';
+import { startCluster, type Cluster, type ClusterPlan } from '../local-hosts/cluster.js';
 import { PORTS } from '../local-hosts/free-ports.js';
 import { startPostgresCluster } from '../local-hosts/postgres/postgres-cluster.js';
 import { APP, POSTGRES_PORT } from '../local-hosts/postgres/postgres-host.js';
-import { writeRows } from '../local-hosts/postgres/row-writer.js';
-import type { WrittenRow } from '../local-hosts/postgres/row-writer.js';
+import { writeRows, type WrittenRow } from '../local-hosts/postgres/row-writer.js';
 import { findProgram } from '../local-hosts/programs.js';
 import { roleObstacle } from '../local-hosts/redis-process.js';
 import { countLostWrites } from '../local-hosts/writer/lost-writes.js';

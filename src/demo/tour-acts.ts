@@ -1,9 +1,8 @@
 import { AppError } from '../platform/errors.js';
-import type { Timers } from '../platform/timers.js';
+import { pause, type Timers } from '../platform/timers.js';
 import { agreedTable, type ToldTable } from '../local-hosts/agreement.js';
 import type { Cluster, Host } from '../local-hosts/cluster.js';
 import { waitUntil } from '../local-hosts/deadline.js';
-import { pause } from '../platform/timers.js';
 import type { TsCommand } from '../local-hosts/ts-command.js';
 import { countRedirects, longestGapMs, longestWaitMs, within, type Span } from '../local-hosts/writer/write-log.js';
 import type { DemoEngine, DemoWriter } from './engines.js';

@@ -1,7 +1,6 @@
 import { AppError } from '../platform/errors.js';
-import type { Timers } from '../platform/timers.js';
+import { pause, type Timers } from '../platform/timers.js';
 import type { Cluster } from '../local-hosts/cluster.js';
-import { pause } from '../platform/timers.js';
 import {
   ACT_LIMIT_MS,
   ACTS,

@@ -1,11 +1,9 @@
-import { MOST_MEMBERS, monitorId } from '../../sentinel/index.js';
-import type { MonitorId } from '../../sentinel/index.js';
+import { MOST_MEMBERS, monitorId, type MonitorId } from '../../sentinel/index.js';
 import type { KnownMonitors } from '../daemon/known-monitors.js';
 import { joinAddress } from '../endpoint/host-port.js';
 import type { MonitorConfig } from '../config/config.js';
 import type { Daemon } from '../daemon/daemon.js';
-import { createHello, helloStateOf } from './hello/hello.js';
-import type { HelloExchange } from './hello/hello.js';
+import { createHello, helloStateOf, type HelloExchange } from './hello/hello.js';
 import type { Hello } from './hello/payload.js';
 import { probeNative } from './hello/probe-native.js';
 import type { Log } from '../platform/log.js';

@@ -1,6 +1,5 @@
 import { isIPv4 } from 'node:net';
-import { networkInterfaces } from 'node:os';
-import type { NetworkInterfaceInfo } from 'node:os';
+import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
 import { canonicalHost } from './host-port.js';
 
 /** The addresses of a host, as `os.networkInterfaces()` gives them. */

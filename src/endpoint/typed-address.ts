@@ -1,5 +1,4 @@
-import { canonicalHost, readPort, splitGiven } from './host-port.js';
-import type { GivenAddress } from './host-port.js';
+import { canonicalHost, readPort, splitGiven, type GivenAddress } from './host-port.js';
 import { AppError } from '../platform/errors.js';
 
 /**

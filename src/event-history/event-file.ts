@@ -1,13 +1,11 @@
 import { appendFile } from 'node:fs/promises';
 import { createDurableFile } from '../platform/files/durable-file.js';
-import type { FileSystem } from '../platform/files/file-system.js';
-import { nodeFileSystem } from '../platform/files/file-system.js';
+import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
 import type { Log } from '../platform/log.js';
 import { oneByOne } from '../platform/one-by-one.js';
 import { createQuietLog } from '../platform/quiet-log.js';
 import type { Timers } from '../platform/timers.js';
-import { entryShape } from './entry.js';
-import type { Entry } from './entry.js';
+import { entryShape, type Entry } from './entry.js';
 
 /** The events of all groups on disk: one line of JSON each, oldest first. */
 export interface EventFile {

@@ -5,11 +5,9 @@ import type { Log } from '../platform/log.js';
 import { createQuietLog } from '../platform/quiet-log.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 import { countShape } from '../store/core-values.js';
-import { entryShape } from './entry.js';
-import type { Entry } from './entry.js';
+import { entryShape, type Entry } from './entry.js';
 import type { EventFile } from './event-file.js';
-import { createEventList } from './event-list.js';
-import type { EventList, Known } from './event-list.js';
+import { createEventList, type EventList, type Known } from './event-list.js';
 
 /**
  * What happened to the groups of this monitor, as all their monitors report it. Each monitor keeps all events, and gets

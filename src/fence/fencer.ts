@@ -1,17 +1,19 @@
-import { MOST_CONCERNS } from '../../sentinel/index.js';
-import type { ActionResult, ProbeResult, ServerId, ServerReport } from '../../sentinel/index.js';
+import {
+  MOST_CONCERNS,
+  type ActionResult,
+  type ProbeResult,
+  type ServerId,
+  type ServerReport,
+} from '../../sentinel/index.js';
 import type { EngineServer, KeepLimits, WriteLimits } from '../engines/contract/engine.js';
 import type { AskedProgram } from '../platform/processes/asked-program.js';
-import { createLadder } from './ladder.js';
-import type { Ladder } from './ladder.js';
-import { createMasterLimits } from './master-limits.js';
-import type { MasterLimits, MasterLimitsOptions } from './master-limits.js';
+import { createLadder, type Ladder } from './ladder.js';
+import { createMasterLimits, type MasterLimits, type MasterLimitsOptions } from './master-limits.js';
 import type { PortBlock } from './port-block.js';
 import type { RungReport } from './rung.js';
 import { createServerProcess } from './server-process.js';
 import type { Watchdog } from './watchdog.js';
-import { createActionQueue } from './action-queue.js';
-import type { ActionQueue } from './action-queue.js';
+import { createActionQueue, type ActionQueue } from './action-queue.js';
 
 export interface FencerOptions extends MasterLimitsOptions {
   readonly portBlock: PortBlock;

@@ -4,8 +4,7 @@ import { within } from '../platform/limit.js';
 import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
 import type { PortBlock } from './port-block.js';
-import { done, failed, skipped } from './rung.js';
-import type { Rung, RungOutcome, RungReport } from './rung.js';
+import { done, failed, skipped, type Rung, type RungOutcome, type RungReport } from './rung.js';
 import type { ServerProcess } from './server-process.js';
 
 export interface LadderOptions {

@@ -4,11 +4,9 @@ import type { ServerId } from '../../sentinel/index.js';
 import type { WriteLimits } from '../engines/contract/engine.js';
 import type { Log } from '../platform/log.js';
 import { createDurableFile } from '../platform/files/durable-file.js';
-import { nodeFileSystem } from '../platform/files/file-system.js';
-import type { FileSystem } from '../platform/files/file-system.js';
+import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
 import { createLatestWriter } from '../platform/files/latest-writer.js';
-import { formatLimits, parseLimits } from './limits-format.js';
-import type { AllLimits } from './limits-format.js';
+import { formatLimits, parseLimits, type AllLimits } from './limits-format.js';
 
 export interface LimitsFileOptions {
   readonly directory: string;

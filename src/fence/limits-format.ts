@@ -1,6 +1,5 @@
 import * as z from 'zod/mini';
-import { serverId } from '../../sentinel/index.js';
-import type { ServerId } from '../../sentinel/index.js';
+import { serverId, type ServerId } from '../../sentinel/index.js';
 import type { WriteLimits } from '../engines/contract/engine.js';
 
 /** The limits of each server: the operator's own, and those that it was given last. */

@@ -1,10 +1,8 @@
-import { serverId } from '../../sentinel/index.js';
-import type { ServerId } from '../../sentinel/index.js';
+import { serverId, type ServerId } from '../../sentinel/index.js';
 import { oneByOne } from '../platform/one-by-one.js';
 import type { AskedProgram } from '../platform/processes/asked-program.js';
 import { outcomeOf } from './rung-answer.js';
-import { done, failed } from './rung.js';
-import type { RungOutcome } from './rung.js';
+import { done, failed, type RungOutcome } from './rung.js';
 
 /** Blocks servers on this host for everybody but this monitor, through the program `quorate-block`. */
 export interface PortBlock {

@@ -1,6 +1,5 @@
 import type { ProgramAnswer } from '../platform/processes/asked-program.js';
-import { done, failed, skipped } from './rung.js';
-import type { RungOutcome } from './rung.js';
+import { done, failed, skipped, type RungOutcome } from './rung.js';
 
 /**
  * Reads the answer of a privileged program: "done", "refused", "skipped" or "failed", then an explanation. No answer

@@ -4,8 +4,7 @@ import type { AskedProgram } from '../platform/processes/asked-program.js';
 import { uptimeAfter } from '../platform/processes/uptime.js';
 import { isOwnAddress, ownInterfaces } from '../endpoint/own-address.js';
 import { outcomeOf } from './rung-answer.js';
-import { skipped } from './rung.js';
-import type { RungOutcome } from './rung.js';
+import { skipped, type RungOutcome } from './rung.js';
 
 /** The process of one server, where it runs on this host. */
 export interface ServerProcess {

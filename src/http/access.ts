@@ -7,8 +7,7 @@ import type { Timers } from '../platform/timers.js';
 import { createNonces, NONCE_LIFE_MS } from './nonces.js';
 import type { NonceDocument } from '../api/documents/nonce.js';
 import { USER_HEADER } from '../api/signed-request.js';
-import { digestOf, isSigned, readClaim } from '../api/signature.js';
-import type { Claim } from '../api/signature.js';
+import { digestOf, isSigned, readClaim, type Claim } from '../api/signature.js';
 
 export interface AccessOptions {
   /** The monitors' common secrets; without any, changes come from this host only. */

@@ -24,8 +24,7 @@ import { probeKeys } from './probes/probe-query.js';
 import { createProbes, PROBE_PATHS } from './probes/probes.js';
 import { refuseOtherKeys } from './requests/query.js';
 import { requireObject, requireText } from './requests/request-body.js';
-import { ROUTE_KEYS, ROUTES } from './routes.js';
-import type { RoutePath } from './routes.js';
+import { ROUTE_KEYS, ROUTES, type RoutePath } from './routes.js';
 import { createHostHandlers } from './host-handlers.js';
 
 /** The text for a Prometheus scrape. */

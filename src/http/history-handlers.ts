@@ -1,9 +1,7 @@
 import type { Request, Response } from 'express';
-import { serverId } from '../../sentinel/index.js';
-import type { Preview, PreviewedChange, ServerId } from '../../sentinel/index.js';
+import { serverId, type Preview, type PreviewedChange, type ServerId } from '../../sentinel/index.js';
 import type { EventsDocument, HistoryDocument } from '../api/documents/events/timeline.js';
-import { factDocument } from '../api/documents/fact.js';
-import type { FactDocument } from '../api/documents/fact.js';
+import { factDocument, type FactDocument } from '../api/documents/fact.js';
 import { whyDocument } from '../api/documents/forecast/why.js';
 import type { Supervisor } from '../api/supervisor.js';
 import { createSharedAnswers } from '../clients/shared-answers.js';

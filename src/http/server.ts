@@ -1,5 +1,4 @@
-import { createServer } from 'node:http';
-import type { Server } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinAddress } from '../endpoint/host-port.js';
@@ -8,8 +7,7 @@ import { createPlaces } from '../clients/places.js';
 import { AppError } from '../platform/errors.js';
 import type { ServedTls } from '../tls/served-tls.js';
 import { errorAnswer } from '../api/documents/error.js';
-import { createApp, refuseRequest } from './app.js';
-import type { AppOptions } from './app.js';
+import { createApp, refuseRequest, type AppOptions } from './app.js';
 import { createArrivals } from './gate/arrivals.js';
 import { Gate } from './gate/gate.js';
 import { createRepeatedAnswers } from './gate/repeated-answers.js';

@@ -1,6 +1,5 @@
 import { AppError } from '../platform/errors.js';
-import { pause } from '../platform/timers.js';
-import type { Timers } from '../platform/timers.js';
+import { pause, type Timers } from '../platform/timers.js';
 
 /** An event to wait for. */
 export interface Waiting {

@@ -2,8 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { AppError } from '../platform/errors.js';
-import { pause } from '../platform/timers.js';
-import type { Timers } from '../platform/timers.js';
+import { pause, type Timers } from '../platform/timers.js';
 
 /** How to start a process. Its output is appended to `logFile`. */
 export interface Launch {

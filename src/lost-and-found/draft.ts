@@ -1,11 +1,9 @@
 import { createHash } from 'node:crypto';
-import { open, rename, rm } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CopySink } from '../engines/contract/history-copy.js';
 import { nodeFileSystem } from '../platform/files/file-system.js';
-import { formatManifest } from './manifest.js';
-import type { Manifest, ManifestFile } from './manifest.js';
+import { formatManifest, type Manifest, type ManifestFile } from './manifest.js';
 
 /** A history that is being written. It is invisible before `commit`, and complete after it. */
 export interface HistoryDraft {

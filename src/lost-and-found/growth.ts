@@ -1,5 +1,4 @@
-import { forkOf } from '../../sentinel/index.js';
-import type { Position, ServerId } from '../../sentinel/index.js';
+import { forkOf, type Position, type ServerId } from '../../sentinel/index.js';
 
 /** How far a server went past a fork, as far as probes have seen it. */
 export interface PastFork {

@@ -1,5 +1,11 @@
-import { completed, forkOf } from '../../sentinel/index.js';
-import type { ActionResult, MonitorId, Position, ServerId } from '../../sentinel/index.js';
+import {
+  completed,
+  forkOf,
+  type ActionResult,
+  type MonitorId,
+  type Position,
+  type ServerId,
+} from '../../sentinel/index.js';
 import type { EngineServer } from '../engines/contract/engine.js';
 import type { CopiedHistory, CopyResult } from '../engines/contract/history-copy.js';
 import type { Log } from '../platform/log.js';

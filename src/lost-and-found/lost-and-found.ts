@@ -1,15 +1,11 @@
-import { hostOf } from '../../sentinel/index.js';
-import type { ActionResult, MonitorId, Position, ServerId } from '../../sentinel/index.js';
+import { hostOf, type ActionResult, type MonitorId, type Position, type ServerId } from '../../sentinel/index.js';
 import type { Log } from '../platform/log.js';
 import { oneByOne } from '../platform/one-by-one.js';
 import { nodeFileSystem } from '../platform/files/file-system.js';
-import { pause } from '../platform/timers.js';
-import type { Timers } from '../platform/timers.js';
+import { pause, type Timers } from '../platform/timers.js';
 import { createGrowth } from './growth.js';
-import { keepHistory } from './keep-history.js';
-import type { Extent, KeepMeans, KeepOrder, Kept } from './keep-history.js';
-import { NoRoom } from './lost-store.js';
-import type { LostStore } from './lost-store.js';
+import { keepHistory, type Extent, type KeepMeans, type KeepOrder, type Kept } from './keep-history.js';
+import { NoRoom, type LostStore } from './lost-store.js';
 import type { Manifest } from './manifest.js';
 
 /** Saves data that the servers of one group would lose. */

@@ -3,10 +3,8 @@ import { join } from 'node:path';
 import type { Log } from '../platform/log.js';
 import { createDurableFile } from '../platform/files/durable-file.js';
 import { nodeFileSystem } from '../platform/files/file-system.js';
-import { createDraft } from './draft.js';
-import type { HistoryDraft } from './draft.js';
-import { formatManifest, parseManifest } from './manifest.js';
-import type { Manifest } from './manifest.js';
+import { createDraft, type HistoryDraft } from './draft.js';
+import { formatManifest, parseManifest, type Manifest } from './manifest.js';
 import { MOST_ENTRIES, planRoom } from './room.js';
 
 export interface LostStoreOptions {

@@ -1,5 +1,4 @@
-import { sizeOf } from './manifest.js';
-import type { Manifest } from './manifest.js';
+import { sizeOf, type Manifest } from './manifest.js';
 
 /** The stored histories, and the room that is needed; all sizes in bytes. */
 export interface RoomQuestion {

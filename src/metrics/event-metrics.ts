@@ -1,5 +1,4 @@
-import { Counter, Histogram } from 'prom-client';
-import type { Registry } from 'prom-client';
+import { Counter, Histogram, type Registry } from 'prom-client';
 import type { Announcement } from '../../sentinel/index.js';
 import { eventName, eventNames } from '../texts/event-names.js';
 import type { Supervisor } from '../api/supervisor.js';

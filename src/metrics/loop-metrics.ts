@@ -1,5 +1,4 @@
-import { Histogram } from 'prom-client';
-import type { Registry } from 'prom-client';
+import { Histogram, type Registry } from 'prom-client';
 import type { Cancel, Timers } from '../platform/timers.js';
 
 /** Each longer delay is noticed: no lease is shorter. More samples would be a third of all work at rest. In ms. */

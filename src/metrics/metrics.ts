@@ -8,8 +8,7 @@ import { GROUP_METRICS } from './group-metrics.js';
 import { measureLoop } from './loop-metrics.js';
 import { PROCESS_METRICS } from './process-metrics.js';
 import type { ReadMetric } from './sample.js';
-import { takeScrape } from './scrape.js';
-import type { Scrape } from './scrape.js';
+import { takeScrape, type Scrape } from './scrape.js';
 import { SERVER_METRICS } from './server-metrics.js';
 
 /** The metrics of a monitor for Prometheus. */

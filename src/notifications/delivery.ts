@@ -7,11 +7,9 @@ import type { Cancel, Timers } from '../platform/timers.js';
 import { isoTime } from '../values/times.js';
 import type { Channel } from './channels/channel.js';
 import { messageOf } from './channels/message.js';
-import { merged, review, withDone } from './pending.js';
-import type { Done } from './pending.js';
+import { merged, review, withDone, type Done } from './pending.js';
 import { problemText } from './problem-text.js';
-import { createSenders } from './senders.js';
-import type { Attempts, Senders } from './senders.js';
+import { createSenders, type Attempts, type Senders } from './senders.js';
 
 /** Sends the events of one group on one channel: each at least once, in order, and by one monitor for all. */
 export interface Delivery {

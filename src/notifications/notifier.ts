@@ -10,11 +10,9 @@ import type { Timers } from '../platform/timers.js';
 import { textShape, timeMsShape } from '../store/core-values.js';
 import type { Channel } from './channels/channel.js';
 import { messageOf } from './channels/message.js';
-import { createDelivery } from './delivery.js';
-import type { Delivery, Report } from './delivery.js';
+import { createDelivery, type Delivery, type Report } from './delivery.js';
 import { problemText } from './problem-text.js';
-import { doneShape } from './progress-file.js';
-import type { ProgressFile } from './progress-file.js';
+import { doneShape, type ProgressFile } from './progress-file.js';
 
 /** Sends the events of all groups on all channels that are configured. */
 export interface Notifier {

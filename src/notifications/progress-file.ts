@@ -1,7 +1,6 @@
 import * as z from 'zod/mini';
 import { createDurableFile } from '../platform/files/durable-file.js';
-import type { FileSystem } from '../platform/files/file-system.js';
-import { nodeFileSystem } from '../platform/files/file-system.js';
+import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
 import { createLatestWriter } from '../platform/files/latest-writer.js';
 import type { Log } from '../platform/log.js';
 import { createQuietLog } from '../platform/quiet-log.js';

@@ -7,8 +7,7 @@ import type { Supervisor } from '../api/supervisor.js';
 import { createSharedAnswers } from '../clients/shared-answers.js';
 import { latestChange } from '../event-history/latest-change.js';
 import { timelineOf } from '../event-history/timeline.js';
-import { SAMPLE_MS } from './lag-history.js';
-import type { LagHistory } from './lag-history.js';
+import { SAMPLE_MS, type LagHistory } from './lag-history.js';
 import type { Timers } from '../platform/timers.js';
 import type { VirtualAddressReport } from '../virtual-address/mover.js';
 

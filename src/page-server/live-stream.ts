@@ -6,8 +6,7 @@ import type { Supervisor } from '../api/supervisor.js';
 import type { Turns } from '../clients/turns.js';
 import type { Cancel } from '../platform/timers.js';
 import { isoTime } from '../values/times.js';
-import { createGroupDetails } from './group-details.js';
-import type { GroupDetailsOptions } from './group-details.js';
+import { createGroupDetails, type GroupDetailsOptions } from './group-details.js';
 import { createLatestTexts } from './latest-texts.js';
 
 /** A client that watches the groups. */

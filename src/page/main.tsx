@@ -1,7 +1,6 @@
 import { render } from 'preact';
 import { App } from './app.js';
-import { openFeed } from './feed.js';
-import type { News } from './feed.js';
+import { openFeed, type News } from './feed.js';
 import { summaryOfAll } from './pieces/summary.js';
 import { SIGNS } from './pieces/tone.js';
 

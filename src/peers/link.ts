@@ -1,8 +1,7 @@
 import type { DecoderLimits } from '../redis-protocol/request-decoder.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 import type { FrameSeal } from './frame-seal.js';
-import { decodeBatch, encodeBatch } from './message-codec.js';
-import type { GroupMessage, TopicMessage } from './message-codec.js';
+import { decodeBatch, encodeBatch, type GroupMessage, type TopicMessage } from './message-codec.js';
 import type { Wire } from './handshake/wire.js';
 
 /** A connection to a peer whose handshake is done. */

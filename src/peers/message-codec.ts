@@ -1,6 +1,5 @@
 import type * as z from 'zod/mini';
-import { MOST_MEMBERS } from '../../sentinel/index.js';
-import type { Message } from '../../sentinel/index.js';
+import { MOST_MEMBERS, type Message } from '../../sentinel/index.js';
 import { groupShape, isNoteShape, isViewShape, MESSAGE_SHAPES } from './message-shape.js';
 
 /** A message of one group, as it was read from a peer. */

@@ -1,16 +1,18 @@
 import * as z from 'zod/mini';
-import type {
-  ActionResult,
-  VirtualAddressNote,
-  AskedAction,
-  Evidence,
-  Fault,
-  HistoryProgress,
-  Message,
-  Phase,
-  Position,
-  Table,
-  View,
+import {
+  MOST_CONCERNS,
+  MOST_MEMBERS,
+  type ActionResult,
+  type VirtualAddressNote,
+  type AskedAction,
+  type Evidence,
+  type Fault,
+  type HistoryProgress,
+  type Message,
+  type Phase,
+  type Position,
+  type Table,
+  type View,
 } from '../../sentinel/index.js';
 import {
   ancestorsShape as ancestors,
@@ -32,7 +34,6 @@ import {
   voteRefusalShape as voteRefusal,
   writeRefusalShape as refusal,
 } from './request-shape.js';
-import { MOST_CONCERNS, MOST_MEMBERS } from '../../sentinel/index.js';
 
 /** Longer than any lease that can be configured. Longer ones are refused, because a voter would keep such a promise. */
 const MAX_LEASE_MS = 3_600_000;

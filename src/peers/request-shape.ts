@@ -1,14 +1,14 @@
 import * as z from 'zod/mini';
-import { MOST_MEMBERS } from '../../sentinel/index.js';
-import type {
-  ActRefusal,
-  Change,
-  MuteCause,
-  Outcome,
-  Pause,
-  Setback,
-  VoteRefusal,
-  WriteRefusal,
+import {
+  MOST_MEMBERS,
+  type ActRefusal,
+  type Change,
+  type MuteCause,
+  type Outcome,
+  type Pause,
+  type Setback,
+  type VoteRefusal,
+  type WriteRefusal,
 } from '../../sentinel/index.js';
 import {
   countShape as count,

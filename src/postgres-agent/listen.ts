@@ -1,9 +1,7 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { onEachLine } from '../engines/postgres/agent-link/lines.js';
-import { hostNowMs, requestShape } from '../engines/postgres/agent-link/messages.js';
-import type { Answer } from '../engines/postgres/agent-link/messages.js';
+import { hostNowMs, requestShape, type Answer } from '../engines/postgres/agent-link/messages.js';
 import type { Agent } from './agent.js';
 
 const MOST_CONNECTIONS = 200;

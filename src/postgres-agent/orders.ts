@@ -1,13 +1,19 @@
 import type { ServerId } from '../../sentinel/index.js';
 import type { Answer, Order } from '../engines/postgres/agent-link/messages.js';
-import { DETACHED, followedBy, hasReadOwnWal, isPaused, isReplaying, senderOf } from '../engines/postgres/sql/facts.js';
-import type { Facts } from '../engines/postgres/sql/facts.js';
+import {
+  DETACHED,
+  followedBy,
+  hasReadOwnWal,
+  isPaused,
+  isReplaying,
+  senderOf,
+  type Facts,
+} from '../engines/postgres/sql/facts.js';
 import { firstValue } from '../engines/postgres/sql/session.js';
 import { within } from '../platform/limit.js';
 import { pause } from '../platform/timers.js';
 import { copyLostRows } from './lost-rows/copy-lost-rows.js';
-import { compareWith } from './rejoin/compare.js';
-import type { Comparison } from './rejoin/compare.js';
+import { compareWith, type Comparison } from './rejoin/compare.js';
 import { endCrashedTransactions } from './server/crash-recovery.js';
 import { conninfoTo, linkTo } from './server/files.js';
 import { endsOnOwnTimeline } from './server/own-wal.js';

@@ -1,10 +1,8 @@
-import { openNetworkLink } from '../virtual-address/own/network-interface.js';
-import type { LinkState, NetworkLink } from '../virtual-address/own/network-interface.js';
+import { openNetworkLink, type LinkState, type NetworkLink } from '../virtual-address/own/network-interface.js';
 import { holderIn, probeOf } from '../virtual-address/own/listener.js';
 import { ownInterfaces } from '../endpoint/own-address.js';
 import type { Log } from '../platform/log.js';
-import { pause } from '../platform/timers.js';
-import type { Timers } from '../platform/timers.js';
+import { pause, type Timers } from '../platform/timers.js';
 import type { InterfaceView } from './host-view.js';
 
 export interface InspectInterfaceOptions {

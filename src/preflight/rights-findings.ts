@@ -1,6 +1,5 @@
 import type { Path } from '../config/file/path.js';
-import { missingIn } from './capabilities.js';
-import type { Capability } from './capabilities.js';
+import { missingIn, type Capability } from './capabilities.js';
 import type { Finding } from './finding.js';
 import type { PlacedGroup, Preflight } from './placed-group.js';
 import { perlFindings } from './program-findings.js';

@@ -1,5 +1,4 @@
-import { hostOf } from '../../sentinel/index.js';
-import type { Effect, Message } from '../../sentinel/index.js';
+import { hostOf, type Effect, type Message } from '../../sentinel/index.js';
 import type { Observer, Site } from './model/site.js';
 import { actRefusalText } from '../texts/refusals.js';
 import { voteRefusalText } from '../texts/vote-refusal-text.js';

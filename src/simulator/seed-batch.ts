@@ -1,7 +1,5 @@
-import { runSeed } from './run-seed.js';
-import type { SeedResult } from './run-seed.js';
-import { drawScenario } from './scenario/scenario.js';
-import type { ScenarioOptions } from './scenario/scenario.js';
+import { runSeed, type SeedResult } from './run-seed.js';
+import { drawScenario, type ScenarioOptions } from './scenario/scenario.js';
 import type { BreakableRule } from './model/site.js';
 
 /** Some seeds in a row, as one runner plays them: plain data that can go to another thread. */

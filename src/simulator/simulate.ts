@@ -1,11 +1,8 @@
 import type { Runner } from './workers.js';
-import { runSeed } from './run-seed.js';
-import type { SeedResult } from './run-seed.js';
-import { drawScenario } from './scenario/scenario.js';
-import type { ScenarioOptions } from './scenario/scenario.js';
+import { runSeed, type SeedResult } from './run-seed.js';
+import { drawScenario, type ScenarioOptions } from './scenario/scenario.js';
 import type { BreakableRule } from './model/site.js';
-import { addExcused } from './model/excuses.js';
-import type { Excused } from './model/excuses.js';
+import { addExcused, type Excused } from './model/excuses.js';
 import { traceMessages } from './message-trace.js';
 
 export interface SimulateOptions {

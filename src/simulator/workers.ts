@@ -1,7 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { SeedResult } from './run-seed.js';
-import { playBatch } from './seed-batch.js';
-import type { SeedBatch } from './seed-batch.js';
+import { playBatch, type SeedBatch } from './seed-batch.js';
 
 /** Plays scenarios, one batch of seeds at a time. */
 export interface Runner {

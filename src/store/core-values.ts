@@ -1,6 +1,5 @@
 import * as z from 'zod/mini';
-import { MOST_ANCESTORS, MOST_MEMBERS } from '../../sentinel/index.js';
-import type { Epoch, MonitorId, ServerId } from '../../sentinel/index.js';
+import { MOST_ANCESTORS, MOST_MEMBERS, type Epoch, type MonitorId, type ServerId } from '../../sentinel/index.js';
 import { readAddress } from '../endpoint/host-port.js';
 import { LAST_UNIX_MS } from '../values/times.js';
 

@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { dirname } from 'node:path';
 import type { FileSystem } from '../platform/files/file-system.js';
-import type { ProcessIdentity } from '../platform/processes/process-identity.js';
-import { identify, isAlive } from '../platform/processes/process-identity.js';
+import { identify, isAlive, type ProcessIdentity } from '../platform/processes/process-identity.js';
 import { writeError } from '../platform/files/write-error.js';
 import { lockedError } from './state-errors.js';
 

@@ -1,8 +1,7 @@
 import type { FileSystem } from '../platform/files/file-system.js';
 import { parseJournal } from './journal-format.js';
 import { unreadableError } from './state-errors.js';
-import type { StoredState } from './state-format.js';
-import { parseState } from './state-format.js';
+import { parseState, type StoredState } from './state-format.js';
 
 /** The name of the journal beside a state file. */
 export function journalOf(file: string): string {

@@ -3,8 +3,7 @@ import { createDurableFile } from '../platform/files/durable-file.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import { createJournal } from './journal.js';
 import { formatEntry } from './journal-format.js';
-import type { DurableRecords, StoredState } from './state-format.js';
-import { formatState } from './state-format.js';
+import { formatState, type DurableRecords, type StoredState } from './state-format.js';
 import { journalOf } from './state-reader.js';
 
 export interface StateWriterOptions {

@@ -1,5 +1,4 @@
-import type { FileSystem } from '../platform/files/file-system.js';
-import { nodeFileSystem } from '../platform/files/file-system.js';
+import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
 import { createLatestWriter } from '../platform/files/latest-writer.js';
 import { acquireLock } from './lock.js';
 import { unreadableError } from './state-errors.js';

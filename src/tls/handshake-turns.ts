@@ -1,5 +1,4 @@
-import { createTurns } from '../clients/turns.js';
-import type { TurnsOptions } from '../clients/turns.js';
+import { createTurns, type TurnsOptions } from '../clients/turns.js';
 
 /** Decides which client may go on with its TLS handshake. */
 export interface HandshakeTurns {

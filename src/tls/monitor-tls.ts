@@ -1,7 +1,6 @@
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { connect, createSecureContext } from 'node:tls';
-import type { SecureContext } from 'node:tls';
+import { connect, createSecureContext, type SecureContext } from 'node:tls';
 
 /** The certificate and the key of a monitor, as PEM texts. */
 export interface TlsSettings {

@@ -1,13 +1,10 @@
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
-import type { SecureContext } from 'node:tls';
+import { TLSSocket, type SecureContext } from 'node:tls';
 import type { ClientLimits } from '../clients/limits.js';
-import { createPlaces } from '../clients/places.js';
-import type { Guest, Places } from '../clients/places.js';
+import { createPlaces, type Guest, type Places } from '../clients/places.js';
 import { plainAddress, senderOf } from '../clients/sender.js';
 import type { Turns, TurnsOptions } from '../clients/turns.js';
-import { createHandshakeTurns } from './handshake-turns.js';
-import type { HandshakeTurns } from './handshake-turns.js';
+import { createHandshakeTurns, type HandshakeTurns } from './handshake-turns.js';
 import type { MonitorTls } from './monitor-tls.js';
 import { RecordGate } from './record-gate.js';
 

@@ -1,6 +1,5 @@
 import { addressOf, bytesOf } from '../endpoint/ip-bytes.js';
-import { canonicalHost, readPort, splitGiven } from '../endpoint/host-port.js';
-import type { GivenAddress } from '../endpoint/host-port.js';
+import { canonicalHost, readPort, splitGiven, type GivenAddress } from '../endpoint/host-port.js';
 import type { Kind, Reading } from './reading.js';
 import { whyNotVirtual } from './virtual-address.js';
 

@@ -1,13 +1,10 @@
 import type { VirtualAddressResult } from '../../sentinel/index.js';
 import { within } from '../platform/limit.js';
-import { pause } from '../platform/timers.js';
-import type { Cancel, Timers } from '../platform/timers.js';
-import { failed } from './mover.js';
-import type { VirtualAddressFinding, VirtualAddressMover, VirtualAddressReport } from './mover.js';
+import { pause, type Cancel, type Timers } from '../platform/timers.js';
+import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from './mover.js';
 import { oneByOne } from '../platform/one-by-one.js';
 import type { RunCommand } from '../platform/processes/run-command.js';
-import { virtualAddressText } from '../config/virtual-address.js';
-import type { VirtualAddress } from '../config/virtual-address.js';
+import { virtualAddressText, type VirtualAddress } from '../config/virtual-address.js';
 
 export interface HooksMoverOptions {
   readonly addresses: readonly VirtualAddress[];

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../sentinel/index.js';
-import type { GroupPicture } from '../../sentinel/index.js';
+import { monitorId, serverId, type GroupPicture } from '../../sentinel/index.js';
 import { groupState } from '../../src/api/documents/group-state.js';
 import { sampleMonitor, samplePicture, sampleServer } from '../kit/monitor/sample-picture.js';
 

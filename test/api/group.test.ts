@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../sentinel/index.js';
-import type { GroupPicture } from '../../sentinel/index.js';
+import { monitorId, serverId, type GroupPicture } from '../../sentinel/index.js';
 import { renderServerTable } from '../../src/cli/tables/server-table.js';
 import { groupDocument } from '../../src/api/documents/group.js';
 import { groupSummary } from '../../src/api/documents/group-summary.js';

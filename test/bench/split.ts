@@ -1,17 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
-import { quoratedProgram, redisSentinelProgram } from '../lab/hosts/monitor-program.js';
-import type { MonitorProgram } from '../lab/hosts/monitor-program.js';
+import { quoratedProgram, redisSentinelProgram, type MonitorProgram } from '../lab/hosts/monitor-program.js';
 import { openLab } from '../lab/kit/open-lab.js';
 import { labObstacle } from '../lab/hosts/permission.js';
-import { readBenchOptions } from './bench-options.js';
-import type { BenchOptions } from './bench-options.js';
+import { readBenchOptions, type BenchOptions } from './bench-options.js';
 import type { FailedRun, Series } from './report.js';
 import { SPLIT_DEFAULTS, SPLIT_USAGE } from './split/split-options.js';
 import { splitTable } from './split/split-report.js';
 import { measureSplit } from './split/split-run.js';
-import { SPLIT_SCENARIOS } from './split/split-scenarios.js';
-import type { SplitScenario } from './split/split-scenarios.js';
+import { SPLIT_SCENARIOS, type SplitScenario } from './split/split-scenarios.js';
 import { LASTING_FAULT_SCENARIOS } from './split/lasting-fault-scenarios.js';
 
 interface Contestant {

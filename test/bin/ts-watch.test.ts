@@ -2,11 +2,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { waitFor } from '../kit/wait-for.js';
 
-const TS = join(import.meta.dirname, '..', '..', 'bin', 'ts');
+const TS = join(import.meta.dirname, '../../bin/ts');
 const GIVEN_BACK = '\u001B[?7h\u001B[?25h\u001B[?1049l';
 
 describe('bin/ts watch', () => {

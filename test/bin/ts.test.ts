@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { startHttpBed } from '../http/http-bed.js';
 import { waitFor } from '../kit/wait-for.js';
 
-const TS = join(import.meta.dirname, '..', '..', 'bin', 'ts');
+const TS = join(import.meta.dirname, '../../bin/ts');
 
 describe('bin/ts', () => {
   let full = 0;

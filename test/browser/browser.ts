@@ -1,5 +1,4 @@
-import { chromium } from 'playwright-core';
-import type { Browser } from 'playwright-core';
+import { chromium, type Browser } from 'playwright-core';
 
 /** Starts the real Chromium, without its own traffic to the internet. */
 export function startBrowser(): Promise<Browser> {

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { samplePicture, sampleServer, sampleView } from '../kit/monitor/sample-picture.js';
 import { startBrowser } from './browser.js';
 

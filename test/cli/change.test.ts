@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../sentinel/index.js';
 import type { RefusalCode } from '../../src/texts/refusals.js';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { sampleMonitor, samplePicture, sampleView } from '../kit/monitor/sample-picture.js';
 import { ts } from './ts-bed.js';
 

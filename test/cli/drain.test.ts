@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { Answer } from '../../src/texts/refusals.js';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { ts } from './ts-bed.js';
 
 describe('ts drain', () => {

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { previewOf } from '../../sentinel/index.js';
 import { readTime } from '../../src/cli/commands/change/wait-until.js';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { createManualTimers } from '../kit/manual-timers.js';
 import { waitFor } from '../kit/wait-for.js';
 import { Lab, S } from '../kit/worlds/lab.js';

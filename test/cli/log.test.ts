@@ -3,8 +3,7 @@ import type { EventDocument } from '../../src/api/documents/events/event.js';
 import { AppError } from '../../src/platform/errors.js';
 import { systemTimers } from '../../src/platform/timers.js';
 import { entry } from '../event-history/entries.js';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { ts } from './ts-bed.js';
 
 describe('ts log --follow', () => {

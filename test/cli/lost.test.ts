@@ -1,9 +1,7 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../sentinel/index.js';
-import type { ServerId } from '../../sentinel/index.js';
-import { createHttpServer } from '../../src/http/server.js';
+import { monitorId, serverId, type ServerId } from '../../sentinel/index.js';
+import { createHttpServer, type HttpServer } from '../../src/http/server.js';
 import { systemTimers } from '../../src/platform/timers.js';
-import type { HttpServer } from '../../src/http/server.js';
 import type { Manifest } from '../../src/lost-and-found/manifest.js';
 import { createReception } from '../kit/monitor/reception.js';
 import { createFakeSupervisor } from '../kit/monitor/fake-supervisor.js';

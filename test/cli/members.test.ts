@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../sentinel/index.js';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { samplePicture, sampleServer } from '../kit/monitor/sample-picture.js';
 import { ts } from './ts-bed.js';
 

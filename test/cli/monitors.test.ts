@@ -1,13 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { parseMonitorAddress } from '../../src/cli/client/monitor-address.js';
 import type { Timers } from '../../src/platform/timers.js';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { ts } from './ts-bed.js';
 
 interface Stub {

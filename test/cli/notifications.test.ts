@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { ChannelDocument, ChannelTest } from '../../src/api/documents/events/notifications.js';
 import type { EventDocument } from '../../src/api/documents/events/event.js';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { ts } from './ts-bed.js';
 
 const MAIL: ChannelDocument = {

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { forecast } from '../../sentinel/index.js';
-import { startHttpBed } from '../http/http-bed.js';
-import type { HttpBed } from '../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../http/http-bed.js';
 import { samplePicture } from '../kit/monitor/sample-picture.js';
 import { Lab, at, recordOf } from '../kit/worlds/lab.js';
 import { ts } from './ts-bed.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { createAudit } from '../../src/clients/audit.js';
-import type { AuditEntry } from '../../src/clients/audit.js';
+import { createAudit, type AuditEntry } from '../../src/clients/audit.js';
 import { createCountedLog } from '../../src/clients/counted-log.js';
 import { createManualTimers } from '../kit/manual-timers.js';
 

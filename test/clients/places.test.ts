@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { createPlaces } from '../../src/clients/places.js';
-import type { Guest, Places } from '../../src/clients/places.js';
+import { createPlaces, type Guest, type Places } from '../../src/clients/places.js';
 
 const MIB = 1_048_576;
 

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { createTurns } from '../../src/clients/turns.js';
-import type { Turns } from '../../src/clients/turns.js';
+import { createTurns, type Turns } from '../../src/clients/turns.js';
 import { createManualTimers } from '../kit/manual-timers.js';
 
 describe('clients/turns', () => {

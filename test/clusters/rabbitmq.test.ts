@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { Fleet, HOSTS } from '../kit/fleet/fleet.js';
-import type { GroupKeys } from '../kit/fleet/fleet.js';
+import { Fleet, HOSTS, type GroupKeys } from '../kit/fleet/fleet.js';
 import { MONGOD_BIN, startMongods } from '../kit/fleet/mongo-set.js';
 import { RabbitCluster } from '../kit/fleet/rabbit-cluster.js';
 import { startWebMembers } from '../kit/fleet/web-members.js';

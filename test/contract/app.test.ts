@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,8 +9,7 @@ import { systemTimers } from '../../src/platform/timers.js';
 import { freshHost } from '../kit/servers/loopback.js';
 import { ROOT } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
-import { describeEngine } from './engine-contract.js';
-import type { ContractServer, EngineFixture } from './engine-contract.js';
+import { describeEngine, type ContractServer, type EngineFixture } from './engine-contract.js';
 import { describeFence } from './fence-contract.js';
 
 const PORT = 8080;

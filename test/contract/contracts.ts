@@ -1,7 +1,6 @@
 import type { Suite } from 'mocha';
 import type { LedKind } from '../../src/engines/contract/engine-kind.js';
-import { describeEngine } from './engine-contract.js';
-import type { EngineFixture } from './engine-contract.js';
+import { describeEngine, type EngineFixture } from './engine-contract.js';
 import { describeFence } from './fence-contract.js';
 
 /** The titles of the clauses that cannot apply to an engine, each with the reason. */

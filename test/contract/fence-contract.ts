@@ -3,8 +3,7 @@ import type { EngineServer } from '../../src/engines/contract/engine.js';
 import type { LedKind } from '../../src/engines/contract/engine-kind.js';
 import type { ServerId } from '../../sentinel/index.js';
 import { waitFor } from '../kit/wait-for.js';
-import { answered, done } from './engine-contract.js';
-import type { EngineFixture } from './engine-contract.js';
+import { answered, done, type EngineFixture } from './engine-contract.js';
 
 const LIMIT_MS = 5000;
 

@@ -1,12 +1,10 @@
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { hostOf, serverId } from '../../sentinel/index.js';
-import type { ActionResult, ServerId } from '../../sentinel/index.js';
+import { hostOf, serverId, type ActionResult, type ServerId } from '../../sentinel/index.js';
 import { appKind } from '../../src/engines/app/app-kind.js';
 import { CommandAgent } from '../../src/engines/command/agent.js';
 import { commandKind } from '../../src/engines/command/command-kind.js';
@@ -18,8 +16,7 @@ import { freshHost } from '../kit/servers/loopback.js';
 import { ROOT } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
 import { describeContracts } from './contracts.js';
-import { answered, done, notDone } from './engine-contract.js';
-import type { ContractServer, EngineFixture } from './engine-contract.js';
+import { answered, done, notDone, type ContractServer, type EngineFixture } from './engine-contract.js';
 
 const LIMIT_MS = 5000;
 const LEASE_MS = 60_000;

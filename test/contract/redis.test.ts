@@ -1,10 +1,8 @@
 import { redisKind } from '../../src/engines/redis/redis-kind.js';
 import { systemTimers } from '../../src/platform/timers.js';
 import { freshHost } from '../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../kit/servers/redis-server.js';
-import type { RedisProcess } from '../kit/servers/redis-server.js';
-import { describeEngine } from './engine-contract.js';
-import type { ContractServer, EngineFixture } from './engine-contract.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../kit/servers/redis-server.js';
+import { describeEngine, type ContractServer, type EngineFixture } from './engine-contract.js';
 import { describeFence } from './fence-contract.js';
 import { throughKeeper } from './through-keeper.js';
 

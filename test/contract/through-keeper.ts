@@ -1,5 +1,13 @@
-import { epoch, hostOf, monitorId, smallGroup } from '../../sentinel/index.js';
-import type { ActionResult, AskedAction, Message, ServerId } from '../../sentinel/index.js';
+import {
+  epoch,
+  hostOf,
+  monitorId,
+  smallGroup,
+  type ActionResult,
+  type AskedAction,
+  type Message,
+  type ServerId,
+} from '../../sentinel/index.js';
 import { startGroup } from '../../src/daemon/group.js';
 import type { Engine, EngineServer } from '../../src/engines/contract/engine.js';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../src/peers/message-codec.js';

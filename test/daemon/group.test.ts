@@ -1,11 +1,9 @@
 import { expect } from 'chai';
-import { monitorId, smallGroup } from '../../sentinel/index.js';
-import type { ActionResult } from '../../sentinel/index.js';
+import { monitorId, smallGroup, type ActionResult } from '../../sentinel/index.js';
 import type { Engine, EngineServer } from '../../src/engines/contract/engine.js';
 import type { Fencer } from '../../src/fence/fencer.js';
 import { createRedisEngine } from '../../src/engines/redis/engine.js';
-import { startGroup } from '../../src/daemon/group.js';
-import type { Group } from '../../src/daemon/group.js';
+import { startGroup, type Group } from '../../src/daemon/group.js';
 import { pause, systemTimers } from '../../src/platform/timers.js';
 import { masterReplies, startRedisStub } from '../kit/servers/redis-stub.js';
 import { M, S, reportOf, tableOf } from '../kit/worlds/lab.js';

@@ -3,8 +3,7 @@ import { fencedBlocks } from '../kit/source/markdown.js';
 import { readText } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
 import { requireLab } from '../lab/hosts/permission.js';
-import { startEngine } from './engine.js';
-import type { Engine } from './engine.js';
+import { startEngine, type Engine } from './engine.js';
 
 const HOOK_LIMIT_MS = 1_200_000;
 const [UP = '', SHOW = '', KILL = '', START = '', REMOVE = ''] = fencedBlocks(readText('docker/README.md'), '').filter(

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { isOwnAddress, ownInterfaces } from '../../src/endpoint/own-address.js';
-import type { Interfaces } from '../../src/endpoint/own-address.js';
+import { isOwnAddress, ownInterfaces, type Interfaces } from '../../src/endpoint/own-address.js';
 
 describe('an address', () => {
   const entry = { netmask: '', mac: '', internal: false, cidr: null };

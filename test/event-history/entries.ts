@@ -1,5 +1,4 @@
-import { eventDocument } from '../../src/api/documents/events/event.js';
-import type { EventDocument } from '../../src/api/documents/events/event.js';
+import { eventDocument, type EventDocument } from '../../src/api/documents/events/event.js';
 import type { Entry } from '../../src/event-history/entry.js';
 import { createEventList } from '../../src/event-history/event-list.js';
 import { M } from '../kit/worlds/lab.js';

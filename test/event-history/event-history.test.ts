@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { MonitorId } from '../../sentinel/index.js';
-import { createEventHistory } from '../../src/event-history/event-history.js';
-import type { EventHistory } from '../../src/event-history/event-history.js';
+import { createEventHistory, type EventHistory } from '../../src/event-history/event-history.js';
 import { createManualTimers } from '../kit/manual-timers.js';
 import { M } from '../kit/worlds/lab.js';
 import { entry } from './entries.js';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
-import { eventDocument } from '../../src/api/documents/events/event.js';
+import { eventDocument, type EventDocument } from '../../src/api/documents/events/event.js';
 import { createEventList } from '../../src/event-history/event-list.js';
 import { latestChange } from '../../src/event-history/latest-change.js';
-import type { EventDocument } from '../../src/api/documents/events/event.js';
 import { entry } from './entries.js';
 import { eventsOfTwoFailovers } from '../kit/worlds/two-failovers.js';
 

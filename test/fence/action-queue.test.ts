@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { ActionResult } from '../../sentinel/index.js';
-import { createActionQueue } from '../../src/fence/action-queue.js';
-import type { ActionRequest } from '../../src/fence/action-queue.js';
+import { createActionQueue, type ActionRequest } from '../../src/fence/action-queue.js';
 
 const OK: ActionResult = { isDone: true, position: null };
 

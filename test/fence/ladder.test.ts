@@ -1,10 +1,8 @@
 import { expect } from 'chai';
-import { serverId } from '../../sentinel/index.js';
-import type { ActionResult } from '../../sentinel/index.js';
+import { serverId, type ActionResult } from '../../sentinel/index.js';
 import type { EngineServer, FenceResult } from '../../src/engines/contract/engine.js';
 import { createLadder } from '../../src/fence/ladder.js';
-import { done, failed, skipped } from '../../src/fence/rung.js';
-import type { RungOutcome, RungReport } from '../../src/fence/rung.js';
+import { done, failed, skipped, type RungOutcome, type RungReport } from '../../src/fence/rung.js';
 import { systemTimers } from '../../src/platform/timers.js';
 import { listLog } from './list-log.js';
 

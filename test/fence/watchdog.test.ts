@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 
-import { serverId } from '../../sentinel/index.js';
-import type { WatchdogOrder } from '../../sentinel/index.js';
+import { serverId, type WatchdogOrder } from '../../sentinel/index.js';
 import { Watchdog } from '../../src/fence/watchdog.js';
 import { openAskedProgram } from '../../src/platform/processes/asked-program.js';
 import { wayTo } from '../../src/platform/processes/program-way.js';

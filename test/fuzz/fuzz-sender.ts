@@ -1,7 +1,6 @@
 import { connect } from 'node:net';
 import { randomOf } from '../lab/soak-faults.js';
-import { drawPiece } from './fuzz-inputs.js';
-import type { Piece } from './fuzz-inputs.js';
+import { drawPiece, type Piece } from './fuzz-inputs.js';
 
 /** The argument of this program, as JSON. */
 export interface SenderPlan {

@@ -2,8 +2,7 @@ import { PORTS } from '../../src/local-hosts/free-ports.js';
 import { longestGapMs } from '../../src/local-hosts/writer/write-log.js';
 import { systemTimers as timers } from '../../src/platform/timers.js';
 import { Bed, PASSWORD } from '../integration/bed.js';
-import { runFuzz } from './fuzz-run.js';
-import type { FuzzFigures, FuzzPlan } from './fuzz-run.js';
+import { runFuzz, type FuzzFigures, type FuzzPlan } from './fuzz-run.js';
 
 /** The result for a monitor and its master. */
 export interface FuzzVerdict extends FuzzFigures {

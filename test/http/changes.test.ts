@@ -3,8 +3,7 @@ import { serverId } from '../../sentinel/index.js';
 import type { RefusalCode } from '../../src/texts/refusals.js';
 import { createAccess } from '../../src/http/access.js';
 import { systemTimers } from '../../src/platform/timers.js';
-import { ask, startHttpBed } from './http-bed.js';
-import type { Ask, HttpBed } from './http-bed.js';
+import { ask, startHttpBed, type Ask, type HttpBed } from './http-bed.js';
 
 const ORDER = '/api/v1/groups/telemetry/order';
 const FAILOVER = '/api/v1/groups/telemetry/failover';

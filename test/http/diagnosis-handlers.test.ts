@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { digestOf, signRequest } from '../../src/api/signature.js';
 import { sampleCheck } from '../kit/monitor/sample-diagnosis.js';
-import { ask, startHttpBed } from './http-bed.js';
-import type { HttpBed } from './http-bed.js';
+import { ask, startHttpBed, type HttpBed } from './http-bed.js';
 
 const SECRET = 'correct horse battery';
 const PATH = '/api/v1/diagnosis';

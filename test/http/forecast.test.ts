@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { forecast, previewOf } from '../../sentinel/index.js';
 import { twoFailovers } from '../event-history/entries.js';
 import { Lab, S } from '../kit/worlds/lab.js';
-import { ask, startHttpBed } from './http-bed.js';
-import type { HttpBed } from './http-bed.js';
+import { ask, startHttpBed, type HttpBed } from './http-bed.js';
 
 const WHY = '/api/v1/groups/telemetry/why';
 const PREVIEW = '/api/v1/groups/telemetry/preview';

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { ask, sendBytes, startHttpBed } from './http-bed.js';
-import type { HttpBed } from './http-bed.js';
+import { ask, sendBytes, startHttpBed, type HttpBed } from './http-bed.js';
 
 const VALID = Buffer.from(
   'PUT /api/v1/groups/telemetry/order HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n' +

@@ -1,13 +1,10 @@
 import { request as startRequest } from 'node:http';
 import { createConnection } from 'node:net';
-import { createHttpServer } from '../../src/http/server.js';
-import type { HttpServer } from '../../src/http/server.js';
+import { createHttpServer, type HttpServer } from '../../src/http/server.js';
 import type { Turns } from '../../src/clients/turns.js';
 import { systemTimers } from '../../src/platform/timers.js';
-import { createFakeSupervisor } from '../kit/monitor/fake-supervisor.js';
-import type { FakeSupervisor } from '../kit/monitor/fake-supervisor.js';
-import { createReception } from '../kit/monitor/reception.js';
-import type { Reception } from '../kit/monitor/reception.js';
+import { createFakeSupervisor, type FakeSupervisor } from '../kit/monitor/fake-supervisor.js';
+import { createReception, type Reception } from '../kit/monitor/reception.js';
 import { NOW_UNIX_MS } from '../kit/monitor/sample-picture.js';
 
 export interface HttpBed {

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { samplePicture } from '../kit/monitor/sample-picture.js';
-import { startHttpBed } from './http-bed.js';
-import type { HttpBed } from './http-bed.js';
+import { startHttpBed, type HttpBed } from './http-bed.js';
 
 describe('the stream for the live page', () => {
   let bed: HttpBed;

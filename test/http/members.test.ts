@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../sentinel/index.js';
 import { samplePicture } from '../kit/monitor/sample-picture.js';
-import { ask, startHttpBed } from './http-bed.js';
-import type { HttpBed } from './http-bed.js';
+import { ask, startHttpBed, type HttpBed } from './http-bed.js';
 
 const ADD = '/api/v1/groups/telemetry/members/add';
 const REMOVE = '/api/v1/groups/telemetry/members/remove';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { ask, startHttpBed } from './http-bed.js';
-import type { HttpBed } from './http-bed.js';
+import { ask, startHttpBed, type HttpBed } from './http-bed.js';
 
 const GZIP = { headers: { 'Accept-Encoding': 'gzip' } };
 

@@ -4,8 +4,7 @@ import { systemTimers } from '../../src/platform/timers.js';
 import { createHttpServer } from '../../src/http/server.js';
 import { createFakeSupervisor } from '../kit/monitor/fake-supervisor.js';
 import { createReception } from '../kit/monitor/reception.js';
-import { ask, startHttpBed } from './http-bed.js';
-import type { HttpBed } from './http-bed.js';
+import { ask, startHttpBed, type HttpBed } from './http-bed.js';
 import { sampleMonitor, samplePicture } from '../kit/monitor/sample-picture.js';
 
 describe('the HTTP server', () => {

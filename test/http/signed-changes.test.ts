@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { digestOf, signRequest } from '../../src/api/signature.js';
 import type { SignedRequest } from '../../src/api/signed-request.js';
 import { readText } from '../kit/source/source-tree.js';
-import { ask, startHttpBed } from './http-bed.js';
-import type { HttpBed, Reply } from './http-bed.js';
+import { ask, startHttpBed, type HttpBed, type Reply } from './http-bed.js';
 
 const ORDER = '/api/v1/groups/telemetry/order';
 const SECRET = 'correct horse battery';

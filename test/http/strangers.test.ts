@@ -1,12 +1,10 @@
-import { createConnection } from 'node:net';
-import type { Socket } from 'node:net';
+import { createConnection, type Socket } from 'node:net';
 import { expect } from 'chai';
 import { ownHostNames } from '../../src/http/host-names.js';
 import { ROUTES } from '../../src/http/routes.js';
 import { entry } from '../event-history/entries.js';
 import { waitFor } from '../kit/wait-for.js';
-import { ask, sendBytes, startHttpBed } from './http-bed.js';
-import type { HttpBed } from './http-bed.js';
+import { ask, sendBytes, startHttpBed, type HttpBed } from './http-bed.js';
 
 const secret = 'correct horse battery';
 const sampleEvent = entry(5, 1).event;

@@ -4,17 +4,13 @@ import { runCommand } from '../kit/run-command.js';
 import { ROOT } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
 import type { ClientPlan } from '../lab/clients/client-plan.js';
-import { beginLab } from '../lab/hosts/lab-life.js';
-import type { LabLife } from '../lab/hosts/lab-life.js';
+import { beginLab, type LabLife } from '../lab/hosts/lab-life.js';
 import { startScript } from '../lab/hosts/lab-host.js';
 import { namespaceName } from '../lab/hosts/leftovers.js';
-import { createNetwork } from '../lab/hosts/network.js';
-import type { Network } from '../lab/hosts/network.js';
-import { readHistory } from '../lab/writes/write-history.js';
-import type { Write } from '../lab/writes/write-history.js';
+import { createNetwork, type Network } from '../lab/hosts/network.js';
+import { readHistory, type Write } from '../lab/writes/write-history.js';
 import { stockDebian } from './stock-debian.js';
-import { bootHost } from './debian-host.js';
-import type { DebianHost } from './debian-host.js';
+import { bootHost, type DebianHost } from './debian-host.js';
 import { guideSteps } from './guide-steps.js';
 
 /** The addresses in the guides. */

@@ -1,17 +1,14 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { writeQuorateConfig } from '../../src/local-hosts/monitor-process.js';
-import type { QuorateSettings } from '../../src/local-hosts/monitor-process.js';
+import { writeQuorateConfig, type QuorateSettings } from '../../src/local-hosts/monitor-process.js';
 import { waitUntil } from '../../src/local-hosts/deadline.js';
 import { replicationObstacle } from '../../src/local-hosts/redis-process.js';
-import { startProcess } from '../../src/local-hosts/process-handle.js';
-import type { ProcessHandle } from '../../src/local-hosts/process-handle.js';
+import { startProcess, type ProcessHandle } from '../../src/local-hosts/process-handle.js';
 import type { GroupDocument } from '../../src/api/documents/group.js';
 import { systemTimers as timers } from '../../src/platform/timers.js';
 import { readLogLines } from '../kit/log-lines.js';
-import { startRedis } from '../kit/servers/redis-server.js';
-import type { RedisProcess, RedisStart } from '../kit/servers/redis-server.js';
+import { startRedis, type RedisProcess, type RedisStart } from '../kit/servers/redis-server.js';
 import { waitFor } from '../kit/wait-for.js';
 import { ROOT, ts } from './programs.js';
 

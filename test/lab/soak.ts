@@ -5,10 +5,8 @@ import { quoratedProgram } from './hosts/monitor-program.js';
 import { openLab } from './kit/open-lab.js';
 import { labObstacle } from './hosts/permission.js';
 import { reportText, violationsOf } from './writes/set-report.js';
-import { randomOf, SOAK_FAULTS } from './soak-faults.js';
-import type { Random, SoakFault } from './soak-faults.js';
-import { readSoakOptions, SOAK_USAGE } from './soak-options.js';
-import type { SoakOptions } from './soak-options.js';
+import { randomOf, SOAK_FAULTS, type Random, type SoakFault } from './soak-faults.js';
+import { readSoakOptions, SOAK_USAGE, type SoakOptions } from './soak-options.js';
 import { soakPostgres } from './postgres/soak.js';
 
 /** The group must be well within this time after all faults have ended. */

@@ -5,8 +5,7 @@ import { expect } from 'chai';
 import type { EngineServer, FenceResult } from '../../src/engines/contract/engine.js';
 import type { CopyOrder, CopyResult } from '../../src/engines/contract/history-copy.js';
 import { createLostStore } from '../../src/lost-and-found/lost-store.js';
-import { createLostAndFound } from '../../src/lost-and-found/lost-and-found.js';
-import type { LostAndFound } from '../../src/lost-and-found/lost-and-found.js';
+import { createLostAndFound, type LostAndFound } from '../../src/lost-and-found/lost-and-found.js';
 import type { Timers } from '../../src/platform/timers.js';
 import { M, S, at, reportOf } from '../kit/worlds/lab.js';
 

@@ -3,8 +3,7 @@ import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { createLostStore, NoRoom } from '../../src/lost-and-found/lost-store.js';
-import type { LostStoreOptions } from '../../src/lost-and-found/lost-store.js';
+import { createLostStore, NoRoom, type LostStoreOptions } from '../../src/lost-and-found/lost-store.js';
 import type { Manifest } from '../../src/lost-and-found/manifest.js';
 
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');

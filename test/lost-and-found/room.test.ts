@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { Manifest } from '../../src/lost-and-found/manifest.js';
-import { planRoom } from '../../src/lost-and-found/room.js';
-import type { RoomQuestion } from '../../src/lost-and-found/room.js';
+import { planRoom, type RoomQuestion } from '../../src/lost-and-found/room.js';
 
 const GB = 1_000_000_000;
 

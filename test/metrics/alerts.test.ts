@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { serverId } from '../../sentinel/index.js';
-import type { GroupPicture } from '../../sentinel/index.js';
+import { serverId, type GroupPicture } from '../../sentinel/index.js';
 import type { RungReport } from '../../src/fence/rung.js';
 import { createMetrics } from '../../src/metrics/metrics.js';
 import { createManualTimers } from '../kit/manual-timers.js';

@@ -1,17 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { epoch, serverId } from '../../sentinel/index.js';
-import type { GroupPicture } from '../../sentinel/index.js';
-import { createMetrics } from '../../src/metrics/metrics.js';
-import type { Metrics } from '../../src/metrics/metrics.js';
+import { epoch, serverId, type GroupPicture } from '../../sentinel/index.js';
+import { createMetrics, type Metrics } from '../../src/metrics/metrics.js';
 import { eventNames } from '../../src/texts/event-names.js';
-import { createManualTimers } from '../kit/manual-timers.js';
-import type { ManualTimers } from '../kit/manual-timers.js';
-import { createFakeSupervisor } from '../kit/monitor/fake-supervisor.js';
-import type { FakeSupervisor } from '../kit/monitor/fake-supervisor.js';
+import { createManualTimers, type ManualTimers } from '../kit/manual-timers.js';
+import { createFakeSupervisor, type FakeSupervisor } from '../kit/monitor/fake-supervisor.js';
 import { NOW_UNIX_MS, samplePicture, sampleServer } from '../kit/monitor/sample-picture.js';
-import { parseExposition } from './exposition.js';
-import type { Family } from './exposition.js';
+import { parseExposition, type Family } from './exposition.js';
 
 const limits = { counts: () => new Map([['time', 3] as const]) };
 const DOCS = new URL('../../docs/reference/metrics.md', import.meta.url);

@@ -6,8 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Command, Option } from 'commander';
 import { brokenSeed } from './by-seeds.js';
 import { failedTest } from './by-tests.js';
-import { MUTANTS } from './mutants.js';
-import type { Mutant } from './mutants.js';
+import { MUTANTS, type Mutant } from './mutants.js';
 
 /** How many of the mutants the seeds have to notice; the unit tests have to notice all. */
 const NOTICED_BY_SEEDS = 32;

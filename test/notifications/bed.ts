@@ -1,11 +1,9 @@
 import type { MonitorId } from '../../sentinel/index.js';
 import type { EventDocument } from '../../src/api/documents/events/event.js';
-import { createEventHistory } from '../../src/event-history/event-history.js';
-import type { EventHistory } from '../../src/event-history/event-history.js';
+import { createEventHistory, type EventHistory } from '../../src/event-history/event-history.js';
 import type { Entry } from '../../src/event-history/entry.js';
 import type { Channel } from '../../src/notifications/channels/channel.js';
-import { createNotifier } from '../../src/notifications/notifier.js';
-import type { Notifier } from '../../src/notifications/notifier.js';
+import { createNotifier, type Notifier } from '../../src/notifications/notifier.js';
 import type { AllDone } from '../../src/notifications/progress-file.js';
 import { entry } from '../event-history/entries.js';
 import { createManualTimers } from '../kit/manual-timers.js';

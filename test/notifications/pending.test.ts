@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { Entry } from '../../src/event-history/entry.js';
-import { merged, review, withDone } from '../../src/notifications/pending.js';
-import type { Done } from '../../src/notifications/pending.js';
+import { merged, review, withDone, type Done } from '../../src/notifications/pending.js';
 import { entry } from '../event-history/entries.js';
 import { M } from '../kit/worlds/lab.js';
 

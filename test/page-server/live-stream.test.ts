@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { monitorId } from '../../sentinel/index.js';
-import { createLiveStream } from '../../src/page-server/live-stream.js';
-import type { Viewer } from '../../src/page-server/live-stream.js';
+import { createLiveStream, type Viewer } from '../../src/page-server/live-stream.js';
 import { createManualTimers } from '../kit/manual-timers.js';
 import { createFakeSupervisor } from '../kit/monitor/fake-supervisor.js';
 import { NOW_UNIX_MS, samplePicture } from '../kit/monitor/sample-picture.js';

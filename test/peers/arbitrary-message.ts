@@ -1,6 +1,5 @@
 import fc from 'fast-check';
-import { MOST_ANCESTORS, epoch, monitorId, serverId } from '../../sentinel/index.js';
-import type { Message } from '../../sentinel/index.js';
+import { MOST_ANCESTORS, epoch, monitorId, serverId, type Message } from '../../sentinel/index.js';
 import { joinAddress } from '../../src/endpoint/host-port.js';
 
 const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });

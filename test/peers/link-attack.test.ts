@@ -1,12 +1,9 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import { expect } from 'chai';
-import { monitorId } from '../../sentinel/index.js';
-import type { MonitorId } from '../../sentinel/index.js';
+import { monitorId, type MonitorId } from '../../sentinel/index.js';
 import { LINK_PROTOCOL } from '../../src/peers/handshake/greeting.js';
-import { readAddress } from '../../src/endpoint/host-port.js';
-import type { Address } from '../../src/endpoint/host-port.js';
+import { readAddress, type Address } from '../../src/endpoint/host-port.js';
 import { encodeBatch, encodeMessage } from '../../src/peers/message-codec.js';
 import { encodeCommand } from '../../src/redis-protocol/request-encoder.js';
 import { waitFor } from '../kit/wait-for.js';

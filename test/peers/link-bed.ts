@@ -1,17 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
-import { monitorId } from '../../sentinel/index.js';
-import type { Message, MonitorId } from '../../sentinel/index.js';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { monitorId, type Message, type MonitorId } from '../../sentinel/index.js';
 import { readAddress } from '../../src/endpoint/host-port.js';
-import { createPeerLinks } from '../../src/peers/links.js';
-import type { PeerInfo, PeerLinks, PeerLinksOptions } from '../../src/peers/links.js';
+import { createPeerLinks, type PeerInfo, type PeerLinks, type PeerLinksOptions } from '../../src/peers/links.js';
 import { encodeCommand } from '../../src/redis-protocol/request-encoder.js';
 import { createRequestDecoder, UNAUTHENTICATED_LIMITS } from '../../src/redis-protocol/request-decoder.js';
 import { processorMs, systemTimers } from '../../src/platform/timers.js';
-import { createMonitorTls } from '../../src/tls/monitor-tls.js';
-import type { MonitorTls } from '../../src/tls/monitor-tls.js';
+import { createMonitorTls, type MonitorTls } from '../../src/tls/monitor-tls.js';
 import { createServedTls } from '../../src/tls/served-tls.js';
 import { createReception } from '../kit/monitor/reception.js';
 

@@ -1,12 +1,10 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../sentinel/index.js';
-import type { Message } from '../../sentinel/index.js';
+import { monitorId, serverId, type Message } from '../../sentinel/index.js';
 import { LINK_PROTOCOL } from '../../src/peers/handshake/greeting.js';
 import { systemTimers } from '../../src/platform/timers.js';
 import { waitFor } from '../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { callAsStranger, startMonitor } from './link-bed.js';
-import type { BedMonitor, BedOptions } from './link-bed.js';
+import { callAsStranger, startMonitor, type BedMonitor, type BedOptions } from './link-bed.js';
 
 const ACCEPTOR = '127.0.66.5';
 const STRANGER = monitorId('127.0.66.1:1');

@@ -1,13 +1,11 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect } from 'chai';
-import { epoch, monitorId, serverId } from '../../sentinel/index.js';
-import type { Message, MonitorId } from '../../sentinel/index.js';
+import { epoch, monitorId, serverId, type Message, type MonitorId } from '../../sentinel/index.js';
 import { waitFor } from '../kit/wait-for.js';
 import { MAX_FRAME_BYTES } from '../../src/peers/link.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { runIdOf, startMonitor } from './link-bed.js';
-import type { BedMonitor, BedOptions } from './link-bed.js';
+import { runIdOf, startMonitor, type BedMonitor, type BedOptions } from './link-bed.js';
 
 const DIALLER = '127.0.66.1';
 const ACCEPTOR = '127.0.66.2';

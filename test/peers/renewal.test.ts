@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { systemTimers } from '../../src/platform/timers.js';
 import { waitFor } from '../kit/wait-for.js';
-import { startMonitor } from './link-bed.js';
-import type { BedMonitor } from './link-bed.js';
+import { startMonitor, type BedMonitor } from './link-bed.js';
 
 /** Makes a minute last a tenth of a second. */
 const HASTE = 600;

@@ -1,17 +1,14 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
 import { expect } from 'chai';
 import { monitorId } from '../../sentinel/index.js';
 import { readAddress } from '../../src/endpoint/host-port.js';
 import { createMonitorTls } from '../../src/tls/monitor-tls.js';
-import { makeCertificates } from '../kit/certificates.js';
-import type { Certificates } from '../kit/certificates.js';
+import { makeCertificates, type Certificates } from '../kit/certificates.js';
 import { waitFor } from '../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
-import { portOf, startMonitor } from './link-bed.js';
-import type { BedOptions } from './link-bed.js';
+import { portOf, startMonitor, type BedOptions } from './link-bed.js';
 
 const [DIALLER, ACCEPTOR, MIDDLE] = ['127.72.2.21', '127.72.2.23', '127.72.2.22'];
 

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { lineOf, lsnOf } from '../../src/engines/postgres/sql/timeline.js';
-import { compare } from '../../src/postgres-agent/rejoin/compare.js';
-import type { Reading } from '../../src/postgres-agent/rejoin/compare.js';
+import { compare, type Reading } from '../../src/postgres-agent/rejoin/compare.js';
 import { factsOf } from '../engines/postgres/kit.js';
 
 /** A server that has had so many promotions, one each 100 bytes. A standby has replayed up to `replayed`. */

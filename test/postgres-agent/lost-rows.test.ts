@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { committedIn, noteChange } from '../../src/postgres-agent/lost-rows/read-wal.js';
-import type { ChangedRelation } from '../../src/postgres-agent/lost-rows/read-wal.js';
+import { committedIn, noteChange, type ChangedRelation } from '../../src/postgres-agent/lost-rows/read-wal.js';
 import { connectLines, csvLine, insertLine } from '../../src/postgres-agent/lost-rows/table-rows.js';
 
 const lineOf = (xid: number, desc: string): string =>

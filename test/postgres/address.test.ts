@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { POSTGRES_PORT } from '../../src/local-hosts/postgres/postgres-host.js';
 import { sharedNowMs } from '../lab/clients/client-plan.js';
 import { PGBOUNCER, POOLED, VIRTUAL_ADDRESS, startPgbouncer } from '../lab/postgres/kit/pgbouncer.js';
-import { CLIENT_HOST, tsOn } from '../lab/postgres/kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
+import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
 
 describe('PostgreSQL behind a virtual address', () => {

@@ -6,8 +6,7 @@ import { APP } from '../../src/local-hosts/postgres/postgres-host.js';
 import { sharedNowMs } from '../lab/clients/client-plan.js';
 import { requireLab } from '../lab/hosts/permission.js';
 import { runTool } from '../lab/hosts/system-tool.js';
-import { openPostgresLab, tsOn } from '../lab/postgres/kit/postgres-lab.js';
-import type { Files, PostgresLab } from '../lab/postgres/kit/postgres-lab.js';
+import { openPostgresLab, tsOn, type Files, type PostgresLab } from '../lab/postgres/kit/postgres-lab.js';
 import { expectSound, replaced } from '../lab/postgres/kit/use-postgres-lab.js';
 
 describe('hosts that are not as PostgreSQL needs them', function () {

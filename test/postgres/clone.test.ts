@@ -17,8 +17,7 @@ import { answered } from '../contract/engine-contract.js';
 import { waitFor } from '../kit/wait-for.js';
 import { requireLab } from '../lab/hosts/permission.js';
 import { runTool } from '../lab/hosts/system-tool.js';
-import { useAgentGroups } from './kit/agent-group.js';
-import type { AgentGroup } from './kit/agent-group.js';
+import { useAgentGroups, type AgentGroup } from './kit/agent-group.js';
 import type { AgentHost } from './kit/agent-host.js';
 
 const MB = 1024 * 1024;

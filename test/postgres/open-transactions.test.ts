@@ -6,8 +6,7 @@ import { pause, systemTimers } from '../../src/platform/timers.js';
 import { waitFor } from '../kit/wait-for.js';
 import { runTool } from '../lab/hosts/system-tool.js';
 import { awaitFork } from '../lab/postgres/kit/faults.js';
-import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
+import { tsOn, type PostgresLab, type PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
 
 const SUBTRANSACTIONS = `do $$ begin for i in 1..100 loop

@@ -8,8 +8,7 @@ import { waitFor } from '../kit/wait-for.js';
 import { sharedNowMs } from '../lab/clients/client-plan.js';
 import { between } from '../lab/hosts/cut.js';
 import { signalOne } from '../lab/postgres/kit/faults.js';
-import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
+import { tsOn, type PostgresLab, type PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
 
 describe('the traps of PostgreSQL', () => {

@@ -6,8 +6,7 @@ import { historyName, offsetOf, segmentName } from '../../src/engines/postgres/s
 import { pause, systemTimers } from '../../src/platform/timers.js';
 import { waitFor } from '../kit/wait-for.js';
 import { signalOne } from '../lab/postgres/kit/faults.js';
-import { tsOn } from '../lab/postgres/kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
+import { tsOn, type PostgresLab, type PostgresLabHost } from '../lab/postgres/kit/postgres-lab.js';
 import { usePostgresLab } from '../lab/postgres/kit/use-postgres-lab.js';
 
 describe('the end of the WAL', () => {

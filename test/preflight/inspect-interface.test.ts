@@ -2,8 +2,7 @@ import { networkInterfaces } from 'node:os';
 import { expect } from 'chai';
 import { announcementsOf, probeOf } from '../../src/virtual-address/own/listener.js';
 import { inspectInterface } from '../../src/preflight/inspect-interface.js';
-import { OWN_MAC, fakeLink } from '../virtual-address/own/fake-link.js';
-import type { FakeLink } from '../virtual-address/own/fake-link.js';
+import { OWN_MAC, fakeLink, type FakeLink } from '../virtual-address/own/fake-link.js';
 
 const MAC = Buffer.from('020000000066', 'hex');
 /** Time passes as soon as the code waits. */

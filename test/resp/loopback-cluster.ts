@@ -1,7 +1,13 @@
-import { epoch, monitorId, serverId } from '../../sentinel/index.js';
-import type { GroupPicture, MonitorPicture, ServerPicture, View } from '../../sentinel/index.js';
-import { createFakeSupervisor } from '../kit/monitor/fake-supervisor.js';
-import type { FakeSupervisor } from '../kit/monitor/fake-supervisor.js';
+import {
+  epoch,
+  monitorId,
+  serverId,
+  type GroupPicture,
+  type MonitorPicture,
+  type ServerPicture,
+  type View,
+} from '../../sentinel/index.js';
+import { createFakeSupervisor, type FakeSupervisor } from '../kit/monitor/fake-supervisor.js';
 import { sampleMonitor, samplePicture, sampleServer, sampleView } from '../kit/monitor/sample-picture.js';
 
 /** The monitor that answers. */

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { RULES } from '../../src/simulator/rule-names.js';
 import { runSeed } from '../../src/simulator/run-seed.js';
-import { drawScenario } from '../../src/simulator/scenario/scenario.js';
-import type { ScenarioOptions } from '../../src/simulator/scenario/scenario.js';
+import { drawScenario, type ScenarioOptions } from '../../src/simulator/scenario/scenario.js';
 import type { BreakableRule } from '../../src/simulator/model/site.js';
 
 /** The checker that must find a violation without the rule, within how many seeds, and in which worlds. */

@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { ownRunner, startRunner } from '../../src/simulator/workers.js';
-import type { Runner } from '../../src/simulator/workers.js';
-import { BATCH_SEEDS, simulate } from '../../src/simulator/simulate.js';
-import type { Totals } from '../../src/simulator/simulate.js';
+import { ownRunner, startRunner, type Runner } from '../../src/simulator/workers.js';
+import { BATCH_SEEDS, simulate, type Totals } from '../../src/simulator/simulate.js';
 import { ANY_WORLD } from '../kit/worlds/any-world.js';
 
 /** Threads run the compiled program. */

@@ -1,6 +1,16 @@
 import { expect } from 'chai';
-import { create, monitorId, serverId, smallGroup, step, takeEffects } from '../../sentinel/index.js';
-import type { DurableRecord, Input, Message, State } from '../../sentinel/index.js';
+import {
+  create,
+  monitorId,
+  serverId,
+  smallGroup,
+  step,
+  takeEffects,
+  type DurableRecord,
+  type Input,
+  type Message,
+  type State,
+} from '../../sentinel/index.js';
 import { joinAddress } from '../../src/endpoint/host-port.js';
 import { parseInfo } from '../../src/engines/redis/connection/info.js';
 import { reportOf } from '../../src/engines/redis/session/report.js';

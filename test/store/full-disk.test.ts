@@ -3,8 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import type { DurableRecord } from '../../sentinel/index.js';
-import { epoch } from '../../sentinel/index.js';
+import { epoch, type DurableRecord } from '../../sentinel/index.js';
 import { openStore } from '../../src/store/store.js';
 
 const recordsOf = (promised: number, groups = 1): ReadonlyMap<string, DurableRecord> => {

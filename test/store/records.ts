@@ -1,5 +1,4 @@
-import type { DurableRecord } from '../../sentinel/index.js';
-import { epoch, monitorId, serverId } from '../../sentinel/index.js';
+import { epoch, monitorId, serverId, type DurableRecord } from '../../sentinel/index.js';
 
 export const RUN_ID = 'a'.repeat(40);
 

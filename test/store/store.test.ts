@@ -14,12 +14,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { AppError } from '../../src/platform/errors.js';
-import type { FileSystem } from '../../src/platform/files/file-system.js';
-import { nodeFileSystem } from '../../src/platform/files/file-system.js';
+import { nodeFileSystem, type FileSystem } from '../../src/platform/files/file-system.js';
 import { formatState } from '../../src/store/state-format.js';
 import { stateIn } from '../../src/store/state-reader.js';
-import type { Store } from '../../src/store/store.js';
-import { openStore } from '../../src/store/store.js';
+import { openStore, type Store } from '../../src/store/store.js';
 import { RUN_ID, record, recordsOf } from './records.js';
 
 describe('openStore', () => {

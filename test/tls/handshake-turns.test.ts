@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { createHandshakeTurns } from '../../src/tls/handshake-turns.js';
-import type { HandshakeTurns } from '../../src/tls/handshake-turns.js';
+import { createHandshakeTurns, type HandshakeTurns } from '../../src/tls/handshake-turns.js';
 import { createManualTimers } from '../kit/manual-timers.js';
 
 /** Processor time for one part of a handshake. */

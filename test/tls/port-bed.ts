@@ -1,17 +1,12 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
-import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import type { ClientLimits } from '../../src/clients/limits.js';
 import { createTurns } from '../../src/clients/turns.js';
-import { createMonitorTls } from '../../src/tls/monitor-tls.js';
-import type { MonitorTls } from '../../src/tls/monitor-tls.js';
-import { createServedTls } from '../../src/tls/served-tls.js';
-import type { ServedTls } from '../../src/tls/served-tls.js';
+import { createMonitorTls, type MonitorTls } from '../../src/tls/monitor-tls.js';
+import { createServedTls, type ServedTls } from '../../src/tls/served-tls.js';
 import type { Certificates } from '../kit/certificates.js';
-import { createManualTimers } from '../kit/manual-timers.js';
-import type { ManualTimers } from '../kit/manual-timers.js';
+import { createManualTimers, type ManualTimers } from '../kit/manual-timers.js';
 import { createReception } from '../kit/monitor/reception.js';
 
 /** The port, another monitor, and two other clients. */

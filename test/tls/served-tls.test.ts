@@ -1,11 +1,9 @@
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { expect } from 'chai';
-import { makeCertificates } from '../kit/certificates.js';
-import type { Certificates } from '../kit/certificates.js';
+import { makeCertificates, type Certificates } from '../kit/certificates.js';
 import { waitFor } from '../kit/wait-for.js';
-import { ask, HOST, openPort, ORDINARY, PEER, STRANGER } from './port-bed.js';
-import type { PortBed } from './port-bed.js';
+import { ask, HOST, openPort, ORDINARY, PEER, STRANGER, type PortBed } from './port-bed.js';
 
 describe('a port of a monitor', () => {
   let certificates: Certificates;

@@ -1,5 +1,4 @@
-import { BLOCKS, STATIC_ADDRESSES } from '../schema/blocks.js';
-import type { BlockModel } from '../schema/blocks.js';
+import { BLOCKS, STATIC_ADDRESSES, type BlockModel } from '../schema/blocks.js';
 import type { Field, Schema } from '../schema/field.js';
 import { writeWord } from '../syntax/words.js';
 

@@ -1,10 +1,8 @@
-import { BLOCKS } from '../schema/blocks.js';
-import type { FieldsOf, Kind } from '../schema/blocks.js';
+import { BLOCKS, type FieldsOf, type Kind } from '../schema/blocks.js';
 import { joinWords, linesOf } from './canonical.js';
 import type { Field, LineField, Schema, SectionField, ValueOf } from '../schema/field.js';
 import { parse } from '../syntax/parse.js';
-import { print, printNode } from '../syntax/syntax.js';
-import type { Block, Document, Node, Statement } from '../syntax/syntax.js';
+import { print, printNode, type Block, type Document, type Node, type Statement } from '../syntax/syntax.js';
 import { splitWords } from '../syntax/words.js';
 
 /** A change of one field. */

@@ -1,9 +1,15 @@
-import { BLOCKS, STATIC_ADDRESSES, isKind } from '../schema/blocks.js';
-import type { BlockModel, FieldsOf, Kind, ModelOf } from '../schema/blocks.js';
+import {
+  BLOCKS,
+  STATIC_ADDRESSES,
+  isKind,
+  type BlockModel,
+  type FieldsOf,
+  type Kind,
+  type ModelOf,
+} from '../schema/blocks.js';
 import type { ValueOf } from '../schema/field.js';
 import { nameOf, readFields, readList } from './read-fields.js';
-import type { Block, Document } from '../syntax/syntax.js';
-import { printNode } from '../syntax/syntax.js';
+import { printNode, type Block, type Document } from '../syntax/syntax.js';
 import { entriesOf } from '../syntax/walk.js';
 
 /** A file as values. Fields with mistakes are left out; `validate` reports them. */

@@ -1,8 +1,7 @@
 import type { Field, ListField, Schema } from '../schema/field.js';
 import type { Position, Report } from '../syntax/problem.js';
 import type { Block, Statement } from '../syntax/syntax.js';
-import { entriesOf } from '../syntax/walk.js';
-import type { Entry } from '../syntax/walk.js';
+import { entriesOf, type Entry } from '../syntax/walk.js';
 
 /** The values of the fields of a block, by keyword, and the first place of each. */
 export interface Fields {

@@ -1,6 +1,5 @@
 import { familyOf } from '../schema/addresses.js';
-import { PlanError } from './plan.js';
-import type { AddressPlan, FilePlan } from './plan.js';
+import { PlanError, type AddressPlan, type FilePlan } from './plan.js';
 import { writeWord } from '../syntax/words.js';
 
 const PASSWORD_BYTES = 8;

@@ -1,10 +1,8 @@
-import { familyOf } from '../schema/addresses.js';
-import type { AddressLine } from '../schema/addresses.js';
+import { familyOf, type AddressLine } from '../schema/addresses.js';
 import type { BlockModel, FieldsOf, ModelOf } from '../schema/blocks.js';
 import { printModel } from '../model/canonical.js';
 import { checkPlan } from './check-plan.js';
-import type { AddressPlan, FilePlan, MailPlan, PlannedHost } from './plan.js';
-import { RELEASE } from './plan.js';
+import { RELEASE, type AddressPlan, type FilePlan, type MailPlan, type PlannedHost } from './plan.js';
 
 /** The priority of the last host. Each host before it has one more. */
 const LOWEST_PRIORITY = 100;

@@ -1,6 +1,5 @@
 import { isIPv4, isIPv6 } from 'node:net';
-import { line, list, right, wrong } from './field.js';
-import type { LineField, ListField, Parsed } from './field.js';
+import { line, list, right, wrong, type LineField, type ListField, type Parsed } from './field.js';
 import { first, wholeNumber } from './values.js';
 
 const SCOPES = ['site', 'link', 'host', 'nowhere', 'global'];

@@ -1,5 +1,4 @@
-import { addressList } from './addresses.js';
-import type { AddressLine } from './addresses.js';
+import { addressList, type AddressLine } from './addresses.js';
 import type { Schema, ValuesOf } from './field.js';
 import { GLOBAL_FIELDS } from './global-schema.js';
 import { INSTANCE_FIELDS, SYNC_GROUP_FIELDS } from './instance-schema.js';

@@ -1,5 +1,4 @@
-import { line, right, wrong } from './field.js';
-import type { LineField } from './field.js';
+import { line, right, wrong, type LineField } from './field.js';
 
 const HINT = 'the path of a program, in double quotes where words follow it';
 

@@ -1,5 +1,4 @@
-import { line, list, right, wrong } from './field.js';
-import type { LineField, ListField, Parsed } from './field.js';
+import { line, list, right, wrong, type LineField, type ListField, type Parsed } from './field.js';
 import { wholeNumber } from './values.js';
 
 /** How much a tracked object changes the priority. */

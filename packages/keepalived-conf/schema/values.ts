@@ -1,5 +1,4 @@
-import { line, right, wrong } from './field.js';
-import type { LineField, Parsed } from './field.js';
+import { line, right, wrong, type LineField, type Parsed } from './field.js';
 
 const WHOLE = /^\s*[+-]?\d+$/;
 const DECIMAL = /^\s*[+-]?(?:\d+\.?\d*|\.\d+)$/;

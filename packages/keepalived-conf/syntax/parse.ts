@@ -1,7 +1,6 @@
 import { predefined } from './definitions.js';
 import { includedBy } from './include.js';
-import { lex } from './pieces.js';
-import type { Piece } from './pieces.js';
+import { lex, type Piece } from './pieces.js';
 import type { Position, Problem } from './problem.js';
 import type { Reader, Scope } from './scope.js';
 import type { Block, Document, Node, Statement, Trivia, Verbatim } from './syntax.js';

@@ -1,5 +1,4 @@
-import { bracedReferenceLength, expand, readDefinition } from './definitions.js';
-import type { Definitions } from './definitions.js';
+import { bracedReferenceLength, expand, readDefinition, type Definitions } from './definitions.js';
 import { blanksEnd, isBlank, lineParts, splitLines, withoutTrailingBlanks } from './lines.js';
 import type { Position } from './problem.js';
 import type { Scope } from './scope.js';

@@ -1,7 +1,6 @@
 import { familyOf } from '../schema/addresses.js';
 import type { Kind } from '../schema/blocks.js';
-import { complain } from './checked.js';
-import type { Checked } from './checked.js';
+import { complain, type Checked } from './checked.js';
 import type { Report } from '../syntax/problem.js';
 import { entriesOf } from '../syntax/walk.js';
 

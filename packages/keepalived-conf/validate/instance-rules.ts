@@ -1,6 +1,5 @@
 import { familyOf } from '../schema/addresses.js';
-import { complain, requireField } from './checked.js';
-import type { Checked } from './checked.js';
+import { complain, requireField, type Checked } from './checked.js';
 
 /** 40.95 s, the longest interval that fits into a packet of VRRP 3. */
 const LONGEST_V3 = 40.95;

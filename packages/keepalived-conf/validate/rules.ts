@@ -1,5 +1,4 @@
-import { complain, requireField } from './checked.js';
-import type { Checked } from './checked.js';
+import { complain, requireField, type Checked } from './checked.js';
 
 /** Finds contradictions between the fields of `global_defs`. */
 export function checkGlobals(checked: Checked<'global_defs'>): void {

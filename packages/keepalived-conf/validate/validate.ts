@@ -1,5 +1,4 @@
-import { BLOCKS, STATIC_ADDRESSES, isKind } from '../schema/blocks.js';
-import type { BlockKind, FieldsOf, Kind } from '../schema/blocks.js';
+import { BLOCKS, STATIC_ADDRESSES, isKind, type BlockKind, type FieldsOf, type Kind } from '../schema/blocks.js';
 import type { Checked, CheckedPart } from './checked.js';
 import { checkFile } from './file-rules.js';
 import { checkInstance } from './instance-rules.js';
@@ -9,8 +8,7 @@ import type { Problem, Report } from '../syntax/problem.js';
 import { nameOf, readFields, readList } from '../model/read-fields.js';
 import { checkGlobals, checkScript, checkTrackFile, checkTrackProcess } from './rules.js';
 import type { Block, Document } from '../syntax/syntax.js';
-import { entriesOf, isOpenEnded } from '../syntax/walk.js';
-import type { Entry } from '../syntax/walk.js';
+import { entriesOf, isOpenEnded, type Entry } from '../syntax/walk.js';
 
 /**
  * Finds everything that keepalived would refuse, as far as the schema knows the fields, in the order of the text. An

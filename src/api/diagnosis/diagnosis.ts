@@ -7,11 +7,9 @@ import type { Timers } from '../../platform/timers.js';
 import type { HostView } from '../../preflight/host-view.js';
 import { isoTime } from '../../values/times.js';
 import type { Supervisor } from '../supervisor.js';
-import { linkDocument, reachDocument } from './check-document.js';
-import type { CheckDocument } from './check-document.js';
+import { linkDocument, reachDocument, type CheckDocument } from './check-document.js';
 import { hostFindings } from './host-findings.js';
-import { sharedSettings } from './settings.js';
-import type { Settings } from './settings.js';
+import { sharedSettings, type Settings } from './settings.js';
 import { shownConfig } from './shown-config.js';
 
 /** What a monitor knows of itself, its host and its ways to the others. */

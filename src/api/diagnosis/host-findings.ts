@@ -1,7 +1,6 @@
 import { certificateWarnings, hasExpired } from '../../config/checks/certificate-checks.js';
 import type { MonitorConfig } from '../../config/config.js';
-import { driftIssues } from '../../config/drift.js';
-import type { Records } from '../../config/drift.js';
+import { driftIssues, type Records } from '../../config/drift.js';
 import { pathText } from '../../config/file/path.js';
 import { warningsAbout } from '../../config/warnings.js';
 import type { HostView } from '../../preflight/host-view.js';

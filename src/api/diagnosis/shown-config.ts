@@ -1,8 +1,7 @@
 import { dirname } from 'node:path';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import { toSeconds } from '../../values/times.js';
-import { sharedSettings } from './settings.js';
-import type { Settings } from './settings.js';
+import { sharedSettings, type Settings } from './settings.js';
 
 /**
  * The configuration with which a monitor runs, for those who are asked for help. It names every value that is shown, so

@@ -1,5 +1,4 @@
-import { AppError } from '../../platform/errors.js';
-import type { ErrorCode } from '../../platform/errors.js';
+import { AppError, type ErrorCode } from '../../platform/errors.js';
 
 /** The body of every answer that is not a success. */
 export interface ErrorDocument {

@@ -1,7 +1,6 @@
 import type { MonitorPicture } from '../../../sentinel/index.js';
 import { muteText } from '../../texts/vote-refusal-text.js';
-import { factDocument } from './fact.js';
-import type { FactDocument } from './fact.js';
+import { factDocument, type FactDocument } from './fact.js';
 import { toSeconds } from '../../values/times.js';
 
 /** One monitor of a group, as the monitor that answers knows it. */

@@ -1,12 +1,9 @@
 import type { GroupPicture, ServerPicture } from '../../../sentinel/index.js';
 import { compareAddresses } from '../../endpoint/address-order.js';
-import { evidenceDocument } from './evidence.js';
-import type { EvidenceDocument } from './evidence.js';
-import { factDocument } from './fact.js';
-import type { FactDocument } from './fact.js';
+import { evidenceDocument, type EvidenceDocument } from './evidence.js';
+import { factDocument, type FactDocument } from './fact.js';
 import { splitAddress } from '../../endpoint/host-port.js';
-import type { Labels } from '../../texts/status-text.js';
-import { labelFor, statusText } from '../../texts/status-text.js';
+import { labelFor, statusText, type Labels } from '../../texts/status-text.js';
 import { toSeconds } from '../../values/times.js';
 
 /** One server of a group; the fields down to `last_changed_seconds` make its row in the table. */

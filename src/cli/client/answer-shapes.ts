@@ -23,8 +23,7 @@ import type {
   NotificationTestDocument,
 } from '../../api/documents/events/notifications.js';
 import type { EventsDocument, HistoryDocument, TimelineEntry } from '../../api/documents/events/timeline.js';
-import { facts, fields, flag, list, nullable, number, oneOf, openFields, optional, text } from './shape.js';
-import type { Read } from './shape.js';
+import { facts, fields, flag, list, nullable, number, oneOf, openFields, optional, text, type Read } from './shape.js';
 import type { LostTable } from '../../engines/contract/history-copy.js';
 
 const role = nullable(oneOf(['master', 'replica']));

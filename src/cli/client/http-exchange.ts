@@ -1,7 +1,5 @@
-import { Agent, request as startRequest } from 'node:http';
-import type { ClientRequest, IncomingMessage } from 'node:http';
-import { joinAddress } from '../../endpoint/host-port.js';
-import type { Address } from '../../endpoint/host-port.js';
+import { Agent, request as startRequest, type ClientRequest, type IncomingMessage } from 'node:http';
+import { joinAddress, type Address } from '../../endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 

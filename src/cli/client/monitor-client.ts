@@ -4,8 +4,7 @@ import type { Timers } from '../../platform/timers.js';
 import { digestOf, signRequest } from '../../api/signature.js';
 import { USER_HEADER } from '../../api/signed-request.js';
 import { errorAnswer, nonceAnswer } from './answer-shapes.js';
-import { createAgent, exchange } from './http-exchange.js';
-import type { Answer, Exchange } from './http-exchange.js';
+import { createAgent, exchange, type Answer, type Exchange } from './http-exchange.js';
 import type { Operator } from './operator.js';
 import type { Read } from './shape.js';
 

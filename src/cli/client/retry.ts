@@ -1,5 +1,4 @@
-import { AppError } from '../../platform/errors.js';
-import type { ErrorCode } from '../../platform/errors.js';
+import { AppError, type ErrorCode } from '../../platform/errors.js';
 import { pause, systemTimers } from '../../platform/timers.js';
 import { printable } from '../../values/printable.js';
 import type { Io } from '../terminal/io.js';

@@ -1,15 +1,11 @@
-import { joinAddress } from '../../endpoint/host-port.js';
-import type { Address } from '../../endpoint/host-port.js';
+import { joinAddress, type Address } from '../../endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { systemTimers } from '../../platform/timers.js';
-import { DEFAULT_CONFIG_FILE, readAuthority, readHostConfig, readSecrets } from './host-config.js';
-import type { HostConfig } from './host-config.js';
+import { DEFAULT_CONFIG_FILE, readAuthority, readHostConfig, readSecrets, type HostConfig } from './host-config.js';
 import type { Io } from '../terminal/io.js';
 import type { ColorChoice } from '../terminal/style.js';
-import { createMonitorClient } from './monitor-client.js';
-import type { MonitorClient } from './monitor-client.js';
-import { operatorName } from './operator.js';
-import type { Operator } from './operator.js';
+import { createMonitorClient, type MonitorClient } from './monitor-client.js';
+import { operatorName, type Operator } from './operator.js';
 import { HTTP_PORT } from '../../endpoint/default-ports.js';
 import { parseMonitorAddress } from './monitor-address.js';
 

@@ -1,7 +1,6 @@
 import type { GroupDocument } from '../../api/documents/group.js';
 import type { Style } from '../terminal/style.js';
-import { renderTextTable } from './text-table.js';
-import type { Cell } from './text-table.js';
+import { renderTextTable, type Cell } from './text-table.js';
 
 const HEADS = ['Group', 'Master', 'Keeper', 'Lease', 'Promised By'];
 

@@ -3,8 +3,7 @@ import type { MonitorDocument } from '../../api/documents/monitor.js';
 import { formatAge } from './age.js';
 import { printable } from '../../values/printable.js';
 import type { Style } from '../terminal/style.js';
-import { renderTextTable } from './text-table.js';
-import type { Cell } from './text-table.js';
+import { renderTextTable, type Cell } from './text-table.js';
 
 const HEADS = ['Monitor', 'Live', 'Votes', 'Promised', 'Voted For', 'Last Heard', 'Protocol'];
 

@@ -4,8 +4,7 @@ import type { ServerDocument } from '../../api/documents/server.js';
 import type { Style } from '../terminal/style.js';
 import { formatAge } from './age.js';
 import { renderFields } from './field-list.js';
-import { renderTextTable } from './text-table.js';
-import type { Cell } from './text-table.js';
+import { renderTextTable, type Cell } from './text-table.js';
 
 /** What `ts show server ADDRESS` prints: all that is known of one server, and what each monitor sees of it; pure. */
 export function renderServerDetail(group: GroupDocument, server: ServerDocument, style?: Style): string {

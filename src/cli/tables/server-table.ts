@@ -7,8 +7,7 @@ import { formatAge } from './age.js';
 import { printable } from '../../values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { statusColor } from './state-color.js';
-import { renderTextTable } from './text-table.js';
-import type { Cell } from './text-table.js';
+import { renderTextTable, type Cell } from './text-table.js';
 
 /** Scripts compare this table: its columns never change. */
 const HEADS = ['Server', 'Role', 'Master', 'Replicas', 'Status', 'Last Changed'] as const;

@@ -1,7 +1,6 @@
 import stringWidth from 'fast-string-width';
 import { printable } from '../../values/printable.js';
-import { paint } from '../terminal/style.js';
-import type { Color, Style } from '../terminal/style.js';
+import { paint, type Color, type Style } from '../terminal/style.js';
 import { wrapText } from '../terminal/wrap.js';
 
 /** A text, or a text with the colour that it has where colours are wanted. */

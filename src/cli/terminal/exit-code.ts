@@ -1,5 +1,4 @@
-import { EXIT } from '../../platform/errors.js';
-import type { ErrorCode } from '../../platform/errors.js';
+import { EXIT, type ErrorCode } from '../../platform/errors.js';
 import type { GroupState } from '../../api/documents/group-state.js';
 
 /** The exit code for the states of groups: the worst state counts. */

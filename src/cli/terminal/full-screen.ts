@@ -1,5 +1,4 @@
-import { emitKeypressEvents } from 'node:readline';
-import type { Key } from 'node:readline';
+import { emitKeypressEvents, type Key } from 'node:readline';
 import type { ReadStream, WriteStream } from 'node:tty';
 
 /** The terminal of a process. */

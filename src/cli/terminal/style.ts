@@ -1,7 +1,6 @@
 import { styleText } from 'node:util';
 import { AppError } from '../../platform/errors.js';
-import { widthOf } from './io.js';
-import type { Io } from './io.js';
+import { widthOf, type Io } from './io.js';
 
 /** How people get a text. Programs get it without a limit and without colours. */
 export interface Style {

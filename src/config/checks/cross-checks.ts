@@ -4,11 +4,9 @@ import { ENGINE_KEYS, likelyEngine } from '../../engines/registry.js';
 import { endpoint, hostAddress } from '../../values/address.js';
 import { virtualAddressIssues } from './virtual-address-checks.js';
 import type { Issue } from '../file/problem.js';
-import { pathText, valueAt } from '../file/path.js';
+import { pathText, valueAt, type Path } from '../file/path.js';
 import { duration } from '../../values/quantity.js';
-import type { Kind } from '../../values/reading.js';
-import { valueOf } from '../../values/reading.js';
-import type { Path } from '../file/path.js';
+import { valueOf, type Kind } from '../../values/reading.js';
 import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
 
 /**

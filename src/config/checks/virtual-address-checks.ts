@@ -1,9 +1,8 @@
 import { endpoint, prefixedAddress } from '../../values/address.js';
 import { keepalivedIssues } from './keepalived-checks.js';
 import type { Issue } from '../file/problem.js';
-import { pathText, valueAt } from '../file/path.js';
+import { pathText, valueAt, type Path } from '../file/path.js';
 import { valueOf } from '../../values/reading.js';
-import type { Path } from '../file/path.js';
 
 /** Problems of the virtual addresses of all groups, compared with each other and with the hosts. */
 export function virtualAddressIssues(data: unknown, groups: readonly Path[]): Issue[] {

@@ -1,8 +1,7 @@
 import { likelyEngine } from '../../engines/registry.js';
 import { keyNamesUnder } from '../file/describe.js';
 import type { Issue } from '../file/problem.js';
-import { valueAt } from '../file/path.js';
-import type { Path } from '../file/path.js';
+import { valueAt, type Path } from '../file/path.js';
 
 /** The keys that are allowed in a group that is only watched. */
 const WATCHED_KEYS = [

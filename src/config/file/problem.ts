@@ -1,7 +1,6 @@
 import { nearest } from 'keepalived-conf/nearest';
 import { keyNamesUnder } from './describe.js';
-import { pathText, valueAt } from './path.js';
-import type { Path } from './path.js';
+import { pathText, valueAt, type Path } from './path.js';
 import type { Problem, Source } from './source.js';
 
 /** What zod, or a check across keys, found at a path. */

@@ -1,7 +1,6 @@
 import { secretsIn, SHORTEST_SECRET, whyNotSecrets } from '../../platform/secrets.js';
 import type { Issue } from './problem.js';
-import { pathText, valueAt } from './path.js';
-import type { Path } from './path.js';
+import { pathText, valueAt, type Path } from './path.js';
 
 /** A file that the configuration names. */
 export interface SideFile {

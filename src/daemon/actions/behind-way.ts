@@ -1,5 +1,4 @@
-import { hostOf } from '../../../sentinel/index.js';
-import type { ProbeResult, ServerId } from '../../../sentinel/index.js';
+import { hostOf, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import type { WatchedEngine } from '../../engines/contract/engine.js';
 
 /** The group through which the servers of another one are reached. */

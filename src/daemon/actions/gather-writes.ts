@@ -1,9 +1,7 @@
-import { forkOf } from '../../../sentinel/index.js';
-import type { Position, ServerId, ServerReport } from '../../../sentinel/index.js';
+import { forkOf, type Position, type ServerId, type ServerReport } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../engines/contract/engine.js';
 import { oneByOne } from '../../platform/one-by-one.js';
-import { pause } from '../../platform/timers.js';
-import type { Timers } from '../../platform/timers.js';
+import { pause, type Timers } from '../../platform/timers.js';
 
 /** A successor, and the servers that may have acknowledged writes which it lacks. */
 export interface Gathering {

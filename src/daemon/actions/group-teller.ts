@@ -6,8 +6,9 @@ import {
   mayHaveOpened,
   serversOf,
   votersOf,
+  type State,
+  type Table,
 } from '../../../sentinel/index.js';
-import type { State, Table } from '../../../sentinel/index.js';
 import type { Engine } from '../../engines/contract/engine.js';
 
 /** The function to call after each step. It tells the engine of the group at first, and whenever the table or the lease has changed. */

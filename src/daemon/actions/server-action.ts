@@ -3,8 +3,7 @@ import type { EngineServer } from '../../engines/contract/engine.js';
 import type { Fencer } from '../../fence/fencer.js';
 import type { PowerFence } from '../../fence/power-fence.js';
 import type { LostAndFound } from '../../lost-and-found/lost-and-found.js';
-import { gatherWrites } from './gather-writes.js';
-import type { Gathering } from './gather-writes.js';
+import { gatherWrites, type Gathering } from './gather-writes.js';
 
 /** With what a group acts on one of its servers. */
 export interface ActionTools extends Omit<Gathering, 'witnesses'> {

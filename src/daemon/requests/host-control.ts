@@ -1,13 +1,17 @@
 import { dirname, join } from 'node:path';
 import type { Change, GroupPicture, Input, Preview, PreviewedChange, ServerId } from '../../../sentinel/index.js';
-import { ledObstacle, ownServers, serversObstacle } from '../../api/documents/forecast/host.js';
-import type { HostDocument, HostGroupDocument } from '../../api/documents/forecast/host.js';
+import {
+  ledObstacle,
+  ownServers,
+  serversObstacle,
+  type HostDocument,
+  type HostGroupDocument,
+} from '../../api/documents/forecast/host.js';
 import type { DrainClaim, HostControl } from '../../api/supervisor.js';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import type { Steering } from '../../engines/contract/engine.js';
 import { engineOf } from '../../engines/registry.js';
-import { answerOf } from '../../texts/refusals.js';
-import type { Answer } from '../../texts/refusals.js';
+import { answerOf, type Answer } from '../../texts/refusals.js';
 import { isServing } from '../../api/documents/group-state.js';
 import { DrainRecord } from './drain-record.js';
 

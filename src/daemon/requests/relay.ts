@@ -1,6 +1,5 @@
 import * as z from 'zod/mini';
-import { hostOf } from '../../../sentinel/index.js';
-import type { MonitorId, ServerId } from '../../../sentinel/index.js';
+import { hostOf, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import type { Relay } from '../../engines/contract/engine-kind.js';
 import type { TopicMessage } from '../../peers/message-codec.js';
 import { within } from '../../platform/limit.js';

@@ -2,10 +2,8 @@ import type { GroupPicture, ServerId } from '../../../sentinel/index.js';
 import type { Log } from '../../platform/log.js';
 import { createQuietLog } from '../../platform/quiet-log.js';
 import type { Timers } from '../../platform/timers.js';
-import { formatHello, parseHello } from './payload.js';
-import type { Hello } from './payload.js';
-import { createServerChannel } from './server-channel.js';
-import type { ServerAccess, ServerChannel } from './server-channel.js';
+import { formatHello, parseHello, type Hello } from './payload.js';
+import { createServerChannel, type ServerAccess, type ServerChannel } from './server-channel.js';
 
 /** The changing part of the hello of one group. */
 export interface HelloState {

@@ -1,7 +1,5 @@
-import { serverId } from '../../../sentinel/index.js';
-import type { ServerId } from '../../../sentinel/index.js';
-import type { Address } from '../../endpoint/host-port.js';
-import { canonicalHost, joinAddress, readAddress, readPort } from '../../endpoint/host-port.js';
+import { serverId, type ServerId } from '../../../sentinel/index.js';
+import { canonicalHost, joinAddress, readAddress, readPort, type Address } from '../../endpoint/host-port.js';
 
 /** What a monitor tells about itself and about one group on the servers of that group. */
 export interface Hello {

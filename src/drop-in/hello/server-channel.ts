@@ -1,6 +1,5 @@
 import type { ConnectionOptions } from 'node:tls';
-import { Redis } from 'ioredis';
-import type { RedisOptions } from 'ioredis';
+import { Redis, type RedisOptions } from 'ioredis';
 import type { ServerId } from '../../../sentinel/index.js';
 import { readAddress } from '../../endpoint/host-port.js';
 import type { QuietLog } from '../../platform/quiet-log.js';

@@ -8,8 +8,7 @@ import { eventPayload } from '../../resp/views/event-payload.js';
 import { runIdOf } from '../../resp/views/run-id.js';
 import { wireAddress } from '../../resp/views/wire-address.js';
 import type { Scripts } from '../sentinel-conf/conf.js';
-import { createScriptQueue } from './script-queue.js';
-import type { ScriptQueue, ScriptQueueOptions } from './script-queue.js';
+import { createScriptQueue, type ScriptQueue, type ScriptQueueOptions } from './script-queue.js';
 
 export interface SentinelScriptsOptions {
   readonly scripts: Scripts;

@@ -1,5 +1,4 @@
-import type { ConfLine } from './conf-error.js';
-import { ConfLineError } from './conf-error.js';
+import { ConfLineError, type ConfLine } from './conf-error.js';
 
 /** The parts of one line. */
 export interface Directive {

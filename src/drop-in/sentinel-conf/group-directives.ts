@@ -1,9 +1,7 @@
 import { resolve } from 'node:path';
 import { monitorId, serverId } from '../../../sentinel/index.js';
-import type { Directive } from './directive.js';
-import { argument, leadingInteger, refuse } from './directive.js';
-import type { ConfDraft, GroupDraft } from './draft.js';
-import { raiseEpoch } from './draft.js';
+import { argument, leadingInteger, refuse, type Directive } from './directive.js';
+import { raiseEpoch, type ConfDraft, type GroupDraft } from './draft.js';
 import { instanceAddress } from './instance-address.js';
 
 /** Directives about one group, each with the allowed numbers of arguments (the group's name is one of them). */

@@ -1,5 +1,4 @@
-import { epoch } from '../../../sentinel/index.js';
-import type { DurableRecord } from '../../../sentinel/index.js';
+import { epoch, type DurableRecord } from '../../../sentinel/index.js';
 
 /** The first record of a monitor that replaces a redis-sentinel, which may have voted up to this epoch. */
 export function inheritedRecord(knownEpoch: number): DurableRecord {

@@ -1,6 +1,5 @@
 import { canonicalHost, joinAddress } from '../../endpoint/host-port.js';
-import type { Directive } from './directive.js';
-import { argument, leadingInteger, refuse } from './directive.js';
+import { argument, leadingInteger, refuse, type Directive } from './directive.js';
 import type { ConfDraft } from './draft.js';
 
 /** The numeric `host:port` in the second and third argument; null for a name without an address. */

@@ -1,10 +1,8 @@
 import { splitWords } from '../../redis-protocol/words.js';
 import type { SentinelConf } from './conf.js';
-import type { ConfLine } from './conf-error.js';
-import { ConfLineError } from './conf-error.js';
+import { ConfLineError, type ConfLine } from './conf-error.js';
 import type { ConfSurroundings } from './directive.js';
-import type { ConfDraft } from './draft.js';
-import { newDraft } from './draft.js';
+import { newDraft, type ConfDraft } from './draft.js';
 import { applyRedisDirective } from './redis-directives.js';
 import { applySentinelDirective, loadStageOf } from './sentinel-directives.js';
 

@@ -7,8 +7,7 @@ import { AppError } from '../../platform/errors.js';
 import { isExecutable } from '../../platform/processes/executable.js';
 import { splitWords } from '../../redis-protocol/words.js';
 import type { SentinelConf } from './conf.js';
-import type { ConfLine } from './conf-error.js';
-import { ConfLineError } from './conf-error.js';
+import { ConfLineError, type ConfLine } from './conf-error.js';
 import { confLines } from './lines.js';
 import { parseSentinelConf } from './parse.js';
 

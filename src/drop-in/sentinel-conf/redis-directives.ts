@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
-import type { Directive } from './directive.js';
-import { argument, refuse, yesNo } from './directive.js';
+import { argument, refuse, yesNo, type Directive } from './directive.js';
 import type { ConfDraft } from './draft.js';
 import { REDIS_DIRECTIVE_NAMES } from './redis-directive-names.js';
 

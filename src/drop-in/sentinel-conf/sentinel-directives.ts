@@ -1,8 +1,6 @@
 import { serverId } from '../../../sentinel/index.js';
-import type { Directive } from './directive.js';
-import { argument, leadingInteger, refuse, yesNo } from './directive.js';
-import type { ConfDraft, GroupDraft } from './draft.js';
-import { raiseEpoch } from './draft.js';
+import { argument, leadingInteger, refuse, yesNo, type Directive } from './directive.js';
+import { raiseEpoch, type ConfDraft, type GroupDraft } from './draft.js';
 import { applyGroupDirective, GROUP_DIRECTIVES } from './group-directives.js';
 import { instanceAddress } from './instance-address.js';
 

@@ -1,7 +1,6 @@
 import { hkdfSync } from 'node:crypto';
 import { join } from 'node:path';
-import { monitorId } from '../../../sentinel/index.js';
-import type { DurableRecord } from '../../../sentinel/index.js';
+import { monitorId, type DurableRecord } from '../../../sentinel/index.js';
 import { canonicalHost, isLoopback, joinAddress } from '../../endpoint/host-port.js';
 import type { GroupConfig, LogLevel, MonitorConfig } from '../../config/config.js';
 import { NO_NOTIFICATIONS } from '../../config/notifications.js';

@@ -2,11 +2,9 @@ import * as z from 'zod/mini';
 import type { ActionResult, ServerId } from '../../../sentinel/index.js';
 import type { Cancel } from '../../platform/timers.js';
 import type { GroupNote, LeaseNote, PromoteOptions, UnfenceOptions } from '../contract/engine.js';
-import { doneAt } from '../member/member-engine.js';
-import type { Actions, MemberPlace, OwnMember } from '../member/member-engine.js';
+import { doneAt, type Actions, type MemberPlace, type OwnMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
-import { identityFields, wordShape } from '../member/member-state.js';
-import type { MemberState } from '../member/member-state.js';
+import { identityFields, wordShape, type MemberState } from '../member/member-state.js';
 import { conflictOf } from './identities.js';
 
 const statementShape = z.object({

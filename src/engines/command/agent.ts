@@ -4,12 +4,18 @@ import type * as z from 'zod/mini';
 import { oneByOne } from '../../platform/one-by-one.js';
 import { whyNotRun } from '../../platform/processes/executable.js';
 import { runToEnd } from '../../platform/processes/run-command.js';
-import { pause } from '../../platform/timers.js';
-import type { Timers } from '../../platform/timers.js';
+import { pause, type Timers } from '../../platform/timers.js';
 import { parseJson } from '../http/read-text.js';
 import type { CommandSettings } from './keys.js';
-import { agentAnswerShape, checkShape, positionShape } from './messages.js';
-import type { AgentStatement, Check, Order, Sight } from './messages.js';
+import {
+  agentAnswerShape,
+  checkShape,
+  positionShape,
+  type AgentStatement,
+  type Check,
+  type Order,
+  type Sight,
+} from './messages.js';
 
 export interface CommandAgentOptions {
   readonly socket: string | (() => string);

@@ -2,12 +2,10 @@ import { randomUUID } from 'node:crypto';
 import type { ActionResult } from '../../../sentinel/index.js';
 import type { Cancel } from '../../platform/timers.js';
 import type { GroupNote, LeaseNote } from '../contract/engine.js';
-import { doneAt } from '../member/member-engine.js';
-import type { Actions, MemberPlace, OwnMember } from '../member/member-engine.js';
+import { doneAt, type Actions, type MemberPlace, type OwnMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
 import type { MemberState } from '../member/member-state.js';
-import { agentStatementShape } from './messages.js';
-import type { AgentStatement, Order, Sight } from './messages.js';
+import { agentStatementShape, type AgentStatement, type Order, type Sight } from './messages.js';
 
 /** While an order is carried out the agent is asked this often for its result, in ms. */
 const BUSY_PERIOD_MS = 5;

@@ -1,6 +1,5 @@
 import * as z from 'zod/mini';
-import { healthyReport } from '../../../sentinel/index.js';
-import type { ProbeResult } from '../../../sentinel/index.js';
+import { healthyReport, type ProbeResult } from '../../../sentinel/index.js';
 import { splitAddress } from '../../endpoint/host-port.js';
 import { withDefault } from '../../values/key.js';
 import type { Kind } from '../../values/reading.js';
@@ -8,8 +7,7 @@ import { wholeNumber } from '../../values/word.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faulty.js';
 import { prepareTls } from './prepare-tls.js';
-import { createWebClient } from './web-client.js';
-import type { WebAnswer } from './web-client.js';
+import { createWebClient, type WebAnswer } from './web-client.js';
 
 const urlPath: Kind<string> = {
   form: 'a path of a URL',

@@ -1,5 +1,4 @@
-import { createSecureContext } from 'node:tls';
-import type { SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { AppError } from '../../platform/errors.js';
 import type { Tls } from '../contract/engine-kind.js';
 

@@ -1,5 +1,4 @@
-import { Agent as PlainAgent, request as requestPlain } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { Agent as PlainAgent, request as requestPlain, type IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
 import type { ProbeResult } from '../../../sentinel/index.js';
 import type { Address } from '../../endpoint/host-port.js';

@@ -1,11 +1,8 @@
-import { hostOf } from '../../../sentinel/index.js';
-import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
-import { pause } from '../../platform/timers.js';
-import type { Timers } from '../../platform/timers.js';
+import { hostOf, type ActionResult, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
+import { pause, type Timers } from '../../platform/timers.js';
 import type { Caller, EngineSettings, Home } from '../contract/engine-kind.js';
 import type { Engine, EngineServer, GroupNote, LeaseNote } from '../contract/engine.js';
-import { memberStateShape, positionAt, resultOf } from './member-state.js';
-import type { MemberState } from './member-state.js';
+import { memberStateShape, positionAt, resultOf, type MemberState } from './member-state.js';
 
 /** Everything that changes a server. */
 export type Actions = Pick<

@@ -1,14 +1,12 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, rm } from 'node:fs/promises';
-import { createServer } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import type * as z from 'zod/mini';
 import { AppError } from '../../platform/errors.js';
-import { pause } from '../../platform/timers.js';
-import type { Cancel, Timers } from '../../platform/timers.js';
+import { pause, type Cancel, type Timers } from '../../platform/timers.js';
 import { parseJson, readText } from '../http/read-text.js';
 
 /** Where root makes a directory for each group; it is also named in conf/systemd/quorated.service. */

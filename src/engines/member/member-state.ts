@@ -1,6 +1,5 @@
 import * as z from 'zod/mini';
-import { healthyReport, serverId } from '../../../sentinel/index.js';
-import type { Position, ProbeResult } from '../../../sentinel/index.js';
+import { healthyReport, serverId, type Position, type ProbeResult } from '../../../sentinel/index.js';
 import { readAddress } from '../../endpoint/host-port.js';
 
 /** A short text that a program may give as its name. */

@@ -1,14 +1,27 @@
-import { healthyReport } from '../../../sentinel/index.js';
-import type { Concern, Details, ProbeResult, ServerId, ServerReport } from '../../../sentinel/index.js';
+import {
+  healthyReport,
+  type Concern,
+  type Details,
+  type ProbeResult,
+  type ServerId,
+  type ServerReport,
+} from '../../../sentinel/index.js';
 import { durationText } from '../../values/measure-text.js';
 import type { WatchedServer } from '../contract/engine.js';
 import { faulty } from '../contract/faulty.js';
-import { DirectClient, Unanswered } from './client.js';
-import type { Access } from './client.js';
-import { arbiterShape, configShape, isAsBefore, lagSecondsOf, oplogShape, statusShape } from './documents.js';
-import type { ArbiterHello, MemberView, SetConfig } from './documents.js';
-import { acceptsClients, noConnections, writeObstacle } from './writes.js';
-import type { WriteObstacle } from './writes.js';
+import { DirectClient, Unanswered, type Access } from './client.js';
+import {
+  arbiterShape,
+  configShape,
+  isAsBefore,
+  lagSecondsOf,
+  oplogShape,
+  statusShape,
+  type ArbiterHello,
+  type MemberView,
+  type SetConfig,
+} from './documents.js';
+import { acceptsClients, noConnections, writeObstacle, type WriteObstacle } from './writes.js';
 
 /** What the members of one group have in common. */
 export interface ReplicaSet extends Access {

@@ -2,8 +2,7 @@ import { majorityOf } from '../../../sentinel/index.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
 import { MONGODB_KEYS, mongodbDefaults } from './keys.js';
-import { MongoMember } from './member.js';
-import type { ReplicaSet } from './member.js';
+import { MongoMember, type ReplicaSet } from './member.js';
 import { steerMongodb } from './steering.js';
 
 /** A replica set of MongoDB. It elects its primary itself. */

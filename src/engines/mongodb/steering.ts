@@ -1,9 +1,7 @@
-import { majorityOf } from '../../../sentinel/index.js';
-import type { ServerId } from '../../../sentinel/index.js';
+import { majorityOf, type ServerId } from '../../../sentinel/index.js';
 import { pause } from '../../platform/timers.js';
 import type { Steering } from '../contract/engine.js';
-import { lagSecondsOf } from './documents.js';
-import type { MemberView } from './documents.js';
+import { lagSecondsOf, type MemberView } from './documents.js';
 import type { MongoMember, ReplicaSet } from './member.js';
 
 /** How long the primary waits for a successor to catch up, and how long it does not stand again, in seconds. */

@@ -2,8 +2,7 @@
 import type { Document } from 'mongodb';
 import * as z from 'zod/mini';
 import type { Concern, ServerId, WriteRefusal } from '../../../sentinel/index.js';
-import { DirectClient, Unanswered } from './client.js';
-import type { Access } from './client.js';
+import { DirectClient, Unanswered, type Access } from './client.js';
 import type { MemberView } from './documents.js';
 
 /** What stands between a new client and its writes. */

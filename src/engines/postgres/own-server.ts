@@ -1,5 +1,10 @@
-import { MOST_CONCERNS } from '../../../sentinel/index.js';
-import type { ActionResult, Concern, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import {
+  MOST_CONCERNS,
+  type ActionResult,
+  type Concern,
+  type ProbeResult,
+  type ServerId,
+} from '../../../sentinel/index.js';
 import type {
   EngineServer,
   FenceOptions,
@@ -12,8 +17,7 @@ import type {
 } from '../contract/engine.js';
 import type { CopyOrder, CopyResult } from '../contract/history-copy.js';
 import { faulty } from '../contract/faulty.js';
-import { AgentLink, askAgent, copyThroughAgent } from './agent-link/ask-agent.js';
-import type { AgentPlace, NoAnswer } from './agent-link/ask-agent.js';
+import { AgentLink, askAgent, copyThroughAgent, type AgentPlace, type NoAnswer } from './agent-link/ask-agent.js';
 import type { Answer, Order } from './agent-link/messages.js';
 import type { ClientCheck } from './sql/client-check.js';
 import type { Prober } from './sql/prober.js';

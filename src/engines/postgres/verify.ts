@@ -5,8 +5,7 @@ import { within } from '../../platform/limit.js';
 import { pause } from '../../platform/timers.js';
 import type { ServerAccess, VerifyOrder, VerifyStep } from '../contract/engine-kind.js';
 import { using } from './host/local-session.js';
-import { codeOf, firstValue, loginOf, openSession, reasonOf } from './sql/session.js';
-import type { Session } from './sql/session.js';
+import { codeOf, firstValue, loginOf, openSession, reasonOf, type Session } from './sql/session.js';
 
 /** How long one step may take, in ms. */
 const LIMIT_MS = 10_000;

@@ -1,5 +1,4 @@
-import { majorityOf } from '../../../sentinel/index.js';
-import type { Concern } from '../../../sentinel/index.js';
+import { majorityOf, type Concern } from '../../../sentinel/index.js';
 import type { ClusterView, Queue } from './management.js';
 
 /** What the configuration and the other nodes say. */

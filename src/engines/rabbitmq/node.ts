@@ -1,6 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { healthyReport } from '../../../sentinel/index.js';
-import type { Concern, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import { healthyReport, type Concern, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../endpoint/host-port.js';
 import { within } from '../../platform/limit.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
@@ -8,14 +7,11 @@ import type { WatchedServer } from '../contract/engine.js';
 import { faulty } from '../contract/faulty.js';
 import { portState } from '../http/port-state.js';
 import type { PreparedTls } from '../http/prepare-tls.js';
-import { createWebClient } from '../http/web-client.js';
-import type { NoReport, WebClient } from '../http/web-client.js';
+import { createWebClient, type NoReport, type WebClient } from '../http/web-client.js';
 import { Canary } from './canary.js';
-import { concernsOf, leadersOn } from './findings.js';
-import type { Expectation } from './findings.js';
+import { concernsOf, leadersOn, type Expectation } from './findings.js';
 import type { RabbitmqSettings } from './keys.js';
-import { ping, readView } from './management.js';
-import type { ClusterView } from './management.js';
+import { ping, readView, type ClusterView } from './management.js';
 
 /** What the nodes of one group have in common. */
 export interface Cluster extends Caller {

@@ -2,8 +2,7 @@ import { majorityOf } from '../../../sentinel/index.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
 import { RABBITMQ_KEYS, rabbitmqDefaults } from './keys.js';
-import { RabbitNode } from './node.js';
-import type { Cluster } from './node.js';
+import { RabbitNode, type Cluster } from './node.js';
 import { steerRabbitmq } from './steering.js';
 
 /** A cluster of RabbitMQ. All its nodes work; it elects a leader for each queue itself. */

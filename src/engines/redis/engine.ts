@@ -5,8 +5,7 @@ import type { Profiles } from './audit/fit.js';
 import type { RedisAuth } from './connection/auth.js';
 import { createRedisServer } from './server.js';
 import { stricter } from './session/write-limits.js';
-import { prepareTls } from './connection/socket.js';
-import type { RedisTls } from './connection/socket.js';
+import { prepareTls, type RedisTls } from './connection/socket.js';
 
 /** What the supervisor needs to speak with every server of a group. */
 export interface RedisEngineOptions {

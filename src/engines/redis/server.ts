@@ -4,8 +4,7 @@ import { splitAddress } from '../../endpoint/host-port.js';
 import { adviceFor, adviseOn } from './advice.js';
 import { dismiss } from './actions/clients.js';
 import { endScript } from './actions/end-script.js';
-import { audit } from './audit/audit.js';
-import type { AuditOptions } from './audit/audit.js';
+import { audit, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
 import { createAuditor } from './audit/auditor.js';
 import { copyHistory } from './copy/copy-history.js';
@@ -16,8 +15,7 @@ import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/handover.js';
 import { probe, pulse } from './session/probe.js';
 import { promote } from './actions/promote.js';
-import { createSession } from './session/session.js';
-import type { RedisPeer, Session, SessionOptions } from './session/session.js';
+import { createSession, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
 
 export interface RedisServerOptions extends Omit<SessionOptions, 'address'> {
   /** The address from which connections are made. Absent: the kernel chooses. */

@@ -8,8 +8,8 @@ import {
   isMaster,
   isRunning,
   takesWrites,
+  type OwnServer,
 } from '../../api/documents/probes/own-server.js';
-import type { OwnServer } from '../../api/documents/probes/own-server.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { Gate } from '../gate/gate.js';
 import { queryOf } from '../requests/query.js';

@@ -1,5 +1,11 @@
-import { monitorId, serverId } from '../../../sentinel/index.js';
-import type { Change, GroupPicture, MonitorId, ServerId } from '../../../sentinel/index.js';
+import {
+  monitorId,
+  serverId,
+  type Change,
+  type GroupPicture,
+  type MonitorId,
+  type ServerId,
+} from '../../../sentinel/index.js';
 import { joinAddress, splitAddress } from '../../endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { parseAddress } from '../../endpoint/typed-address.js';

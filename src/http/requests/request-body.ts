@@ -1,7 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { NextFunction, Request, Response } from 'express';
-import { MOST_MEMBERS } from '../../../sentinel/index.js';
-import type { PreviewedChange, ServerId } from '../../../sentinel/index.js';
+import { MOST_MEMBERS, type PreviewedChange, type ServerId } from '../../../sentinel/index.js';
 import type { DrainClaim } from '../../api/supervisor.js';
 import { AppError } from '../../platform/errors.js';
 import { duration } from '../../values/quantity.js';

@@ -1,5 +1,4 @@
-import { serverId } from '../../../sentinel/index.js';
-import type { ServerId } from '../../../sentinel/index.js';
+import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { joinAddress, splitAddress } from '../../endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { parseAddress } from '../../endpoint/typed-address.js';

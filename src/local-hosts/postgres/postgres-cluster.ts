@@ -1,12 +1,18 @@
 import { chmodSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { killAll, SERVER_PROGRAMS, signal } from '../../postgres-agent/server/processes.js';
-import { closeAll, clusterOf, monitorPlan } from '../cluster.js';
-import type { Cluster, ClusterPlan, Host, ServerHandle } from '../cluster.js';
+import {
+  closeAll,
+  clusterOf,
+  monitorPlan,
+  type Cluster,
+  type ClusterPlan,
+  type Host,
+  type ServerHandle,
+} from '../cluster.js';
 import { waitUntil } from '../deadline.js';
 import { prepareQuorated } from '../monitor-process.js';
-import { startProcess } from '../process-handle.js';
-import type { Launch, ProcessHandle } from '../process-handle.js';
+import { startProcess, type Launch, type ProcessHandle } from '../process-handle.js';
 import { PostgresHost, findPostgres } from './postgres-host.js';
 
 /** Makes a database on the first host, and starts all monitors and agents. These clone the other two servers. */

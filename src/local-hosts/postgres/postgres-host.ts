@@ -3,11 +3,9 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, writeFileSync
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { asUser, userNamed } from '../../engines/postgres/host/owner.js';
-import type { Owner } from '../../engines/postgres/host/owner.js';
+import { asUser, userNamed, type Owner } from '../../engines/postgres/host/owner.js';
 import { using } from '../../engines/postgres/host/local-session.js';
-import { openSession } from '../../engines/postgres/sql/session.js';
-import type { Row, Session, SessionOptions } from '../../engines/postgres/sql/session.js';
+import { openSession, type Row, type Session, type SessionOptions } from '../../engines/postgres/sql/session.js';
 import { AppError } from '../../platform/errors.js';
 import { SERVER_PROGRAMS, processesIn, signal } from '../../postgres-agent/server/processes.js';
 import type { Launch } from '../process-handle.js';

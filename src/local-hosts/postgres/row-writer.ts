@@ -1,9 +1,7 @@
-import { codeOf, firstValue, openSession } from '../../engines/postgres/sql/session.js';
-import type { Session } from '../../engines/postgres/sql/session.js';
+import { codeOf, firstValue, openSession, type Session } from '../../engines/postgres/sql/session.js';
 import type { Address } from '../../endpoint/host-port.js';
 import { within } from '../../platform/limit.js';
-import { pause } from '../../platform/timers.js';
-import type { Timers } from '../../platform/timers.js';
+import { pause, type Timers } from '../../platform/timers.js';
 import { APP } from './postgres-host.js';
 
 /** What became of one row. `unknown`: the connection ended before the answer came. */

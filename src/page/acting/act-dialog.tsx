@@ -2,14 +2,12 @@ import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import type { DoneDocument } from '../../api/documents/done.js';
 import type { FactDocument } from '../../api/documents/fact.js';
-import { askMonitor } from '../pieces/ask-monitor.js';
-import type { Answer } from '../pieces/ask-monitor.js';
+import { askMonitor, type Answer } from '../pieces/ask-monitor.js';
 import { Mark } from '../pieces/mark.js';
 import type { Summary } from '../pieces/summary.js';
 import type { Act } from './acts.js';
 import { LoginFields } from './login-fields.js';
-import { sendChange } from './send-change.js';
-import type { Login } from './send-change.js';
+import { sendChange, type Login } from './send-change.js';
 
 type LoginState = readonly [login: Login | null, setLogin: (login: Login | null) => void];
 

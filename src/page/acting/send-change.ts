@@ -4,8 +4,7 @@ import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 import type { DoneDocument } from '../../api/documents/done.js';
 import type { NonceDocument } from '../../api/documents/nonce.js';
 import { authorization, signedText, USER_HEADER } from '../../api/signed-request.js';
-import { askMonitor } from '../pieces/ask-monitor.js';
-import type { Answer } from '../pieces/ask-monitor.js';
+import { askMonitor, type Answer } from '../pieces/ask-monitor.js';
 import type { Act } from './acts.js';
 
 /** Who acts. It is kept only in the memory of the page. */

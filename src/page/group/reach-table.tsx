@@ -1,6 +1,5 @@
 import type { GroupDocument } from '../../api/documents/group.js';
-import { cutTexts, reachOf } from './reach.js';
-import type { Reach, Reachability } from './reach.js';
+import { cutTexts, reachOf, type Reach, type Reachability } from './reach.js';
 
 /** A larger group shows only the hosts that somebody does not reach. */
 const MOST_HOSTS = 12;

@@ -1,8 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { GroupDocument } from '../../api/documents/group.js';
 import { ActDialog } from '../acting/act-dialog.js';
-import { possibleActs } from '../acting/acts.js';
-import type { Act } from '../acting/acts.js';
+import { possibleActs, type Act } from '../acting/acts.js';
 import { ServerTable } from '../pieces/server-table.js';
 
 /** The servers, and what an operator can do. */

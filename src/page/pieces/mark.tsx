@@ -1,5 +1,4 @@
-import { SIGNS } from './tone.js';
-import type { Tone } from './tone.js';
+import { SIGNS, type Tone } from './tone.js';
 
 /** A sign in a colour. Its meaning always stands beside it in words, so that readers who hear the page need no sign. */
 export function Mark({ tone }: { tone: Tone }) {

@@ -1,10 +1,15 @@
 import type { MonitorId } from '../../../sentinel/index.js';
-import { encodeGreeting, readOpening } from './greeting.js';
-import type { Opening } from './greeting.js';
-import { broken, ownGreeting, readWord, refuse } from './handshake.js';
-import type { Handshake, HandshakeOptions, HandshakeStep } from './handshake.js';
-import { findCommonSecret, isProofOf, keysOf, proofOf } from './proof.js';
-import type { Greetings } from './proof.js';
+import { encodeGreeting, readOpening, type Opening } from './greeting.js';
+import {
+  broken,
+  ownGreeting,
+  readWord,
+  refuse,
+  type Handshake,
+  type HandshakeOptions,
+  type HandshakeStep,
+} from './handshake.js';
+import { findCommonSecret, isProofOf, keysOf, proofOf, type Greetings } from './proof.js';
 import type { RefusalReason } from './refusal.js';
 
 /** What both ends have said, and the secret that both know. */

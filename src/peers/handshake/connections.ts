@@ -7,13 +7,11 @@ import type { Timers } from '../../platform/timers.js';
 import { createAcceptingHandshake } from './accepting.js';
 import { createDiallingHandshake } from './dialling.js';
 import type { IncomingLink } from './admission.js';
-import { LINK_COMMAND } from './greeting.js';
-import type { Identity } from './greeting.js';
+import { LINK_COMMAND, type Identity } from './greeting.js';
 import type { Agreed, Handshake, HandshakeOptions } from './handshake.js';
 import { negotiate } from './negotiation.js';
 import type { RefusedHandshake } from './refusal-log.js';
-import { createWire } from './wire.js';
-import type { Wire } from './wire.js';
+import { createWire, type Wire } from './wire.js';
 
 /** A connection after a successful handshake. */
 export interface Encounter {

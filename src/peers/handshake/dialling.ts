@@ -1,10 +1,15 @@
 import type { MonitorId } from '../../../sentinel/index.js';
-import { encodeGreeting, LINK_COMMAND, readChallenge } from './greeting.js';
-import type { Challenge } from './greeting.js';
-import { broken, ownGreeting, readWord, refuse } from './handshake.js';
-import type { Handshake, HandshakeOptions, HandshakeStep } from './handshake.js';
-import { isProofOf, keysOf, proofOf, proofOfOpening } from './proof.js';
-import type { Greetings } from './proof.js';
+import { encodeGreeting, LINK_COMMAND, readChallenge, type Challenge } from './greeting.js';
+import {
+  broken,
+  ownGreeting,
+  readWord,
+  refuse,
+  type Handshake,
+  type HandshakeOptions,
+  type HandshakeStep,
+} from './handshake.js';
+import { isProofOf, keysOf, proofOf, proofOfOpening, type Greetings } from './proof.js';
 import type { RefusalReason } from './refusal.js';
 
 /** The handshake of the end that opened the connection. */

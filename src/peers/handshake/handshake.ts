@@ -1,7 +1,6 @@
 import type { MonitorId } from '../../../sentinel/index.js';
 import type { Greeting, Identity } from './greeting.js';
-import { decodeRefusal, encodeRefusal } from './refusal.js';
-import type { LinkRefusal, RefusalReason } from './refusal.js';
+import { decodeRefusal, encodeRefusal, type LinkRefusal, type RefusalReason } from './refusal.js';
 import type { LinkKeys } from './proof.js';
 
 /**

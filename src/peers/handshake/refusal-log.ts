@@ -1,8 +1,7 @@
 import type { MonitorId } from '../../../sentinel/index.js';
 import { LINK_PROTOCOL } from './greeting.js';
 import type { QuietLog } from '../../platform/quiet-log.js';
-import { REFUSAL_TEXTS } from './refusal.js';
-import type { LinkRefusal } from './refusal.js';
+import { REFUSAL_TEXTS, type LinkRefusal } from './refusal.js';
 
 /** A handshake that came to nothing. */
 export interface RefusedHandshake {

@@ -1,8 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { encodeCommand } from '../../redis-protocol/request-encoder.js';
-import { createRequestDecoder } from '../../redis-protocol/request-decoder.js';
-import type { Decoded, DecoderLimits } from '../../redis-protocol/request-decoder.js';
+import { createRequestDecoder, type Decoded, type DecoderLimits } from '../../redis-protocol/request-decoder.js';
 import { isTlsError } from '../../tls/tls-error.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 

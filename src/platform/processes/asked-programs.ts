@@ -1,9 +1,7 @@
 import type { Log } from '../log.js';
 import type { Timers } from '../timers.js';
-import { openAskedProgram } from './asked-program.js';
-import type { AskedProgram } from './asked-program.js';
-import { wayTo } from './program-way.js';
-import type { ProgramName } from './program-way.js';
+import { openAskedProgram, type AskedProgram } from './asked-program.js';
+import { wayTo, type ProgramName } from './program-way.js';
 
 /**
  * The privileged programs by name. Each is opened at its first use, for the whole monitor, and ends with the monitor.

@@ -1,7 +1,6 @@
 import { within } from '../limit.js';
 import type { Timers } from '../timers.js';
-import { openProgram } from './open-program.js';
-import type { OpenProgram } from './open-program.js';
+import { openProgram, type OpenProgram } from './open-program.js';
 import type { ProgramWay } from './program-way.js';
 
 export interface HeldProgramOptions {

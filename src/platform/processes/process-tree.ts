@@ -1,10 +1,8 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile, rmdir, writeFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { createInterface } from 'node:readline';
-import { pause } from '../timers.js';
-import type { Timers } from '../timers.js';
+import { pause, type Timers } from '../timers.js';
 import { wayTo } from './program-way.js';
 
 /** A program, and how it is run. */

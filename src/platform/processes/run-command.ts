@@ -1,7 +1,6 @@
 import { constants } from 'node:os';
 import type { Cancel, Timers } from '../timers.js';
-import { ProcessTree } from './process-tree.js';
-import type { TreeEnd } from './process-tree.js';
+import { ProcessTree, type TreeEnd } from './process-tree.js';
 
 /**
  * Runs a command. Resolves with null, or with the reason of a failure; never rejects. At the limit, or on the signal,

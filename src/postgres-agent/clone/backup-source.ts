@@ -1,9 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod/mini';
-import type { Site } from '../../engines/postgres/host/site.js';
-import { slotOf } from '../../engines/postgres/host/site.js';
-import { firstValue, literal } from '../../engines/postgres/sql/session.js';
-import type { Session } from '../../engines/postgres/sql/session.js';
+import { slotOf, type Site } from '../../engines/postgres/host/site.js';
+import { firstValue, literal, type Session } from '../../engines/postgres/sql/session.js';
 import { lsnOf, offsetOf } from '../../engines/postgres/sql/timeline.js';
 import { within } from '../../platform/limit.js';
 

@@ -1,14 +1,12 @@
 import { constants } from 'node:fs';
-import { chmod, lstat, mkdir, open, readdir, rm, statfs, symlink, writeFile } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { chmod, lstat, mkdir, open, readdir, rm, statfs, symlink, writeFile, type FileHandle } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { contentOf } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { segmentName } from '../../engines/postgres/sql/timeline.js';
 import { sizeText } from '../../values/measure-text.js';
 import type { Backup, BackupSource, Entry } from './backup-source.js';
-import { cloneDir } from './clone-directory.js';
-import type { Tablespaces } from './clone-directory.js';
+import { cloneDir, type Tablespaces } from './clone-directory.js';
 
 export interface DeltaCopyOptions {
   readonly site: Site;

@@ -5,16 +5,14 @@ import { splitAddress } from '../../endpoint/host-port.js';
 import { contentOf } from '../../engines/postgres/host/data-directory.js';
 import { using } from '../../engines/postgres/host/local-session.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
-import { slotOf } from '../../engines/postgres/host/site.js';
-import type { Site } from '../../engines/postgres/host/site.js';
+import { slotOf, type Site } from '../../engines/postgres/host/site.js';
 import { codeOf, openSession, reasonOf } from '../../engines/postgres/sql/session.js';
 import type { Log } from '../../platform/log.js';
 import { conninfoTo } from '../server/files.js';
 import { runProgram } from '../server/run-program.js';
 import { BackupSource } from './backup-source.js';
 import { claimTablespaces, cloneDir, discardClone } from './clone-directory.js';
-import { DeltaCopy, WalRemoved } from './delta-copy.js';
-import type { Amounts } from './delta-copy.js';
+import { DeltaCopy, WalRemoved, type Amounts } from './delta-copy.js';
 
 /** A copy of the data of a master to this host. The server here is down. */
 export interface Transfer {

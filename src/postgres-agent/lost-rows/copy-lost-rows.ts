@@ -6,14 +6,10 @@ import type { LostTable } from '../../engines/contract/history-copy.js';
 import type { Answer } from '../../engines/postgres/agent-link/messages.js';
 import { openLocal, using } from '../../engines/postgres/host/local-session.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { firstValue } from '../../engines/postgres/sql/session.js';
-import type { Session } from '../../engines/postgres/sql/session.js';
-import { positionOf } from '../../engines/postgres/sql/timeline.js';
-import type { WalPlace } from '../../engines/postgres/sql/timeline.js';
-import { readCommitted } from './read-wal.js';
-import type { ChangedRelation, Committed } from './read-wal.js';
-import { connectLines, csvLine, describeTable, insertLine, rowsOf, sequenceLines } from './table-rows.js';
-import type { Table } from './table-rows.js';
+import { firstValue, type Session } from '../../engines/postgres/sql/session.js';
+import { positionOf, type WalPlace } from '../../engines/postgres/sql/timeline.js';
+import { readCommitted, type ChangedRelation, type Committed } from './read-wal.js';
+import { connectLines, csvLine, describeTable, insertLine, rowsOf, sequenceLines, type Table } from './table-rows.js';
 
 /** A standby with WAL that its master lacks, and where the copy goes. */
 export interface LostRowsOrder {

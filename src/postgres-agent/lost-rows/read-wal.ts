@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { lsnOf, offsetOf, segmentName } from '../../engines/postgres/sql/timeline.js';
-import type { WalPlace } from '../../engines/postgres/sql/timeline.js';
+import { lsnOf, offsetOf, segmentName, type WalPlace } from '../../engines/postgres/sql/timeline.js';
 import { readControl, runProgram } from '../server/run-program.js';
 
 /** What was committed in the WAL of a server after a fork. */

@@ -1,6 +1,5 @@
 import * as z from 'zod/mini';
-import { identifier } from '../../engines/postgres/sql/session.js';
-import type { Session } from '../../engines/postgres/sql/session.js';
+import { identifier, type Session } from '../../engines/postgres/sql/session.js';
 import type { ChangedRelation } from './read-wal.js';
 
 const tableShape = z.nullable(

@@ -1,13 +1,10 @@
-import { forkOf } from '../../../sentinel/index.js';
-import type { Fork, ServerId } from '../../../sentinel/index.js';
+import { forkOf, type Fork, type ServerId } from '../../../sentinel/index.js';
 import { openLocal, using } from '../../engines/postgres/host/local-session.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { readerOf } from '../../engines/postgres/sql/facts.js';
-import type { Facts } from '../../engines/postgres/sql/facts.js';
+import { readerOf, type Facts } from '../../engines/postgres/sql/facts.js';
 import type { Session } from '../../engines/postgres/sql/session.js';
-import { offsetOf, positionOf } from '../../engines/postgres/sql/timeline.js';
-import type { WalPlace } from '../../engines/postgres/sql/timeline.js';
+import { offsetOf, positionOf, type WalPlace } from '../../engines/postgres/sql/timeline.js';
 
 /** The server of this host beside a master. */
 export interface Comparison {

@@ -1,9 +1,7 @@
-import { createServer } from 'node:net';
-import type { Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { splitAddress } from '../../endpoint/host-port.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { noDataNotice } from '../../engines/postgres/sql/knock.js';
-import type { Copy } from '../../engines/postgres/sql/knock.js';
+import { noDataNotice, type Copy } from '../../engines/postgres/sql/knock.js';
 
 const MOST_CONNECTIONS = 100;
 const LINGER_MS = 1000;

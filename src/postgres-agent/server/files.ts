@@ -4,11 +4,10 @@ import { promisify } from 'node:util';
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../endpoint/host-port.js';
 import { readOrEmpty, standbySignal } from '../../engines/postgres/host/data-directory.js';
-import type { Site } from '../../engines/postgres/host/site.js';
+import { slotOf, type Site } from '../../engines/postgres/host/site.js';
 import { historyName } from '../../engines/postgres/sql/timeline.js';
 import { createDurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
-import { slotOf } from '../../engines/postgres/host/site.js';
 
 /** Waits until a file or a directory is on disk. */
 export async function flush(path: string): Promise<void> {

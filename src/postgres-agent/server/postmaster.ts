@@ -1,5 +1,4 @@
-import { readPidFile } from '../../engines/postgres/host/data-directory.js';
-import type { PidFile } from '../../engines/postgres/host/data-directory.js';
+import { readPidFile, type PidFile } from '../../engines/postgres/host/data-directory.js';
 import type { Site } from '../../engines/postgres/host/site.js';
 import { reasonOf } from '../../engines/postgres/sql/session.js';
 import type { Log } from '../../platform/log.js';

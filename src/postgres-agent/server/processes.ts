@@ -1,7 +1,6 @@
 import { existsSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
-import { pause } from '../../platform/timers.js';
-import type { Timers } from '../../platform/timers.js';
+import { pause, type Timers } from '../../platform/timers.js';
 
 /** The names of the processes of a server. */
 export const SERVER_PROGRAMS = ['postgres', 'postmaster'];

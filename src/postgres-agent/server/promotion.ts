@@ -1,12 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ServerId } from '../../../sentinel/index.js';
-import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
-import type { PidFile } from '../../engines/postgres/host/data-directory.js';
+import { readOrEmpty, type PidFile } from '../../engines/postgres/host/data-directory.js';
 import { openLocal, using } from '../../engines/postgres/host/local-session.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { hasBacklog, isPaused } from '../../engines/postgres/sql/facts.js';
-import type { Facts } from '../../engines/postgres/sql/facts.js';
+import { hasBacklog, isPaused, type Facts } from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
 import { pause } from '../../platform/timers.js';
 import { noteOwnTimeline } from './own-wal.js';

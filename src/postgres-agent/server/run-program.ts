@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { programOf } from '../../engines/postgres/host/site.js';
-import type { Site } from '../../engines/postgres/host/site.js';
+import { programOf, type Site } from '../../engines/postgres/host/site.js';
 
 export interface ProgramOptions {
   /** Kills the program. */

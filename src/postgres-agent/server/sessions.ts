@@ -1,9 +1,7 @@
 import { openLocal } from '../../engines/postgres/host/local-session.js';
 import type { Site } from '../../engines/postgres/host/site.js';
-import { readerOf } from '../../engines/postgres/sql/facts.js';
-import type { Facts, Reader } from '../../engines/postgres/sql/facts.js';
-import { firstValue, literal } from '../../engines/postgres/sql/session.js';
-import type { Session } from '../../engines/postgres/sql/session.js';
+import { readerOf, type Facts, type Reader } from '../../engines/postgres/sql/facts.js';
+import { firstValue, literal, type Session } from '../../engines/postgres/sql/session.js';
 import { pause } from '../../platform/timers.js';
 
 /** The two sessions of the agent with its server. Each is opened again when it has ended. */

@@ -3,10 +3,8 @@ import { join } from 'node:path';
 import * as z from 'zod/mini';
 import type { Concern } from '../../../sentinel/index.js';
 import { hazardsOf } from '../../engines/postgres/host/hazards.js';
-import { programOf } from '../../engines/postgres/host/site.js';
-import type { Site } from '../../engines/postgres/host/site.js';
-import { firstValue } from '../../engines/postgres/sql/session.js';
-import type { Session } from '../../engines/postgres/sql/session.js';
+import { programOf, type Site } from '../../engines/postgres/host/site.js';
+import { firstValue, type Session } from '../../engines/postgres/sql/session.js';
 
 /** What a failover would lack on this host. */
 export interface Readiness {

@@ -1,12 +1,17 @@
 import type { ServerId } from '../../../sentinel/index.js';
 import { readOrEmpty } from '../../engines/postgres/host/data-directory.js';
 import { askServer } from '../../engines/postgres/host/other-server.js';
-import { followedBy, historyOf, isPaused, isReplaying, isStreaming } from '../../engines/postgres/sql/facts.js';
-import type { Facts } from '../../engines/postgres/sql/facts.js';
+import {
+  followedBy,
+  historyOf,
+  isPaused,
+  isReplaying,
+  isStreaming,
+  type Facts,
+} from '../../engines/postgres/sql/facts.js';
 import { firstValue } from '../../engines/postgres/sql/session.js';
 import { segmentName } from '../../engines/postgres/sql/timeline.js';
-import { compareWith } from '../rejoin/compare.js';
-import type { Comparison } from '../rejoin/compare.js';
+import { compareWith, type Comparison } from '../rejoin/compare.js';
 import { historyFile, timelinesIn } from '../server/files.js';
 import { MASTERS_LIMITS } from '../server/launch.js';
 import { endReaders } from '../server/promotion.js';

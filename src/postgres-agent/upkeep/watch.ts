@@ -1,9 +1,7 @@
 import { isDiskFull } from '../../engines/postgres/host/data-directory.js';
 import { STANDBY_SILENCE_MS } from '../../engines/postgres/settings/keys.js';
-import { agentName, followedBy, hasReadOwnWal } from '../../engines/postgres/sql/facts.js';
-import type { AgentWord, Facts } from '../../engines/postgres/sql/facts.js';
-import { codeOf, literal, reasonOf } from '../../engines/postgres/sql/session.js';
-import type { Session } from '../../engines/postgres/sql/session.js';
+import { agentName, followedBy, hasReadOwnWal, type AgentWord, type Facts } from '../../engines/postgres/sql/facts.js';
+import { codeOf, literal, reasonOf, type Session } from '../../engines/postgres/sql/session.js';
 import { within } from '../../platform/limit.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { hasWalAfter } from '../server/own-wal.js';

@@ -1,5 +1,4 @@
-import { holds } from '../model/lineage.js';
-import type { Mark } from '../model/lineage.js';
+import { holds, type Mark } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';

@@ -1,5 +1,4 @@
-import { HISTORY_RETRY_MS } from '../../../sentinel/index.js';
-import type { GroupPicture } from '../../../sentinel/index.js';
+import { HISTORY_RETRY_MS, type GroupPicture } from '../../../sentinel/index.js';
 import { hasNoChangeUnderway, hasOneMaster, isWell, picturesOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Site } from '../model/site.js';

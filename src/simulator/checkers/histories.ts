@@ -1,6 +1,5 @@
 import type { ServerId } from '../../../sentinel/index.js';
-import { common } from '../model/lineage.js';
-import type { Stream } from '../model/lineage.js';
+import { common, type Stream } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';

@@ -1,6 +1,5 @@
 import type { Excuse } from '../model/excuses.js';
-import { isAwake } from '../model/host.js';
-import type { Host } from '../model/host.js';
+import { isAwake, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { isNewer, isSeenByMajority, keeperOf, leaseMsOf, newestTable } from '../model/voters.js';

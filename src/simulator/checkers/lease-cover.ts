@@ -1,7 +1,6 @@
 import type { Effect, MonitorId, ServerId } from '../../../sentinel/index.js';
 import type { Excuse } from '../model/excuses.js';
-import type { Host } from '../model/host.js';
-import { isAwake, worldTime } from '../model/host.js';
+import { isAwake, worldTime, type Host } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 import { electoratesOf, holdsForMajority, keeperOf, leaseMsOf } from '../model/voters.js';

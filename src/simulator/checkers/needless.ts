@@ -1,13 +1,11 @@
 import type { ServerId } from '../../../sentinel/index.js';
-import { holds } from '../model/lineage.js';
-import type { Mark } from '../model/lineage.js';
+import { holds, type Mark } from '../model/lineage.js';
 
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 import { isSeenByMajority } from '../model/voters.js';
-import { isWanted, watchDecisions } from './decisions.js';
-import type { Decision } from './decisions.js';
+import { isWanted, watchDecisions, type Decision } from './decisions.js';
 
 /** Interval at which each master is checked, in virtual ms. */
 const SAMPLE_MS = 20;

@@ -4,8 +4,7 @@ import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
 import { isSeenByMajority } from '../model/voters.js';
-import { isWanted, watchDecisions } from './decisions.js';
-import type { Decision } from './decisions.js';
+import { isWanted, watchDecisions, type Decision } from './decisions.js';
 
 /** Checks that no leader moves the master by itself, or drops a pause, before the time of that pause is over. */
 export function watchPauses(site: Site): Observer {

@@ -1,9 +1,7 @@
 import type { MonitorId, Position, ServerId, Table } from '../../../sentinel/index.js';
 import type { Excuse } from '../model/excuses.js';
-import { isAwake } from '../model/host.js';
-import type { Host } from '../model/host.js';
-import { common, lacking } from '../model/lineage.js';
-import type { Lineage } from '../model/lineage.js';
+import { isAwake, type Host } from '../model/host.js';
+import { common, lacking, type Lineage } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';

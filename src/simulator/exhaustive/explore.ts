@@ -3,8 +3,7 @@ import { InvariantError } from '../../../sentinel/index.js';
 import { Violation } from '../model/violation.js';
 import type { InitialWorld } from './initial-world.js';
 import { movesOf } from './moves.js';
-import { fingerprint } from './small-world.js';
-import type { SmallWorld } from './small-world.js';
+import { fingerprint, type SmallWorld } from './small-world.js';
 
 /** The result of a search through all interleavings. */
 export interface Exploration {

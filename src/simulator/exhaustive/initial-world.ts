@@ -1,5 +1,16 @@
-import { epoch, hostOf, monitorId, newPipeline, serverId, smallGroup } from '../../../sentinel/index.js';
-import type { CoreConfig, DurableRecord, MonitorId, ServerId, Table } from '../../../sentinel/index.js';
+import {
+  epoch,
+  hostOf,
+  monitorId,
+  newPipeline,
+  serverId,
+  smallGroup,
+  type CoreConfig,
+  type DurableRecord,
+  type MonitorId,
+  type ServerId,
+  type Table,
+} from '../../../sentinel/index.js';
 import type { BreakableRule } from '../model/site.js';
 import { passTime, start } from './run-monitors.js';
 import type { SmallServer } from './small-server.js';

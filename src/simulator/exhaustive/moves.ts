@@ -1,9 +1,7 @@
-import { hostOf, newPipeline } from '../../../sentinel/index.js';
-import type { CoreConfig, MonitorId } from '../../../sentinel/index.js';
+import { hostOf, newPipeline, type CoreConfig, type MonitorId } from '../../../sentinel/index.js';
 import { withRecord } from './facts.js';
 import { endAction, endWriting, feed, isOpen, passTime, start } from './run-monitors.js';
-import { copyWorld } from './small-world.js';
-import type { Envelope, FaultBudget, SmallMonitor, SmallWorld } from './small-world.js';
+import { copyWorld, type Envelope, type FaultBudget, type SmallMonitor, type SmallWorld } from './small-world.js';
 
 /** The longest time that passes in one move, in virtual ms. */
 const QUIET_MS = 50;

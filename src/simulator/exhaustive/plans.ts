@@ -1,8 +1,6 @@
 import type { BreakableRule } from '../model/site.js';
-import { beginSmallWorld } from './initial-world.js';
-import type { Loss } from './initial-world.js';
-import { explore } from './explore.js';
-import type { Exploration } from './explore.js';
+import { beginSmallWorld, type Loss } from './initial-world.js';
+import { explore, type Exploration } from './explore.js';
 import type { FaultBudget } from './small-world.js';
 
 /** One small world, and the faults that are possible besides the loss of its master. */

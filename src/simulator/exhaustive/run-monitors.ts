@@ -1,18 +1,24 @@
-import { create, deadline, endWrite, hostOf, pushEffects, step, takeEffects, tick } from '../../../sentinel/index.js';
-import type {
-  CoreConfig,
-  Effect,
-  Input,
-  MonitorId,
-  OutgoingEffect,
-  Performer,
-  ServerId,
+import {
+  create,
+  deadline,
+  endWrite,
+  hostOf,
+  pushEffects,
+  step,
+  takeEffects,
+  tick,
+  type CoreConfig,
+  type Effect,
+  type Input,
+  type MonitorId,
+  type OutgoingEffect,
+  type Performer,
+  type ServerId,
 } from '../../../sentinel/index.js';
 import { unbacked } from '../checkers/claims.js';
 import { Violation } from '../model/violation.js';
 import { copiesOf, withEffect, withRecord } from './facts.js';
-import { carryOut, isWritable, reportOf } from './small-server.js';
-import type { SmallAction } from './small-server.js';
+import { carryOut, isWritable, reportOf, type SmallAction } from './small-server.js';
 import type { SmallMonitor, SmallWorld } from './small-world.js';
 
 /** Messages that are tried in every order. All others arrive at once. */

@@ -1,5 +1,11 @@
-import { healthyReport } from '../../../sentinel/index.js';
-import type { ActionResult, Effect, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
+import {
+  healthyReport,
+  type ActionResult,
+  type Effect,
+  type Position,
+  type ProbeResult,
+  type ServerId,
+} from '../../../sentinel/index.js';
 
 /** A server as plain data. It carries out actions at once, and its replicas get every write at once. */
 export interface SmallServer {

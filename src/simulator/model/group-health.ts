@@ -1,5 +1,4 @@
-import { hostOf, inspect } from '../../../sentinel/index.js';
-import type { GroupPicture, MonitorId, ServerId } from '../../../sentinel/index.js';
+import { hostOf, inspect, type GroupPicture, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import { noteText } from '../../texts/notes.js';
 import { statusText } from '../../texts/status-text.js';
 import type { Site } from './site.js';

@@ -1,5 +1,13 @@
-import { newPipeline } from '../../../sentinel/index.js';
-import type { DurableRecord, Epoch, MonitorId, Pipeline, ServerId, State, Table } from '../../../sentinel/index.js';
+import {
+  newPipeline,
+  type DurableRecord,
+  type Epoch,
+  type MonitorId,
+  type Pipeline,
+  type ServerId,
+  type State,
+  type Table,
+} from '../../../sentinel/index.js';
 
 /**
  * A monitor of the world, with its process, clock and disk. All times are virtual ms of the world, not of its own

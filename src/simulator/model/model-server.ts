@@ -1,10 +1,15 @@
-import { serverId } from '../../../sentinel/index.js';
-import type { ActionResult, Effect, Position, ProbeResult, ServerId, WriteRefusal } from '../../../sentinel/index.js';
-import { continues, positionOf } from './lineage.js';
-import type { Lineage, Stream } from './lineage.js';
+import {
+  serverId,
+  type ActionResult,
+  type Effect,
+  type Position,
+  type ProbeResult,
+  type ServerId,
+  type WriteRefusal,
+} from '../../../sentinel/index.js';
+import { continues, positionOf, type Lineage, type Stream } from './lineage.js';
 import { LatestWrites } from './latest-writes.js';
-import { isMet } from './replica-rule.js';
-import type { ReplicaRule } from './replica-rule.js';
+import { isMet, type ReplicaRule } from './replica-rule.js';
 
 /** How long a replica needs for a complete copy, in virtual ms. Until then it serves its old data. */
 const COPY_MS = 300;

@@ -1,6 +1,5 @@
 import type { DurableRecord, MonitorId, Table } from '../../../sentinel/index.js';
-import type { Host } from './host.js';
-import { isAwake } from './host.js';
+import { isAwake, type Host } from './host.js';
 import type { ModelServer } from './model-server.js';
 import type { Site } from './site.js';
 

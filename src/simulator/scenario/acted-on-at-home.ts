@@ -1,8 +1,6 @@
-import { createSeededRandom } from '../model/seeded-random.js';
-import type { SeededRandom } from '../model/seeded-random.js';
+import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
 import type { Drawn } from './drawn.js';
-import { calm } from './fault-mix.js';
-import type { GroupSize, PlannedFault } from './fault-mix.js';
+import { calm, type GroupSize, type PlannedFault } from './fault-mix.js';
 import type { LastingTrouble } from './lasting-trouble.js';
 
 /** Gives these decisions random numbers of their own. */

@@ -1,6 +1,5 @@
 import type { SeededRandom } from '../model/seeded-random.js';
-import { HOST_FAULTS } from './faults.js';
-import type { Fault } from './faults.js';
+import { HOST_FAULTS, type Fault } from './faults.js';
 
 /** A fault, and the time until the next one. */
 export interface PlannedFault {

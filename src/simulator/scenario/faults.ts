@@ -1,8 +1,6 @@
-import { epoch as epochOf } from '../../../sentinel/index.js';
-import type { Change, Message, ServerId, State } from '../../../sentinel/index.js';
+import { epoch as epochOf, type Change, type Message, type ServerId, type State } from '../../../sentinel/index.js';
 import { forsake, loseDisk, restoreDisk } from './memory-faults.js';
-import { operate } from './operator-acts.js';
-import type { OperatorAct } from './operator-acts.js';
+import { operate, type OperatorAct } from './operator-acts.js';
 import { keepBusy } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { World } from '../world/world.js';

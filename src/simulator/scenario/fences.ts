@@ -1,9 +1,7 @@
 // Worlds in which something stops a master whose monitor is dead.
 import { createSeededRandom } from '../model/seeded-random.js';
-import { sizeOf } from './drawn.js';
-import type { Drawn } from './drawn.js';
-import { calm, serversOf } from './fault-mix.js';
-import type { PlannedFault } from './fault-mix.js';
+import { sizeOf, type Drawn } from './drawn.js';
+import { calm, serversOf, type PlannedFault } from './fault-mix.js';
 
 export const FENCES = ['none', 'watchdog', 'power'] as const;
 export type Fence = (typeof FENCES)[number];

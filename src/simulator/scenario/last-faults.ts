@@ -1,7 +1,5 @@
-import { createSeededRandom } from '../model/seeded-random.js';
-import type { SeededRandom } from '../model/seeded-random.js';
-import { anyServer, calm, serversOf } from './fault-mix.js';
-import type { GroupSize, PlannedFault } from './fault-mix.js';
+import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
+import { anyServer, calm, serversOf, type GroupSize, type PlannedFault } from './fault-mix.js';
 
 /** Gives these decisions random numbers of their own, so that everything else of a seed stays the same. */
 const LAST_SEED = 104_729;

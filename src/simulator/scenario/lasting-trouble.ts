@@ -1,6 +1,5 @@
 import type { SeededRandom } from '../model/seeded-random.js';
-import type { Fault } from './faults.js';
-import { happen, revive } from './faults.js';
+import { happen, revive, type Fault } from './faults.js';
 import type { ModelServer } from '../model/model-server.js';
 import { writableServers } from '../model/group-health.js';
 import { Violation } from '../model/violation.js';

@@ -1,5 +1,4 @@
-import { createSeededRandom } from '../model/seeded-random.js';
-import type { SeededRandom } from '../model/seeded-random.js';
+import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
 import type { PlannedFault } from './fault-mix.js';
 
 /** Gives the changes of members random numbers of their own. */

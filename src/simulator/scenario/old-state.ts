@@ -1,8 +1,6 @@
 import type { CoreConfig } from '../../../sentinel/index.js';
-import { createSeededRandom } from '../model/seeded-random.js';
-import type { SeededRandom } from '../model/seeded-random.js';
-import { calm } from './fault-mix.js';
-import type { GroupSize, PlannedFault } from './fault-mix.js';
+import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
+import { calm, type GroupSize, type PlannedFault } from './fault-mix.js';
 import type { Fault } from './faults.js';
 
 /** Gives these decisions random numbers of their own. */

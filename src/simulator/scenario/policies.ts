@@ -1,9 +1,6 @@
-import { createSeededRandom } from '../model/seeded-random.js';
-import type { SeededRandom } from '../model/seeded-random.js';
-import { sizeOf } from './drawn.js';
-import type { Drawn } from './drawn.js';
-import { calm, serversOf } from './fault-mix.js';
-import type { GroupSize, PlannedFault } from './fault-mix.js';
+import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
+import { sizeOf, type Drawn } from './drawn.js';
+import { calm, serversOf, type GroupSize, type PlannedFault } from './fault-mix.js';
 import type { OperatorAct } from './operator-acts.js';
 
 /** Gives these decisions random numbers of their own. */

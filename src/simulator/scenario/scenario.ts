@@ -1,20 +1,16 @@
 import type { CoreConfig } from '../../../sentinel/index.js';
-import { createSeededRandom } from '../model/seeded-random.js';
-import type { SeededRandom } from '../model/seeded-random.js';
-import { drawFaults } from './fault-mix.js';
-import type { PlannedFault } from './fault-mix.js';
+import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
+import { drawFaults, type PlannedFault } from './fault-mix.js';
 import type { Clock } from '../model/host.js';
 import { actedOnAtHome } from './acted-on-at-home.js';
 import { drawLastFaults } from './last-faults.js';
 import { memberChanges } from './member-changes.js';
 import { withOldState } from './old-state.js';
-import { withFence } from './fences.js';
-import type { Fence } from './fences.js';
+import { withFence, type Fence } from './fences.js';
 import { synchronous } from './synchronous.js';
 import { withPolicies, withTokens } from './policies.js';
 import type { ReplicaRule } from '../model/replica-rule.js';
-import { drawLastingTrouble } from './lasting-trouble.js';
-import type { LastingTrouble } from './lasting-trouble.js';
+import { drawLastingTrouble, type LastingTrouble } from './lasting-trouble.js';
 
 /** The options that an operator of the simulator sets. The seed decides the rest. */
 export interface ScenarioOptions {

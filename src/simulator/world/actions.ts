@@ -1,12 +1,17 @@
-import { actionLimitMs, leastReplicas } from '../../../sentinel/index.js';
-import type { ActionResult, Asker, Effect, Input, ProbeResult, ServerId } from '../../../sentinel/index.js';
-import { gatherWrites } from './gather-writes.js';
-import type { Gathering } from './gather-writes.js';
-import type { Host } from '../model/host.js';
-import { worldTime } from '../model/host.js';
-import { perform } from '../model/perform.js';
+import {
+  actionLimitMs,
+  leastReplicas,
+  type ActionResult,
+  type Asker,
+  type Effect,
+  type Input,
+  type ProbeResult,
+  type ServerId,
+} from '../../../sentinel/index.js';
+import { gatherWrites, type Gathering } from './gather-writes.js';
+import { worldTime, type Host } from '../model/host.js';
+import { perform, type ModelAction } from '../model/perform.js';
 import type { ModelServer } from '../model/model-server.js';
-import type { ModelAction } from '../model/perform.js';
 import type { Site } from '../model/site.js';
 
 /** What an action needs besides the world itself. */

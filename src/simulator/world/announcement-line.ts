@@ -1,5 +1,4 @@
-import { hostOf } from '../../../sentinel/index.js';
-import type { Announcement } from '../../../sentinel/index.js';
+import { hostOf, type Announcement } from '../../../sentinel/index.js';
 import { announcementText } from '../../texts/announcement-text.js';
 import { eventName } from '../../texts/event-names.js';
 

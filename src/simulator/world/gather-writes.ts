@@ -1,5 +1,4 @@
-import { isFenceConfirmed, serversOf } from '../../../sentinel/index.js';
-import type { Epoch, State } from '../../../sentinel/index.js';
+import { isFenceConfirmed, serversOf, type Epoch, type State } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
 import { common } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';

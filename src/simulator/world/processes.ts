@@ -9,23 +9,19 @@ import {
   takeEffects,
   tick,
   watchdogOrder,
-} from '../../../sentinel/index.js';
-import type {
-  ActionResult,
-  DurableRecord,
-  Effect,
-  Input,
-  MonitorId,
-  OutgoingEffect,
-  Performer,
-  ServerId,
+  type ActionResult,
+  type DurableRecord,
+  type Effect,
+  type Input,
+  type MonitorId,
+  type OutgoingEffect,
+  type Performer,
+  type ServerId,
 } from '../../../sentinel/index.js';
 import { moveVirtualAddress } from './virtual-address.js';
 import { announcementLine } from './announcement-line.js';
-import { act, probe } from './actions.js';
-import type { ActionContext } from './actions.js';
-import { ownTime, untilTended, worldTime } from '../model/host.js';
-import type { Host } from '../model/host.js';
+import { act, probe, type ActionContext } from './actions.js';
+import { ownTime, untilTended, worldTime, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import { sendMessage } from './send-message.js';
 import type { Site } from '../model/site.js';

@@ -1,7 +1,6 @@
 import type { Effect } from '../../../sentinel/index.js';
 import type { ActionContext } from './actions.js';
-import { worldTime } from '../model/host.js';
-import type { Host } from '../model/host.js';
+import { worldTime, type Host } from '../model/host.js';
 
 /** How long a host needs to change its addresses, in virtual ms. */
 const CHANGE_MS = 2;

@@ -1,17 +1,24 @@
-import { hostOf, monitorId, smallGroup } from '../../../sentinel/index.js';
-import type { Change, CoreConfig, Effect, Epoch, Input, MonitorId, ServerId, State } from '../../../sentinel/index.js';
+import {
+  hostOf,
+  monitorId,
+  smallGroup,
+  type Change,
+  type CoreConfig,
+  type Effect,
+  type Epoch,
+  type Input,
+  type MonitorId,
+  type ServerId,
+  type State,
+} from '../../../sentinel/index.js';
 import { Agenda } from '../model/agenda.js';
-import { createSeededRandom } from '../model/seeded-random.js';
-import type { SeededRandom } from '../model/seeded-random.js';
-import { ExcuseBook } from '../model/excuses.js';
-import type { Excuse } from '../model/excuses.js';
-import { newHost } from '../model/host.js';
-import type { Clock, Host } from '../model/host.js';
+import { createSeededRandom, type SeededRandom } from '../model/seeded-random.js';
+import { ExcuseBook, type Excuse } from '../model/excuses.js';
+import { newHost, type Clock, type Host } from '../model/host.js';
 import { ModelServer } from '../model/model-server.js';
 import { Network } from '../model/network.js';
 import { Processes } from './processes.js';
-import { tellAll } from '../model/site.js';
-import type { BreakableRule, Observer, Observers, Site } from '../model/site.js';
+import { tellAll, type BreakableRule, type Observer, type Observers, type Site } from '../model/site.js';
 import type { Answer } from '../../texts/refusals.js';
 
 /** The start of a world. */

@@ -1,7 +1,6 @@
 import type { Log } from '../../platform/log.js';
 import { openAskedProgram } from '../../platform/processes/asked-program.js';
-import { wayTo } from '../../platform/processes/program-way.js';
-import type { ProgramWay } from '../../platform/processes/program-way.js';
+import { wayTo, type ProgramWay } from '../../platform/processes/program-way.js';
 import type { Timers } from '../../platform/timers.js';
 import { uptimeAfter } from '../../platform/processes/uptime.js';
 

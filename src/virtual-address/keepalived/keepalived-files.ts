@@ -1,11 +1,9 @@
-import { PlanError, renderFiles } from 'keepalived-conf';
-import type { AddressPlan, FilePlan } from 'keepalived-conf';
+import { PlanError, renderFiles, type AddressPlan, type FilePlan } from 'keepalived-conf';
 import { splitAddress } from '../../endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import type { KeepalivedFileConfig } from '../../config/keepalived-config.js';
 import { AppError } from '../../platform/errors.js';
-import { movedGroups } from './moved-groups.js';
-import type { MovedGroup } from './moved-groups.js';
+import { movedGroups, type MovedGroup } from './moved-groups.js';
 import { virtualAddressText } from '../../config/virtual-address.js';
 
 /** The complete keepalived.conf of one host. */

@@ -1,14 +1,11 @@
 import type { VirtualAddressResult } from '../../../sentinel/index.js';
 import { within } from '../../platform/limit.js';
-import { pause } from '../../platform/timers.js';
-import type { Cancel, Timers } from '../../platform/timers.js';
+import { pause, type Cancel, type Timers } from '../../platform/timers.js';
 import type { HoldGuard } from './hold-guard.js';
 import type { KeepalivedWatch } from './keepalived-watch.js';
-import { failed } from '../mover.js';
-import type { VirtualAddressFinding, VirtualAddressMover, VirtualAddressReport } from '../mover.js';
+import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from '../mover.js';
 import type { TrackFile } from './track-file.js';
-import { virtualAddressText } from '../../config/virtual-address.js';
-import type { VirtualAddress } from '../../config/virtual-address.js';
+import { virtualAddressText, type VirtualAddress } from '../../config/virtual-address.js';
 
 export interface KeepalivedMoverOptions {
   readonly addresses: readonly VirtualAddress[];

@@ -1,6 +1,5 @@
 import { addressOf, bytesOf } from '../../endpoint/ip-bytes.js';
-import { FLAG, attribute, attributesOf, netlinkRequest, readU32, u32 } from './netlink.js';
-import type { NetlinkMessage } from './netlink.js';
+import { FLAG, attribute, attributesOf, netlinkRequest, readU32, u32, type NetlinkMessage } from './netlink.js';
 
 /** One copy of an address in the kernel. The same address can have several prefixes and be on several interfaces. */
 export interface Copy {

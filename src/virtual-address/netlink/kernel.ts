@@ -1,15 +1,18 @@
-import { addRequest, listRequest, readAddressMessage, readChange, removeRequest } from './address-message.js';
-import type { AddressChange, Copy, KernelAddress } from './address-message.js';
-import { netlinkMessages } from './netlink.js';
-import type { NetlinkMessage } from './netlink.js';
-import { NetlinkRequests } from './netlink-requests.js';
-import type { Answers, KernelResult, NetlinkRequestsOptions } from './netlink-requests.js';
-import { neighboursRequest, readNeighbourEntry } from './neighbour-table.js';
-import type { NeighbourEntry } from './neighbour-table.js';
-import { closeRequest, readRoute, routeRequest } from './route-message.js';
-import type { Route } from './route-message.js';
-import { familiesOf, socketsRequest } from './socket-message.js';
-import type { SocketFamily } from './socket-message.js';
+import {
+  addRequest,
+  listRequest,
+  readAddressMessage,
+  readChange,
+  removeRequest,
+  type AddressChange,
+  type Copy,
+  type KernelAddress,
+} from './address-message.js';
+import { netlinkMessages, type NetlinkMessage } from './netlink.js';
+import { NetlinkRequests, type Answers, type KernelResult, type NetlinkRequestsOptions } from './netlink-requests.js';
+import { neighboursRequest, readNeighbourEntry, type NeighbourEntry } from './neighbour-table.js';
+import { closeRequest, readRoute, routeRequest, type Route } from './route-message.js';
+import { familiesOf, socketsRequest, type SocketFamily } from './socket-message.js';
 
 export interface KernelOptions extends NetlinkRequestsOptions {
   /** An address of this host has changed, no matter which program changed it. */

@@ -1,6 +1,5 @@
 import { addressOf, macText } from '../../endpoint/ip-bytes.js';
-import { FLAG, attributesOf, netlinkRequest } from './netlink.js';
-import type { NetlinkMessage } from './netlink.js';
+import { FLAG, attributesOf, netlinkRequest, type NetlinkMessage } from './netlink.js';
 
 /** The MAC address of an IP address, as this host has learnt it. */
 export interface NeighbourEntry {

@@ -1,7 +1,6 @@
 import { getSystemErrorName } from 'node:util';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import { NETLINK, errorNumberOf } from './netlink.js';
-import type { NetlinkMessage } from './netlink.js';
+import { NETLINK, errorNumberOf, type NetlinkMessage } from './netlink.js';
 import { oneByOne } from '../../platform/one-by-one.js';
 import { ROUTE_TOLD } from './route-message.js';
 import type { WireChannel } from './wire-frames.js';

@@ -1,6 +1,5 @@
 import { addressOf, bytesOf } from '../../endpoint/ip-bytes.js';
-import { FLAG, attribute, attributesOf, netlinkRequest, u32 } from './netlink.js';
-import type { NetlinkMessage } from './netlink.js';
+import { FLAG, attribute, attributesOf, netlinkRequest, u32, type NetlinkMessage } from './netlink.js';
 
 /** How the kernel routes packets to an address. */
 export interface Route {

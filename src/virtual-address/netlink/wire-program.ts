@@ -1,10 +1,8 @@
 import type { Log } from '../../platform/log.js';
 import { HeldProgram } from '../../platform/processes/held-program.js';
-import { wayTo } from '../../platform/processes/program-way.js';
-import type { ProgramWay } from '../../platform/processes/program-way.js';
+import { wayTo, type ProgramWay } from '../../platform/processes/program-way.js';
 import type { Timers } from '../../platform/timers.js';
-import { createWireDecoder, wireFrame } from './wire-frames.js';
-import type { WireChannel, WireMessage } from './wire-frames.js';
+import { createWireDecoder, wireFrame, type WireChannel, type WireMessage } from './wire-frames.js';
 
 export interface WireProgramOptions {
   readonly interfaceName: string;

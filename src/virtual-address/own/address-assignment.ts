@@ -1,6 +1,5 @@
 import type { AddressChange, Copy, KernelAddress } from '../netlink/address-message.js';
-import { createAnnouncer } from './announcer.js';
-import type { Announcer } from './announcer.js';
+import { createAnnouncer, type Announcer } from './announcer.js';
 import { obstacleOf, problemOf } from './address-problems.js';
 import { introduceToGateway } from './gateway.js';
 import { announcementsOf } from './listener.js';
@@ -8,8 +7,7 @@ import { macText } from '../../endpoint/ip-bytes.js';
 import type { VirtualAddressReport } from '../mover.js';
 import type { AssignmentOptions } from './assignment-options.js';
 import { ConflictDetector } from './conflict-detector.js';
-import { virtualAddressText } from '../../config/virtual-address.js';
-import type { VirtualAddress } from '../../config/virtual-address.js';
+import { virtualAddressText, type VirtualAddress } from '../../config/virtual-address.js';
 
 /** Why an address cannot be held; null when it is. */
 export type FailureReason = string | null;

@@ -1,8 +1,7 @@
 import { pause } from '../../platform/timers.js';
 import { linkProblemOf } from './address-problems.js';
 import { macText } from '../../endpoint/ip-bytes.js';
-import { holderIn, probeOf } from './listener.js';
-import type { Holder } from './listener.js';
+import { holderIn, probeOf, type Holder } from './listener.js';
 import type { AssignmentOptions } from './assignment-options.js';
 import { virtualAddressText } from '../../config/virtual-address.js';
 

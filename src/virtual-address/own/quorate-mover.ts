@@ -1,14 +1,10 @@
 import type { VirtualAddressResult } from '../../../sentinel/index.js';
 import type { Log } from '../../platform/log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import { openNetworkLink } from './network-interface.js';
-import type { NetworkLink } from './network-interface.js';
-import { failed } from '../mover.js';
-import type { VirtualAddressFinding, VirtualAddressMover } from '../mover.js';
-import { AddressAssignment } from './address-assignment.js';
-import type { FailureReason } from './address-assignment.js';
-import { virtualAddressText } from '../../config/virtual-address.js';
-import type { VirtualAddress } from '../../config/virtual-address.js';
+import { openNetworkLink, type NetworkLink } from './network-interface.js';
+import { failed, type VirtualAddressFinding, type VirtualAddressMover } from '../mover.js';
+import { AddressAssignment, type FailureReason } from './address-assignment.js';
+import { virtualAddressText, type VirtualAddress } from '../../config/virtual-address.js';
 
 export interface QuorateMoverOptions {
   readonly addresses: readonly VirtualAddress[];

@@ -3,8 +3,7 @@ import { holdingsOf } from '../../lab/watch/address-plan.js';
 import type { FrameForm } from '../../lab/watch/frame-form.js';
 import type { AttributedFrame } from '../../lab/watch/heard-frames.js';
 import { announcedBy } from './address-frames.js';
-import { isUnsound, lineOf, reportOf } from './address-report.js';
-import type { Shown } from './address-report.js';
+import { isUnsound, lineOf, reportOf, type Shown } from './address-report.js';
 
 const HOLDINGS = [
   ...holdingsOf(1, [line(5, 'a', 'here', 0), line(5, 'b', 'here', 0), line(1025, 'a', 'away', 1020)]),

@@ -1,8 +1,6 @@
 import type { Holding } from '../../lab/watch/address-plan.js';
-import { isAnnouncement, isClaim } from '../../lab/watch/frame-form.js';
-import type { FrameForm } from '../../lab/watch/frame-form.js';
-import { wrongFrames } from '../../lab/watch/heard-frames.js';
-import type { AttributedFrame } from '../../lab/watch/heard-frames.js';
+import { isAnnouncement, isClaim, type FrameForm } from '../../lab/watch/frame-form.js';
+import { wrongFrames, type AttributedFrame } from '../../lab/watch/heard-frames.js';
 
 /** The frames after a fault, summed up; times in ms, null if no other host announced the addresses. */
 export interface Announced {

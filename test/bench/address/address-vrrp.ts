@@ -2,16 +2,13 @@ import { rmSync } from 'node:fs';
 import { watchLab } from '../../lab/addresses/address-lab.js';
 import { overlapMs } from '../../lab/watch/address-plan.js';
 import { sharedNowMs } from '../../lab/clients/client-plan.js';
-import { openKeepalivedLab } from '../../lab/addresses/keepalived-lab.js';
-import type { KeepalivedLab } from '../../lab/addresses/keepalived-lab.js';
+import { openKeepalivedLab, type KeepalivedLab } from '../../lab/addresses/keepalived-lab.js';
 import type { Lab } from '../../lab/kit/lab.js';
 import { documentOf } from '../../lab/kit/settling.js';
 import { runTool } from '../../lab/hosts/system-tool.js';
-import { VIRTUAL_ADDRESS } from '../../lab/watch/watch.js';
-import type { AddressWatch } from '../../lab/watch/watch.js';
+import { VIRTUAL_ADDRESS, type AddressWatch } from '../../lab/watch/watch.js';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
-import { ADDRESS_FAULTS } from './address-faults.js';
-import type { AddressFault } from './address-faults.js';
+import { ADDRESS_FAULTS, type AddressFault } from './address-faults.js';
 import { median } from '../statistics.js';
 
 /** The results of one run, in ms; null if the address did not move. */

@@ -4,8 +4,7 @@ import { findProgram } from '../../../src/local-hosts/programs.js';
 import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
 import { startOn } from '../../lab/hosts/lab-host.js';
 import { claimLabDirectory, removeLab, removeLeftovers } from '../../lab/hosts/leftovers.js';
-import { createNetwork } from '../../lab/hosts/network.js';
-import type { Network } from '../../lab/hosts/network.js';
+import { createNetwork, type Network } from '../../lab/hosts/network.js';
 import { TOOL_PATH } from '../../lab/hosts/system-tool.js';
 import { VIRTUAL_ADDRESS } from '../../lab/watch/watch.js';
 

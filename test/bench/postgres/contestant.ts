@@ -1,6 +1,5 @@
 import { PGBOUNCER, POOLED, startPgbouncer } from '../../lab/postgres/kit/pgbouncer.js';
-import { openPostgresLab, tsOn } from '../../lab/postgres/kit/postgres-lab.js';
-import type { Files, PostgresLabOptions } from '../../lab/postgres/kit/postgres-lab.js';
+import { openPostgresLab, tsOn, type Files, type PostgresLabOptions } from '../../lab/postgres/kit/postgres-lab.js';
 import type { Writers } from '../../lab/postgres/kit/writers.js';
 import type { Network } from '../../lab/hosts/network.js';
 import type { Address } from '../../../src/endpoint/host-port.js';

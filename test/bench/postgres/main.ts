@@ -4,11 +4,9 @@ import { parseArgs } from 'node:util';
 import { renderTextTable } from '../../../src/cli/tables/text-table.js';
 import { labObstacle } from '../../lab/hosts/permission.js';
 import { median } from '../statistics.js';
-import { quorate } from './contestant.js';
-import type { Contestant } from './contestant.js';
+import { quorate, type Contestant } from './contestant.js';
 import { PATRONI } from './patroni.js';
-import { SCENARIOS } from './scenarios.js';
-import type { Figures, Scenario } from './scenarios.js';
+import { SCENARIOS, type Figures, type Scenario } from './scenarios.js';
 
 const CONTESTANTS = [quorate('quorate', {}), quorate('quorate-sync', { acknowledgements: 1 }), PATRONI];
 const namesOf = (all: readonly { readonly name: string }[]): string => all.map(({ name }) => name).join(',');

@@ -7,11 +7,9 @@ import { APP, findPostgres } from '../../../src/local-hosts/postgres/postgres-ho
 import { waitFor } from '../../kit/wait-for.js';
 import { startOn } from '../../lab/hosts/lab-host.js';
 import { beginLab } from '../../lab/hosts/lab-life.js';
-import { createNetwork } from '../../lab/hosts/network.js';
-import type { Network } from '../../lab/hosts/network.js';
+import { createNetwork, type Network } from '../../lab/hosts/network.js';
 import { filesOf } from '../../lab/postgres/kit/host-files.js';
-import { CLIENT_HOST } from '../../lab/postgres/kit/postgres-lab.js';
-import type { Files } from '../../lab/postgres/kit/postgres-lab.js';
+import { CLIENT_HOST, type Files } from '../../lab/postgres/kit/postgres-lab.js';
 import { Writers } from '../../lab/postgres/kit/writers.js';
 import type { Contestant } from './contestant.js';
 

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { serverId } from '../../../sentinel/index.js';
-import type { GroupPicture, Note } from '../../../sentinel/index.js';
+import { serverId, type GroupPicture, type Note } from '../../../sentinel/index.js';
 import { renderServerTable, renderServerTables } from '../../../src/cli/tables/server-table.js';
 import { groupDocument } from '../../../src/api/documents/group.js';
 import { NOW_UNIX_MS, samplePicture, sampleServer } from '../../kit/monitor/sample-picture.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { startHttpBed } from '../../http/http-bed.js';
-import type { HttpBed } from '../../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../../http/http-bed.js';
 import { samplePicture } from '../../kit/monitor/sample-picture.js';
 import { ts } from '../ts-bed.js';
 

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { certificateFindings } from '../../../src/config/checks/certificate-checks.js';
-import { makeCertificates } from '../../kit/certificates.js';
-import type { Certificates } from '../../kit/certificates.js';
+import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 
 const DAY_MS = 86_400_000;
 

@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import { parse } from 'yaml';
 import { configKeys, describeConfig, keyNamesUnder } from '../../../src/config/file/describe.js';
 import { loadConfig } from '../../../src/config/load.js';
-import { makeCertificates } from '../../kit/certificates.js';
-import type { Certificates } from '../../kit/certificates.js';
+import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { readText } from '../../kit/source/source-tree.js';
 
 const PAGE = new URL('../../../docs/reference/configuration.md', import.meta.url);

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { serverId } from '../../../sentinel/index.js';
 import { canonicalHost } from '../../../src/endpoint/host-port.js';
-import { formatHello, parseHello } from '../../../src/drop-in/hello/payload.js';
-import type { Hello } from '../../../src/drop-in/hello/payload.js';
+import { formatHello, parseHello, type Hello } from '../../../src/drop-in/hello/payload.js';
 
 const RUN_ID = 'e21d80aaf31cd1fb62ba79e43176ad0ea3008305';
 const REAL = `127.0.0.1,26401,${RUN_ID},1,mymaster,127.0.0.1,6402,1`;

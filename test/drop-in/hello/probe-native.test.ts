@@ -1,6 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { expect } from 'chai';
 import { probeNative } from '../../../src/drop-in/hello/probe-native.js';
 import { readAddress } from '../../../src/endpoint/host-port.js';

@@ -1,13 +1,11 @@
 import { once } from 'node:events';
-import { createServer } from 'node:https';
-import type { Server } from 'node:https';
+import { createServer, type Server } from 'node:https';
 import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
 import type { WatchedServer } from '../../../src/engines/contract/engine.js';
 import { httpKind } from '../../../src/engines/http/http-kind.js';
 import { systemTimers } from '../../../src/platform/timers.js';
-import { makeCertificates } from '../../kit/certificates.js';
-import type { Certificates } from '../../kit/certificates.js';
+import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 
 const LIMIT_MS = 10_000;

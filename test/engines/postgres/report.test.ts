@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { followedBy, hasReadOwnWal } from '../../../src/engines/postgres/sql/facts.js';
-import type { Facts } from '../../../src/engines/postgres/sql/facts.js';
+import { followedBy, hasReadOwnWal, type Facts } from '../../../src/engines/postgres/sql/facts.js';
 import { noDataNotice, noDataReport } from '../../../src/engines/postgres/sql/knock.js';
 import { reportOf } from '../../../src/engines/postgres/sql/report.js';
 import { lineOf } from '../../../src/engines/postgres/sql/timeline.js';

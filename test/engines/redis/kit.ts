@@ -1,6 +1,5 @@
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
-import { createRedisEngine } from '../../../src/engines/redis/engine.js';
-import type { RedisEngineOptions } from '../../../src/engines/redis/engine.js';
+import { createRedisEngine, type RedisEngineOptions } from '../../../src/engines/redis/engine.js';
 import type { ServerId } from '../../../sentinel/index.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 

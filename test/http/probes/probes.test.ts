@@ -1,9 +1,7 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../../sentinel/index.js';
-import type { GroupPicture, ServerPicture, View } from '../../../sentinel/index.js';
+import { monitorId, serverId, type GroupPicture, type ServerPicture, type View } from '../../../sentinel/index.js';
 import { sampleMonitor, samplePicture, sampleServer, sampleView } from '../../kit/monitor/sample-picture.js';
-import { ask, startHttpBed } from '../http-bed.js';
-import type { HttpBed } from '../http-bed.js';
+import { ask, startHttpBed, type HttpBed } from '../http-bed.js';
 
 const SELF = monitorId('10.0.0.5:26379');
 const OWN = serverId('10.0.0.5:6379');

@@ -2,8 +2,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { expect } from 'chai';
 import { createRepeatedAnswers } from '../../../src/http/gate/repeated-answers.js';
 import { samplePicture } from '../../kit/monitor/sample-picture.js';
-import { sendBytes, startHttpBed } from '../http-bed.js';
-import type { HttpBed } from '../http-bed.js';
+import { sendBytes, startHttpBed, type HttpBed } from '../http-bed.js';
 
 const PARSED = 'http.server.request.start';
 

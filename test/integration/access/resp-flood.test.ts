@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { startTestServer } from '../../resp/test-server.js';
-import type { TestServer } from '../../resp/test-server.js';
+import { startTestServer, type TestServer } from '../../resp/test-server.js';
 
 const RIGHTS = { password: null, isSentinel: false };
 

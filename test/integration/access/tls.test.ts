@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
-import { makeCertificates } from '../../kit/certificates.js';
-import type { Certificates } from '../../kit/certificates.js';
+import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { GROUP, Site } from '../site.js';
 

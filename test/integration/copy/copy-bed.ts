@@ -1,5 +1,4 @@
-import { completed, forkOf, serverId } from '../../../sentinel/index.js';
-import type { Position, ServerId } from '../../../sentinel/index.js';
+import { completed, forkOf, serverId, type Position, type ServerId } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import type { CopyResult } from '../../../src/engines/contract/history-copy.js';
 import { answered } from '../../contract/engine-contract.js';

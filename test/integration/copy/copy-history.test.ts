@@ -5,12 +5,10 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { done } from '../../contract/engine-contract.js';
 import { freshHost } from '../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
-import type { RedisProcess } from '../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { attach, closeAttached, PROMOTE } from '../../engines/redis/kit.js';
-import { copyInto, positionOf, waitForEqual, waitForLink } from './copy-bed.js';
-import type { Copied } from './copy-bed.js';
+import { copyInto, positionOf, waitForEqual, waitForLink, type Copied } from './copy-bed.js';
 
 /** Two servers with a common history. `replica` was promoted, and `master` does not know that. */
 async function fork(lines: readonly string[] = []): Promise<{ master: RedisProcess; replica: RedisProcess }> {

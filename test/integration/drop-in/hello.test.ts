@@ -1,12 +1,10 @@
 import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
-import { createHello } from '../../../src/drop-in/hello/hello.js';
-import type { HelloExchange, HelloOptions } from '../../../src/drop-in/hello/hello.js';
+import { createHello, type HelloExchange, type HelloOptions } from '../../../src/drop-in/hello/hello.js';
 import type { Hello } from '../../../src/drop-in/hello/payload.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { startRedis, startSentinel } from '../../drop-in/hello/real-process.js';
-import type { RealProcess } from '../../drop-in/hello/real-process.js';
+import { startRedis, startSentinel, type RealProcess } from '../../drop-in/hello/real-process.js';
 
 const HOST = '127.0.67.2';
 const SELF = { runId: '5e1f'.repeat(10), ip: '127.0.67.9', port: 26_379 };

@@ -1,17 +1,13 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { expect } from 'chai';
-import { monitorId } from '../../../sentinel/index.js';
-import type { MonitorId } from '../../../sentinel/index.js';
+import { monitorId, type MonitorId } from '../../../sentinel/index.js';
 import { readAddress } from '../../../src/endpoint/host-port.js';
-import { pause, systemTimers } from '../../../src/platform/timers.js';
-import type { Timers } from '../../../src/platform/timers.js';
+import { pause, systemTimers, type Timers } from '../../../src/platform/timers.js';
 import { encodeCommand } from '../../../src/redis-protocol/request-encoder.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { PROBE_REQUEST } from '../../peers/arbitrary-message.js';
-import { portOf, startMonitor } from '../../peers/link-bed.js';
-import type { BedMonitor } from '../../peers/link-bed.js';
+import { portOf, startMonitor, type BedMonitor } from '../../peers/link-bed.js';
 
 /** The monitors' clock runs ten times as fast, so that the test need not wait for seconds. */
 const HASTE = 10;

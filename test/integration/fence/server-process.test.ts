@@ -1,9 +1,7 @@
 import { expect } from 'chai';
-import { serverId } from '../../../sentinel/index.js';
-import type { ServerId } from '../../../sentinel/index.js';
+import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { createServerProcess } from '../../../src/fence/server-process.js';
-import { openAskedProgram } from '../../../src/platform/processes/asked-program.js';
-import type { AskedProgram } from '../../../src/platform/processes/asked-program.js';
+import { openAskedProgram, type AskedProgram } from '../../../src/platform/processes/asked-program.js';
 import { wayTo } from '../../../src/platform/processes/program-way.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { freshHost } from '../../kit/servers/loopback.js';

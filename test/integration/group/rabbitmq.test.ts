@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { EventMessage } from '../../../src/notifications/channels/message.js';
-import { startRabbitMq } from '../../kit/servers/rabbitmq.js';
-import type { RabbitMq } from '../../kit/servers/rabbitmq.js';
+import { startRabbitMq, type RabbitMq } from '../../kit/servers/rabbitmq.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../site.js';
 

@@ -6,10 +6,9 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { COMMANDS } from '../../../src/cli/command-list.js';
 import { renderCompletion } from '../../../src/cli/completion.js';
-import { startHttpBed } from '../../http/http-bed.js';
-import type { HttpBed } from '../../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../../http/http-bed.js';
 
-const TS = join(import.meta.dirname, '..', '..', '..', 'bin', 'ts');
+const TS = join(import.meta.dirname, '../../../bin/ts');
 const SERVERS = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 
 /** Types a line into a new zsh, and returns the line after the last key. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { waitUntil } from '../../../src/local-hosts/deadline.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 
-const PROGRAM = join(import.meta.dirname, '../../..', 'dist', 'src', 'demo', 'main.js');
+const PROGRAM = join(import.meta.dirname, '../../../dist/src/demo/main.js');
 const HOSTS = ['--hosts', '127.0.45.5,127.0.45.6,127.0.45.7'];
 
 describe('demo', () => {

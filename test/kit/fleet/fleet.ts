@@ -6,12 +6,10 @@ import { parse, stringify } from 'yaml';
 import type { GroupDocument } from '../../../src/api/documents/group.js';
 import { renderServerTable } from '../../../src/cli/tables/server-table.js';
 import { waitUntil } from '../../../src/local-hosts/deadline.js';
-import { startProcess } from '../../../src/local-hosts/process-handle.js';
-import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
+import { startProcess, type ProcessHandle } from '../../../src/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { beginLab } from '../../lab/hosts/lab-life.js';
-import { createNetwork } from '../../lab/hosts/network.js';
-import type { Network } from '../../lab/hosts/network.js';
+import { createNetwork, type Network } from '../../lab/hosts/network.js';
 import { ROOT } from '../source/source-tree.js';
 
 export const HOSTS = [1, 2, 3] as const;

@@ -1,11 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { MongoClient } from 'mongodb';
-import type { Document } from 'mongodb';
+import { MongoClient, type Document } from 'mongodb';
 import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
 import { waitFor } from '../wait-for.js';
-import { HOSTS } from './fleet.js';
-import type { Fleet } from './fleet.js';
+import { HOSTS, type Fleet } from './fleet.js';
 import { MongoStandIn } from './mongo-stand-in.js';
 
 /** A replica set `rs0` with a member on each host. */

@@ -1,8 +1,6 @@
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
-import { BSON } from 'mongodb';
-import type { Document } from 'mongodb';
+import { createServer, type Server, type Socket } from 'node:net';
+import { BSON, type Document } from 'mongodb';
 
 const OP = { reply: 1, query: 2004, message: 2013 };
 

@@ -2,8 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
 import { waitFor } from '../wait-for.js';
-import { HOSTS } from './fleet.js';
-import type { Fleet } from './fleet.js';
+import { HOSTS, type Fleet } from './fleet.js';
 
 export const RABBIT_LOGIN = { user: 'quorate', password: 'the secret of the fleet' };
 

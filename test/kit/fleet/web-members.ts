@@ -1,5 +1,4 @@
-import { HOSTS } from './fleet.js';
-import type { Fleet } from './fleet.js';
+import { HOSTS, type Fleet } from './fleet.js';
 
 /** Answers with the status that the file `status-PORT` of its host has, or with 200. */
 const SERVER = `const [host, port] = process.argv.slice(1), fs = require('fs'), file = 'status-' + port;

@@ -1,5 +1,4 @@
-import { epoch, monitorId, serverId } from '../../../sentinel/index.js';
-import type { VirtualAddressNote, Note } from '../../../sentinel/index.js';
+import { epoch, monitorId, serverId, type VirtualAddressNote, type Note } from '../../../sentinel/index.js';
 
 const server = serverId('10.0.0.5:6379');
 const monitor = monitorId('10.0.0.5:26379');

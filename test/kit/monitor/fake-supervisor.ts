@@ -1,5 +1,4 @@
-import { epoch } from '../../../sentinel/index.js';
-import type { Change, GroupPicture, Happening, ServerId } from '../../../sentinel/index.js';
+import { epoch, type Change, type GroupPicture, type Happening, type ServerId } from '../../../sentinel/index.js';
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
 import { createEventIds } from '../../../src/api/documents/events/told-event.js';
 import type { Answer } from '../../../src/texts/refusals.js';

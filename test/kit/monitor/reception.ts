@@ -1,13 +1,10 @@
 import type { Audit, AuditEntry } from '../../../src/clients/audit.js';
-import { createClientLimits } from '../../../src/clients/limits.js';
-import type { ClientLimits } from '../../../src/clients/limits.js';
-import { createTurns } from '../../../src/clients/turns.js';
-import type { Turns } from '../../../src/clients/turns.js';
+import { createClientLimits, type ClientLimits } from '../../../src/clients/limits.js';
+import { createTurns, type Turns } from '../../../src/clients/turns.js';
 import type { Diagnosis } from '../../../src/api/diagnosis/diagnosis.js';
 import { sampleDiagnosis } from './sample-diagnosis.js';
 import type { LagHistory } from '../../../src/page-server/lag-history.js';
-import { processorMs, systemTimers } from '../../../src/platform/timers.js';
-import type { Timers } from '../../../src/platform/timers.js';
+import { processorMs, systemTimers, type Timers } from '../../../src/platform/timers.js';
 
 /** What the ports of a monitor need, and the audit entries that they wrote. */
 export interface Reception {

@@ -1,5 +1,12 @@
-import { epoch, monitorId, serverId } from '../../../sentinel/index.js';
-import type { GroupPicture, MonitorPicture, ServerPicture, View } from '../../../sentinel/index.js';
+import {
+  epoch,
+  monitorId,
+  serverId,
+  type GroupPicture,
+  type MonitorPicture,
+  type ServerPicture,
+  type View,
+} from '../../../sentinel/index.js';
 
 export const NOW_UNIX_MS = 1_800_000_000_000;
 const HOSTS = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];

@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect } from 'amqplib';
-import type { Channel } from 'amqplib';
+import { connect, type Channel } from 'amqplib';
 import { startProcess } from '../../../src/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../wait-for.js';

@@ -1,8 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { serverId } from '../../../sentinel/index.js';
-import type { ServerId } from '../../../sentinel/index.js';
+import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { startProcess } from '../../../src/local-hosts/process-handle.js';
 import { prepareRedis } from '../../../src/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';

@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
-import { listenAs } from './tcp-stub.js';
-import type { TcpStub } from './tcp-stub.js';
+import { listenAs, type TcpStub } from './tcp-stub.js';
 
 /** The raw reply to a command given as one line (`INFO server`); undefined answers nothing. */
 export type StubReplies = (command: string) => string | undefined;

@@ -1,7 +1,5 @@
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
-import { serverId } from '../../../sentinel/index.js';
-import type { ServerId } from '../../../sentinel/index.js';
+import { createServer, type Socket } from 'node:net';
+import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { freshHost } from './loopback.js';
 
 export interface TcpStub {

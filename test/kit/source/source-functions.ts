@@ -1,5 +1,4 @@
-import { lineAt } from './source-tree.js';
-import type { SourceFile } from './source-tree.js';
+import { lineAt, type SourceFile } from './source-tree.js';
 
 /** A function with a body of its own: declared, a method, or an arrow with braces. */
 export interface SourceFunction {

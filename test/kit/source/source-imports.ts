@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { ROOT } from './source-tree.js';
-import type { SourceFile } from './source-tree.js';
+import { ROOT, type SourceFile } from './source-tree.js';
 
 /** The modules that a file imports or exports again, types included, as they are written. */
 export function importsOf({ text, code }: SourceFile): string[] {

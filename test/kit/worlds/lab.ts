@@ -1,21 +1,17 @@
 import { create, inspect, step, takeEffects, tick } from '../../../sentinel/core.js';
-import type { CoreConfig } from '../../../sentinel/model/config.js';
+import { smallGroup, type CoreConfig } from '../../../sentinel/model/config.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
-import { epoch, monitorId, serverId } from '../../../sentinel/model/ids.js';
-import type { Epoch, MonitorId, ServerId } from '../../../sentinel/model/ids.js';
+import { epoch, monitorId, serverId, type Epoch, type MonitorId, type ServerId } from '../../../sentinel/model/ids.js';
 import type { Input } from '../../../sentinel/model/input.js';
 import type { Heartbeat, Message, View } from '../../../sentinel/model/message.js';
 import type { DurableRecord } from '../../../sentinel/model/record.js';
-import { healthyReport } from '../../../sentinel/model/report.js';
-import type { Position, ProbeResult, ServerReport } from '../../../sentinel/model/report.js';
+import { healthyReport, type Position, type ProbeResult, type ServerReport } from '../../../sentinel/model/report.js';
 import type { Change } from '../../../sentinel/model/request.js';
 import type { State } from '../../../sentinel/state/state.js';
 import type { Table } from '../../../sentinel/model/table.js';
 import { noteText } from '../../../src/texts/notes.js';
 import { statusText } from '../../../src/texts/status-text.js';
-import { answerOf } from '../../../src/texts/refusals.js';
-import type { Answer } from '../../../src/texts/refusals.js';
-import { smallGroup } from '../../../sentinel/model/config.js';
+import { answerOf, type Answer } from '../../../src/texts/refusals.js';
 
 export const M = (n: number): MonitorId => monitorId(`10.0.0.${n}:26379`);
 export const S = (n: number): ServerId => serverId(`10.0.0.${n}:6379`);

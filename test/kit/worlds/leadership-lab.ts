@@ -1,6 +1,5 @@
 import type { LeadershipState } from '../../../sentinel/state/leadership.js';
-import type { LabOptions } from './lab.js';
-import { E, Lab, M, S, at, beatOf, recordOf, reportOf, tableOf, viewOf } from './lab.js';
+import { E, Lab, M, S, at, beatOf, recordOf, reportOf, tableOf, viewOf, type LabOptions } from './lab.js';
 import type { Action } from '../../../sentinel/model/action.js';
 
 /** The steps of a planned move from server 5 to 6, each with the function that ends it. */

@@ -3,10 +3,8 @@ import { watchBallots } from '../../../src/simulator/checkers/ballots.js';
 import { watchClaims } from '../../../src/simulator/checkers/claims.js';
 import { watchMembers } from '../../../src/simulator/checkers/members.js';
 import { watchPromotions } from '../../../src/simulator/checkers/promotions.js';
-import { HOST_FAULTS, happen, repair } from '../../../src/simulator/scenario/faults.js';
-import type { Fault } from '../../../src/simulator/scenario/faults.js';
-import { World } from '../../../src/simulator/world/world.js';
-import type { WorldOptions } from '../../../src/simulator/world/world.js';
+import { HOST_FAULTS, happen, repair, type Fault } from '../../../src/simulator/scenario/faults.js';
+import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 
 export interface FaultPlan {
   readonly seed: number;

@@ -1,5 +1,4 @@
-import { previewOf } from '../../../sentinel/index.js';
-import type { Change, PreviewedChange } from '../../../sentinel/index.js';
+import { previewOf, type Change, type PreviewedChange } from '../../../sentinel/index.js';
 import type { Effect } from '../../../sentinel/model/effect.js';
 import {
   agreedMaster,
@@ -12,8 +11,7 @@ import {
 import { happen } from '../../../src/simulator/scenario/faults.js';
 import type { ModelServer } from '../../../src/simulator/model/model-server.js';
 import { previewText } from '../../../src/texts/preview-text.js';
-import { answerOf } from '../../../src/texts/refusals.js';
-import type { Answer } from '../../../src/texts/refusals.js';
+import { answerOf, type Answer } from '../../../src/texts/refusals.js';
 import type { Doom, Play } from './scenario-stage.js';
 
 type Verb = readonly [RegExp, (play: Play, words: readonly string[]) => void];

@@ -1,8 +1,6 @@
 import type { Effect, MonitorId } from '../../../sentinel/index.js';
-import { createEventIds } from '../../../src/api/documents/events/told-event.js';
-import type { ToldEvent } from '../../../src/api/documents/events/told-event.js';
-import { World } from '../../../src/simulator/world/world.js';
-import type { WorldOptions } from '../../../src/simulator/world/world.js';
+import { createEventIds, type ToldEvent } from '../../../src/api/documents/events/told-event.js';
+import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 
 /** A world, and the events that each of its monitors has reported. */
 export function createTellingWorld(

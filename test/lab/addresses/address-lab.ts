@@ -3,8 +3,7 @@ import { overlapsOf } from '../watch/address-plan.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { wrongFrames } from '../watch/heard-frames.js';
 import type { Lab } from '../kit/lab.js';
-import { LAB_GROUP, quoratedProgram } from '../hosts/monitor-program.js';
-import type { GroupSettings, MonitorProgram } from '../hosts/monitor-program.js';
+import { LAB_GROUP, quoratedProgram, type GroupSettings, type MonitorProgram } from '../hosts/monitor-program.js';
 import { AddressWatch, VIRTUAL_ADDRESS, VIRTUAL_ADDRESS_6 } from '../watch/watch.js';
 
 /** Monitors that move an address, and servers that listen on it. */

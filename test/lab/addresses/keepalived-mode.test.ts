@@ -4,8 +4,7 @@ import { LONG_LEASE, expectOneHolder, expectToOutliveMonitor, moveAway, watchLab
 import type { Holding } from '../watch/address-plan.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { between } from '../hosts/cut.js';
-import { openKeepalivedLab } from './keepalived-lab.js';
-import type { KeepalivedLab } from './keepalived-lab.js';
+import { openKeepalivedLab, type KeepalivedLab } from './keepalived-lab.js';
 import { getDocument } from '../hosts/host-sockets.js';
 import type { Lab } from '../kit/lab.js';
 import type { LabHost } from '../hosts/lab-host.js';

@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { VirtualAddressResult } from '../../../sentinel/index.js';
 import type { VirtualAddressReport } from '../../../src/virtual-address/mover.js';

@@ -1,13 +1,11 @@
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { announcementsOf } from '../../../src/virtual-address/own/listener.js';
 import { openNetworkLink } from '../../../src/virtual-address/own/network-interface.js';
 import { createQuorateMover } from '../../../src/virtual-address/own/quorate-mover.js';
 import { createLog } from '../../../src/platform/log.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { FLOOD_LANES } from './mover-client.js';
-import type { MoverPlan, MoverQuestion } from './mover-client.js';
+import { FLOOD_LANES, type MoverPlan, type MoverQuestion } from './mover-client.js';
 
 // Runs a mover on a host. Each line of the input is a command, and is answered with a line.
 const plan = JSON.parse(process.argv[2] ?? '') as MoverPlan;

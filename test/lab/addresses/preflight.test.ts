@@ -5,8 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from '../../kit/source/source-tree.js';
 import { namespaceName, removeLab, removeLeftovers } from '../hosts/leftovers.js';
-import { createNetwork } from '../hosts/network.js';
-import type { Network } from '../hosts/network.js';
+import { createNetwork, type Network } from '../hosts/network.js';
 import { requireLab } from '../hosts/permission.js';
 import { runTool } from '../hosts/system-tool.js';
 

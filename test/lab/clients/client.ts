@@ -2,10 +2,8 @@ import { openSync, writeSync } from 'node:fs';
 import type { Endpoint } from '../../../src/local-hosts/free-ports.js';
 import { findMaster } from '../../../src/local-hosts/writer/master-finder.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { openClientLink } from './client-link.js';
-import type { ClientLink } from './client-link.js';
-import { sharedNowMs } from './client-plan.js';
-import type { ClientPlan } from './client-plan.js';
+import { openClientLink, type ClientLink } from './client-link.js';
+import { sharedNowMs, type ClientPlan } from './client-plan.js';
 
 const RETRY_MS = 20;
 /** If an answer is later than this, the client asks the monitors for the master. */

@@ -4,8 +4,7 @@ import { waitUntil } from '../../../src/local-hosts/deadline.js';
 import { PORTS } from '../../../src/local-hosts/free-ports.js';
 import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { readIdleNotes } from './idle-plan.js';
-import type { IdleNote, IdlePlan } from './idle-plan.js';
+import { readIdleNotes, type IdleNote, type IdlePlan } from './idle-plan.js';
 import type { Lab } from '../kit/lab.js';
 import { startScript } from '../hosts/lab-host.js';
 

@@ -1,6 +1,5 @@
 import { openSync, writeSync } from 'node:fs';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { sharedNowMs } from './client-plan.js';
 import type { IdleNote, IdlePlan } from './idle-plan.js';

@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { prepareQuorated } from '../../../src/local-hosts/monitor-process.js';
-import type { MonitorPlan } from '../../../src/local-hosts/monitor-process.js';
+import { prepareQuorated, type MonitorPlan } from '../../../src/local-hosts/monitor-process.js';
 import type { Launch } from '../../../src/local-hosts/process-handle.js';
 import { findProgram } from '../../../src/local-hosts/programs.js';
 import { redisSentinelKind } from '../../bench/redis-sentinel.js';

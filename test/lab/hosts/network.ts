@@ -1,5 +1,4 @@
-import { cutScript } from './cut.js';
-import type { Way } from './cut.js';
+import { cutScript, type Way } from './cut.js';
 import { namespaceName } from './leftovers.js';
 import { runTool } from './system-tool.js';
 

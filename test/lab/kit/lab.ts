@@ -1,25 +1,18 @@
 import { readFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { waitUntil } from '../../../src/local-hosts/deadline.js';
-import { PORTS } from '../../../src/local-hosts/free-ports.js';
-import type { Endpoint } from '../../../src/local-hosts/free-ports.js';
+import { PORTS, type Endpoint } from '../../../src/local-hosts/free-ports.js';
 import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { sharedNowMs } from '../clients/client-plan.js';
-import type { ClientPlan } from '../clients/client-plan.js';
-import { reachOf } from '../hosts/cut.js';
-import type { Way } from '../hosts/cut.js';
+import { sharedNowMs, type ClientPlan } from '../clients/client-plan.js';
+import { reachOf, type Way } from '../hosts/cut.js';
 import { keptWrites } from '../writes/kept-writes.js';
-import { startScript } from '../hosts/lab-host.js';
-import type { LabHost } from '../hosts/lab-host.js';
-import { LAB_GROUP } from '../hosts/monitor-program.js';
-import type { MonitorProgram } from '../hosts/monitor-program.js';
+import { startScript, type LabHost } from '../hosts/lab-host.js';
+import { LAB_GROUP, type MonitorProgram } from '../hosts/monitor-program.js';
 import type { Network } from '../hosts/network.js';
-import { setReport } from '../writes/set-report.js';
-import type { SetReport } from '../writes/set-report.js';
+import { setReport, type SetReport } from '../writes/set-report.js';
 import { obstacleOf } from './settling.js';
-import { readHistory } from '../writes/write-history.js';
-import type { Write } from '../writes/write-history.js';
+import { readHistory, type Write } from '../writes/write-history.js';
 
 interface Client {
   readonly name: string;

@@ -4,11 +4,9 @@ import { askRedis } from '../../../src/local-hosts/redis-client.js';
 import { replicationObstacle } from '../../../src/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { Lab } from './lab.js';
-import { SOCKET_LIMIT_MS, startMonitor, startServer } from '../hosts/lab-host.js';
-import type { HostPlan } from '../hosts/lab-host.js';
+import { SOCKET_LIMIT_MS, startMonitor, startServer, type HostPlan } from '../hosts/lab-host.js';
 import { beginLab } from '../hosts/lab-life.js';
-import { LAB_GROUP } from '../hosts/monitor-program.js';
-import type { MonitorProgram } from '../hosts/monitor-program.js';
+import { LAB_GROUP, type MonitorProgram } from '../hosts/monitor-program.js';
 import { createNetwork } from '../hosts/network.js';
 
 export interface LabOptions {

@@ -2,8 +2,7 @@ import type { GroupDocument } from '../../../src/api/documents/group.js';
 import { sentinelLack } from '../../bench/redis-sentinel.js';
 import { getDocument } from '../hosts/host-sockets.js';
 import type { LabHost } from '../hosts/lab-host.js';
-import { LAB_GROUP } from '../hosts/monitor-program.js';
-import type { MonitorProgram } from '../hosts/monitor-program.js';
+import { LAB_GROUP, type MonitorProgram } from '../hosts/monitor-program.js';
 
 /** Why the running monitors do not agree yet that the group is well; null when they agree. */
 export async function obstacleOf(hosts: readonly LabHost[], program: MonitorProgram): Promise<string | null> {

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { Lab } from './lab.js';
-import { reportText, violationsOf } from '../writes/set-report.js';
-import type { SetReport } from '../writes/set-report.js';
+import { reportText, violationsOf, type SetReport } from '../writes/set-report.js';
 
 /**
  * Ends the clients. Fails with the whole report if two masters took writes at the same time, or if writes are lost that

@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { APP } from '../../../src/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../clients/client-plan.js';
-import { tsOn } from './kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
+import { tsOn, type PostgresLab, type PostgresLabHost } from './kit/postgres-lab.js';
 import { agentLogDuring, expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
 
 describe('one PostgreSQL with stock settings, and two empty directories', () => {

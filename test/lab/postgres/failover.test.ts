@@ -3,8 +3,7 @@ import { APP, POSTGRES_PORT } from '../../../src/local-hosts/postgres/postgres-h
 import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { closePort, isTraced, signalOne, slowDisk } from './kit/faults.js';
-import { CLIENT_HOST, tsOn } from './kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
+import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from './kit/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
 
 describe('a master of PostgreSQL, with a client that tries to get around the fence,', () => {

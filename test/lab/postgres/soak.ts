@@ -1,12 +1,10 @@
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
 import { between, oneWay } from '../hosts/cut.js';
-import { randomOf } from '../soak-faults.js';
-import type { Random } from '../soak-faults.js';
+import { randomOf, type Random } from '../soak-faults.js';
 import type { SoakOptions } from '../soak-options.js';
 import { violationsOf } from '../writes/set-report.js';
 import { closePort, signalOne } from './kit/faults.js';
-import { CLIENT_HOST, openPostgresLab, tsOn } from './kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
+import { CLIENT_HOST, openPostgresLab, tsOn, type PostgresLab, type PostgresLabHost } from './kit/postgres-lab.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 
 type Befall = (lab: PostgresLab, host: PostgresLabHost) => unknown;

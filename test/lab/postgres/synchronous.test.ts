@@ -6,8 +6,7 @@ import { waitFor } from '../../kit/wait-for.js';
 import { sharedNowMs } from '../clients/client-plan.js';
 import { between } from '../hosts/cut.js';
 import { awaitFork, dropNewConnections } from './kit/faults.js';
-import { tsOn } from './kit/postgres-lab.js';
-import type { PostgresLab, PostgresLabHost } from './kit/postgres-lab.js';
+import { tsOn, type PostgresLab, type PostgresLabHost } from './kit/postgres-lab.js';
 import { expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
 
 let lab: PostgresLab;

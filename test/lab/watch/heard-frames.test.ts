@@ -2,13 +2,10 @@ import { expect } from 'chai';
 import { arpAnnouncements, arpProbe } from '../../../src/virtual-address/own/arp.js';
 import { bytesOf } from '../../../src/endpoint/ip-bytes.js';
 import { advertisement, readNeighbour, solicitation } from '../../../src/virtual-address/own/neighbour.js';
-import { holdingsOf } from './address-plan.js';
-import type { Watched } from './address-plan.js';
+import { holdingsOf, type Watched } from './address-plan.js';
 import { askingFrame } from './asking.js';
-import { formOf } from './frame-form.js';
-import type { FrameForm } from './frame-form.js';
-import { wrongFrames } from './heard-frames.js';
-import type { AttributedFrame } from './heard-frames.js';
+import { formOf, type FrameForm } from './frame-form.js';
+import { wrongFrames, type AttributedFrame } from './heard-frames.js';
 
 const A = '10.0.0.100';
 const A6 = 'fd00::100';

@@ -1,7 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { Holding } from './address-plan.js';
-import { isClaim } from './frame-form.js';
-import type { FrameForm } from './frame-form.js';
+import { isClaim, type FrameForm } from './frame-form.js';
 
 /** A frame about a virtual address, as another host on the network received it. */
 export interface HeardFrame {

@@ -1,5 +1,4 @@
-import { acknowledgingIntervals, overlapsOf } from './acknowledging.js';
-import type { Interval, Overlap } from './acknowledging.js';
+import { acknowledgingIntervals, overlapsOf, type Interval, type Overlap } from './acknowledging.js';
 import type { Write } from './write-history.js';
 
 /**

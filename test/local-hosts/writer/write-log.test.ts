@@ -1,6 +1,12 @@
 import { expect } from 'chai';
-import { countRedirects, longestGapMs, longestWaitMs, within } from '../../../src/local-hosts/writer/write-log.js';
-import type { AcknowledgedWrite, WriteLog } from '../../../src/local-hosts/writer/write-log.js';
+import {
+  countRedirects,
+  longestGapMs,
+  longestWaitMs,
+  within,
+  type AcknowledgedWrite,
+  type WriteLog,
+} from '../../../src/local-hosts/writer/write-log.js';
 
 const EVER = { fromMs: 0, toMs: Number.POSITIVE_INFINITY };
 

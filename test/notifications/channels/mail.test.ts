@@ -1,12 +1,10 @@
 import { once } from 'node:events';
 import { expect } from 'chai';
-import { SMTPServer } from 'smtp-server';
-import type { SMTPServerOptions } from 'smtp-server';
+import { SMTPServer, type SMTPServerOptions } from 'smtp-server';
 import { createMail } from '../../../src/notifications/channels/mail.js';
 import { problemText } from '../../../src/notifications/problem-text.js';
 import type { Batch } from '../../../src/notifications/channels/channel.js';
-import { makeCertificates } from '../../kit/certificates.js';
-import type { Certificates } from '../../kit/certificates.js';
+import { makeCertificates, type Certificates } from '../../kit/certificates.js';
 import { NEW_MASTER, SERVER_UP } from './messages.js';
 
 describe('mail', () => {

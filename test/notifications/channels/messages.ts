@@ -1,5 +1,4 @@
-import { messageOf } from '../../../src/notifications/channels/message.js';
-import type { EventMessage } from '../../../src/notifications/channels/message.js';
+import { messageOf, type EventMessage } from '../../../src/notifications/channels/message.js';
 import { entry } from '../../event-history/entries.js';
 
 /** A new master, as it is sent. */

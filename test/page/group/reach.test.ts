@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { monitorId, serverId } from '../../../sentinel/index.js';
-import type { Evidence } from '../../../sentinel/index.js';
+import { monitorId, serverId, type Evidence } from '../../../sentinel/index.js';
 import { groupDocument } from '../../../src/api/documents/group.js';
 import { cutTexts, reachOf } from '../../../src/page/group/reach.js';
 import {

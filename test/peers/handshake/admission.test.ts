@@ -1,9 +1,7 @@
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { expect } from 'chai';
-import { createAdmission } from '../../../src/peers/handshake/admission.js';
-import type { IncomingLink } from '../../../src/peers/handshake/admission.js';
+import { createAdmission, type IncomingLink } from '../../../src/peers/handshake/admission.js';
 
 const HOST = '127.72.2.1';
 const PEER = '127.72.2.2';

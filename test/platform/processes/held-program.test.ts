@@ -1,11 +1,9 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { openAskedProgram } from '../../../src/platform/processes/asked-program.js';
-import type { AskedProgram } from '../../../src/platform/processes/asked-program.js';
+import { openAskedProgram, type AskedProgram } from '../../../src/platform/processes/asked-program.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 

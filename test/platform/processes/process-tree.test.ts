@@ -12,8 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readProcStat } from '../../../src/local-hosts/proc-stat.js';
-import { ProcessTree } from '../../../src/platform/processes/process-tree.js';
-import type { TreeStart } from '../../../src/platform/processes/process-tree.js';
+import { ProcessTree, type TreeStart } from '../../../src/platform/processes/process-tree.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
 

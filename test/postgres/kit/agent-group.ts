@@ -5,8 +5,7 @@ import { expect } from 'chai';
 import { APP } from '../../../src/local-hosts/postgres/postgres-host.js';
 import { runCommand } from '../../kit/run-command.js';
 import { freshHost } from '../../kit/servers/loopback.js';
-import { AgentHost } from './agent-host.js';
-import type { HostOptions } from './agent-host.js';
+import { AgentHost, type HostOptions } from './agent-host.js';
 
 /** Three hosts with empty data directories. Nothing runs at first. */
 export class AgentGroup {

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { onWritten } from '../../../sentinel/consensus/table-write.js';
 import type { Written } from '../../../sentinel/model/message.js';
-import { compareTables, isSound } from '../../../sentinel/model/table.js';
-import type { Table } from '../../../sentinel/model/table.js';
+import { compareTables, isSound, type Table } from '../../../sentinel/model/table.js';
 import { E, Lab, M, S, at, beatOf, recordOf, tableOf } from '../../kit/worlds/lab.js';
 
 function write(table: Table, epoch = table.epoch) {

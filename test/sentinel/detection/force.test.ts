@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { bestForcible } from '../../../sentinel/detection/force.js';
 import { previewOf } from '../../../sentinel/index.js';
-import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';
-import type { LabOptions } from '../../kit/worlds/lab.js';
+import { Lab, S, at, reportOf, type LabOptions } from '../../kit/worlds/lab.js';
 import { mourn } from '../../kit/worlds/leadership-lab.js';
 
 describe('the server that is suggested for a forced promotion', () => {

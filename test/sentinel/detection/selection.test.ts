@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import * as fc from 'fast-check';
 import { lagBehind } from '../../../sentinel/model/position.js';
-import { rank, unfitness } from '../../../sentinel/detection/selection.js';
-import type { Candidate, Rules } from '../../../sentinel/detection/selection.js';
+import { rank, unfitness, type Candidate, type Rules } from '../../../sentinel/detection/selection.js';
 import { S, at, reportOf } from '../../kit/worlds/lab.js';
 
 const rules: Rules = { floor: at(1000), maxLagBytes: 100, maxLinkDownMs: 5000 };

@@ -1,5 +1,4 @@
-import { TRANSITIONS } from '../../../sentinel/failover/transitions.js';
-import type { Transition } from '../../../sentinel/failover/transitions.js';
+import { TRANSITIONS, type Transition } from '../../../sentinel/failover/transitions.js';
 
 /** The page docs/reference/failover.md, made from the transition table. */
 export function failoverPage(): string {

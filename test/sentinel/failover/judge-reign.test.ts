@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { forecast, inspect } from '../../../sentinel/index.js';
-import type { CoreConfig } from '../../../sentinel/index.js';
+import { forecast, inspect, type CoreConfig } from '../../../sentinel/index.js';
 import { agreedMaster, isWell, writableServers } from '../../../src/simulator/model/group-health.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { prospectText } from '../../../src/texts/forecast-text.js';

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { M, S, beatOf, reportOf } from '../../kit/worlds/lab.js';
-import type { Lab } from '../../kit/worlds/lab.js';
+import { M, S, beatOf, reportOf, type Lab } from '../../kit/worlds/lab.js';
 import { inOpening } from '../../kit/worlds/leadership-lab.js';
 
 const FENCED = reportOf('master', { isFenced: true });

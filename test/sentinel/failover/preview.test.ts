@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { previewOf } from '../../../sentinel/index.js';
-import type { PreviewedChange } from '../../../sentinel/index.js';
+import { previewOf, type PreviewedChange } from '../../../sentinel/index.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { answerOf } from '../../../src/texts/refusals.js';
 import { S } from '../../kit/worlds/lab.js';

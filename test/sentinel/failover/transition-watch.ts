@@ -1,5 +1,4 @@
-import { TRANSITIONS } from '../../../sentinel/failover/transitions.js';
-import type { Transition } from '../../../sentinel/failover/transitions.js';
+import { TRANSITIONS, type Transition } from '../../../sentinel/failover/transitions.js';
 import type { LeadershipState } from '../../../sentinel/state/leadership.js';
 
 /** Which rows of the transition table were taken, and to which states each of them led. */

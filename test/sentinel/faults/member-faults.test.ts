@@ -11,8 +11,7 @@ import {
   summaryOf,
 } from '../../../src/simulator/model/group-health.js';
 import type { World } from '../../../src/simulator/world/world.js';
-import { WATCH, plans, live, runs } from '../../kit/worlds/random-faults.js';
-import type { FaultPlan } from '../../kit/worlds/random-faults.js';
+import { WATCH, plans, live, runs, type FaultPlan } from '../../kit/worlds/random-faults.js';
 
 /** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;

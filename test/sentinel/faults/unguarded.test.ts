@@ -2,8 +2,7 @@ import { expect } from 'chai';
 import { leastReplicas } from '../../../sentinel/members/members.js';
 import { watchWriters } from '../../../src/simulator/checkers/one-writer.js';
 import { hasOneMaster, isWell } from '../../../src/simulator/model/group-health.js';
-import { World } from '../../../src/simulator/world/world.js';
-import type { WorldOptions } from '../../../src/simulator/world/world.js';
+import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 import { WATCH } from '../../kit/worlds/random-faults.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
 

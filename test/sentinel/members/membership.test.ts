@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { isOneStep, isSound } from '../../../sentinel/model/table.js';
-import type { Table } from '../../../sentinel/model/table.js';
+import { isOneStep, isSound, type Table } from '../../../sentinel/model/table.js';
 import type { CoreConfig } from '../../../sentinel/model/config.js';
 import { isBoundByFormerVoters } from '../../../sentinel/members/membership.js';
 import { announcementText } from '../../../src/texts/announcement-text.js';

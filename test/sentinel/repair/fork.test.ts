@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { forkOf } from '../../../sentinel/repair/fork.js';
-import type { Fork } from '../../../sentinel/repair/fork.js';
+import { forkOf, type Fork } from '../../../sentinel/repair/fork.js';
 import type { Ancestor, Position } from '../../../sentinel/model/report.js';
 import { at } from '../../kit/worlds/lab.js';
 

@@ -1,9 +1,7 @@
 import { expect } from 'chai';
-import { forecast } from '../../../sentinel/index.js';
-import type { HostLoss, ServerId } from '../../../sentinel/index.js';
+import { forecast, type HostLoss, type ServerId } from '../../../sentinel/index.js';
 import { writableServers } from '../../../src/simulator/model/group-health.js';
-import { World } from '../../../src/simulator/world/world.js';
-import type { WorldOptions } from '../../../src/simulator/world/world.js';
+import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 import { Lab, S, at, recordOf, reportOf } from '../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1500, marginMs: 150, unguardedMs: 3000 };

@@ -1,8 +1,15 @@
 import { expect } from 'chai';
-import { periodsOf, smallGroup } from '../../../sentinel/model/config.js';
-import type { CoreConfig } from '../../../sentinel/model/config.js';
-import { forgetSilence, judge, missingMs, newHealth, onProbed, suspicionMs } from '../../../sentinel/state/detector.js';
-import type { ServerHealth, Standpoint } from '../../../sentinel/state/detector.js';
+import { periodsOf, smallGroup, type CoreConfig } from '../../../sentinel/model/config.js';
+import {
+  forgetSilence,
+  judge,
+  missingMs,
+  newHealth,
+  onProbed,
+  suspicionMs,
+  type ServerHealth,
+  type Standpoint,
+} from '../../../sentinel/state/detector.js';
 import type { ProbeResult } from '../../../sentinel/model/report.js';
 import { M, S, reportOf } from '../../kit/worlds/lab.js';
 

@@ -1,8 +1,7 @@
 import type { Announcement } from '../../../sentinel/model/announcement.js';
 import type { MonitorId, ServerId } from '../../../sentinel/model/ids.js';
 import type { Input } from '../../../sentinel/model/input.js';
-import { healthyReport } from '../../../sentinel/model/report.js';
-import type { ProbeResult } from '../../../sentinel/model/report.js';
+import { healthyReport, type ProbeResult } from '../../../sentinel/model/report.js';
 import type { GroupPicture } from '../../../sentinel/show/picture.js';
 import { watchPicture } from '../../../sentinel/watching/watch-picture.js';
 import type { Watch, WatchEffect } from '../../../sentinel/watching/watch-state.js';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { DurableRecord, Effect, Table } from '../../../sentinel/index.js';
 import { unbacked } from '../../../src/simulator/checkers/claims.js';
-import { keepLedger } from '../../../src/simulator/checkers/acknowledged.js';
-import type { Ledger } from '../../../src/simulator/checkers/acknowledged.js';
+import { keepLedger, type Ledger } from '../../../src/simulator/checkers/acknowledged.js';
 import { watchBallots } from '../../../src/simulator/checkers/ballots.js';
 import { watchLateActions } from '../../../src/simulator/checkers/late-actions.js';
 import { watchLeases } from '../../../src/simulator/checkers/lease-cover.js';
@@ -11,12 +10,10 @@ import { watchWriters } from '../../../src/simulator/checkers/one-writer.js';
 import { watchPromotions } from '../../../src/simulator/checkers/promotions.js';
 import { watchSuccessors } from '../../../src/simulator/checkers/successor.js';
 import { watchHistories } from '../../../src/simulator/checkers/histories.js';
-import { perform } from '../../../src/simulator/model/perform.js';
-import type { ModelAction } from '../../../src/simulator/model/perform.js';
+import { perform, type ModelAction } from '../../../src/simulator/model/perform.js';
 import type { Host } from '../../../src/simulator/model/host.js';
 import type { Observer } from '../../../src/simulator/model/site.js';
-import { World } from '../../../src/simulator/world/world.js';
-import type { WorldOptions } from '../../../src/simulator/world/world.js';
+import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 import { E, M, S, beatOf, recordOf, tableOf } from '../../kit/worlds/lab.js';
 
 const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { beginSmallWorld } from '../../../src/simulator/exhaustive/initial-world.js';
-import { explore } from '../../../src/simulator/exhaustive/explore.js';
-import type { Exploration } from '../../../src/simulator/exhaustive/explore.js';
+import { explore, type Exploration } from '../../../src/simulator/exhaustive/explore.js';
 import { runExhaustively } from '../../../src/simulator/exhaustive/plans.js';
 import type { BreakableRule } from '../../../src/simulator/model/site.js';
 

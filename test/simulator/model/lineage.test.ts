@@ -1,6 +1,5 @@
 import { expect } from 'chai';
-import { common, continues, holds, lacking, positionOf } from '../../../src/simulator/model/lineage.js';
-import type { Lineage } from '../../../src/simulator/model/lineage.js';
+import { common, continues, holds, lacking, positionOf, type Lineage } from '../../../src/simulator/model/lineage.js';
 
 /** h0 up to 100, h1 up to 150, then h2. */
 const THRICE: Lineage = [

@@ -1,8 +1,11 @@
 import { expect } from 'chai';
-import type { AddressChange } from '../../../src/virtual-address/netlink/address-message.js';
-import { addRequest, readAddressMessage, removeRequest } from '../../../src/virtual-address/netlink/address-message.js';
-import { createKernel } from '../../../src/virtual-address/netlink/kernel.js';
-import type { Kernel } from '../../../src/virtual-address/netlink/kernel.js';
+import {
+  addRequest,
+  readAddressMessage,
+  removeRequest,
+  type AddressChange,
+} from '../../../src/virtual-address/netlink/address-message.js';
+import { createKernel, type Kernel } from '../../../src/virtual-address/netlink/kernel.js';
 import { NETLINK, netlinkMessages, netlinkRequest, u32 } from '../../../src/virtual-address/netlink/netlink.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 

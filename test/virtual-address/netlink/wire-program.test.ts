@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { createLog } from '../../../src/platform/log.js';
-import { openWireProgram } from '../../../src/virtual-address/netlink/wire-program.js';
-import type { WireProgram } from '../../../src/virtual-address/netlink/wire-program.js';
+import { openWireProgram, type WireProgram } from '../../../src/virtual-address/netlink/wire-program.js';
 import type { WireMessage } from '../../../src/virtual-address/netlink/wire-frames.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { createManualTimers } from '../../kit/manual-timers.js';

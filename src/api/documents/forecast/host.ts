@@ -1,5 +1,4 @@
-import { hostOf } from '../../../../sentinel/index.js';
-import type { GroupPicture, ServerPicture } from '../../../../sentinel/index.js';
+import { hostOf, type GroupPicture, type ServerPicture } from '../../../../sentinel/index.js';
 import { isDrained, isServing } from '../group-state.js';
 
 /** What a restart of this host would do. */

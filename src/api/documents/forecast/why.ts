@@ -1,10 +1,8 @@
 import type { Forecast } from '../../../../sentinel/index.js';
 import { lossText, prospectText } from '../../../texts/forecast-text.js';
 import type { TimelineEntry } from '../events/timeline.js';
-import { factDocument } from '../fact.js';
-import type { FactDocument } from '../fact.js';
-import { budgetDocuments } from './budget.js';
-import type { BudgetDocument, FailoverTimes } from './budget.js';
+import { factDocument, type FactDocument } from '../fact.js';
+import { budgetDocuments, type BudgetDocument, type FailoverTimes } from './budget.js';
 
 /** What happened last to the master of a group, and what would happen next. */
 export interface WhyDocument {

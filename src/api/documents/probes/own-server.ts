@@ -1,5 +1,4 @@
-import { hostOf } from '../../../../sentinel/index.js';
-import type { Fault, GroupPicture, ServerPicture, View } from '../../../../sentinel/index.js';
+import { hostOf, type Fault, type GroupPicture, type ServerPicture, type View } from '../../../../sentinel/index.js';
 import { NOT_READY } from '../../../engines/member/member-state.js';
 import { groupState, isDrained } from '../group-state.js';
 

@@ -1,7 +1,6 @@
 import type { GroupPicture } from '../../../../sentinel/index.js';
 import { statusText } from '../../../texts/status-text.js';
-import { groupState } from '../group-state.js';
-import type { GroupState } from '../group-state.js';
+import { groupState, type GroupState } from '../group-state.js';
 import type { OwnServer } from './own-server.js';
 
 /** What a monitor tells a load balancer about the server on its own host. */

@@ -1,10 +1,15 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import { serverId } from '../../../../sentinel/index.js';
-import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
+import { serverId, type ProbeResult, type ServerId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
-import { isLoopback, joinAddress, readAddress, splitAddress, splitGiven } from '../../../endpoint/host-port.js';
-import type { Address } from '../../../endpoint/host-port.js';
+import {
+  isLoopback,
+  joinAddress,
+  readAddress,
+  splitAddress,
+  splitGiven,
+  type Address,
+} from '../../../endpoint/host-port.js';
 import { isOwnAddress, ownInterfaces } from '../../../endpoint/own-address.js';
 import { engineOf } from '../../../engines/registry.js';
 import { AppError } from '../../../platform/errors.js';

@@ -1,7 +1,6 @@
 import type { ProbeResult, ServerReport } from '../../../../sentinel/index.js';
 import { isLoopback, splitAddress } from '../../../endpoint/host-port.js';
-import { inOrder } from './check-result.js';
-import type { CheckResult } from './check-result.js';
+import { inOrder, type CheckResult } from './check-result.js';
 
 /** What was found at the address that clients use. */
 export interface Access {

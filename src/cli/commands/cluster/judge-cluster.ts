@@ -1,8 +1,6 @@
 import { splitAddress } from '../../../endpoint/host-port.js';
-import { answeredIn, unansweredIn } from './answered-check.js';
-import type { AnsweredCheck, CheckAnswers } from './answered-check.js';
-import { inOrder } from './check-result.js';
-import type { CheckResult } from './check-result.js';
+import { answeredIn, unansweredIn, type AnsweredCheck, type CheckAnswers } from './answered-check.js';
+import { inOrder, type CheckResult } from './check-result.js';
 import { clockResults } from './clock-check.js';
 
 /** Compares the answers of all monitors. A check without an answer never passes; pure. */

@@ -1,17 +1,13 @@
 import { writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { askEveryMonitor } from '../../client/every-monitor.js';
-import type { MonitorAnswer } from '../../client/every-monitor.js';
+import { askEveryMonitor, type MonitorAnswer } from '../../client/every-monitor.js';
 import type { GroupOptions } from '../../client/options.js';
 import { renderTextTable } from '../../tables/text-table.js';
 import type { Io } from '../../terminal/io.js';
-import { styleOf } from '../../terminal/style.js';
-import type { Style } from '../../terminal/style.js';
-import { packHost } from './pack-host.js';
-import type { PackedHost } from './pack-host.js';
-import { tarOf } from './tar.js';
-import type { PackedFile } from './tar.js';
+import { styleOf, type Style } from '../../terminal/style.js';
+import { packHost, type PackedHost } from './pack-host.js';
+import { tarOf, type PackedFile } from './tar.js';
 
 /** `ts report`: packs what all monitors know into one file, for somebody who is asked for help. */
 export async function report(io: Io, options: GroupOptions): Promise<number> {

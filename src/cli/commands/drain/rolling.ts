@@ -12,8 +12,7 @@ import type { RollingOptions } from '../../client/options.js';
 import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
 import { awaitAll, readGroups, readWaitMs, troubleOf } from './await-groups.js';
-import { askHost, checkHost, drainHost, PASSING, post, undrainGroups, verdictOf } from './drain.js';
-import type { Draining } from './drain.js';
+import { askHost, checkHost, drainHost, PASSING, post, undrainGroups, verdictOf, type Draining } from './drain.js';
 
 /** Each run owns its drains under a name of its own, which begins like this. */
 const OWNER_PREFIX = 'rolling-';

@@ -1,5 +1,4 @@
-import { hostOf } from '../../../../sentinel/index.js';
-import type { ServerId } from '../../../../sentinel/index.js';
+import { hostOf, type ServerId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
 import { shownAddresses } from '../../../endpoint/shown-address.js';
 import { engineOf } from '../../../engines/registry.js';

@@ -10,8 +10,7 @@ import { duration } from '../../../values/quantity.js';
 import type { RunOptions } from '../../client/options.js';
 import { DEFAULT_CONFIG_FILE, readGroupPlace } from '../../client/host-config.js';
 import type { Io } from '../../terminal/io.js';
-import { Wrapper } from './wrapper.js';
-import type { Manner } from './wrapper.js';
+import { Wrapper, type Manner } from './wrapper.js';
 
 /** `ts run --group G -- COMMAND`: runs a program as a member of an application group; without one, the agent of a group. */
 export async function run(io: Io, command: readonly string[], options: RunOptions): Promise<number> {

@@ -1,12 +1,10 @@
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Member, every } from 'quorate-client';
-import type { MemberOptions } from 'quorate-client';
+import { Member, every, type MemberOptions } from 'quorate-client';
 import { EXIT } from '../../../platform/errors.js';
 import { runToEnd } from '../../../platform/processes/run-command.js';
-import { pause } from '../../../platform/timers.js';
-import type { Timers } from '../../../platform/timers.js';
+import { pause, type Timers } from '../../../platform/timers.js';
 import { GuardedProgram } from './guarded-program.js';
 
 /** When the program runs, and how it hears of a new role. */

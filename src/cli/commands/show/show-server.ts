@@ -1,5 +1,4 @@
-import { findServer } from '../../client/find-server.js';
-import type { Found } from '../../client/find-server.js';
+import { findServer, type Found } from '../../client/find-server.js';
 import { exitCodeOf } from '../../terminal/exit-code.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';

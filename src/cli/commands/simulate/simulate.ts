@@ -7,8 +7,7 @@ import { systemTimers } from '../../../platform/timers.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import type { SimulateWords } from '../../client/options.js';
-import { readSimulateOptions } from './simulate-options.js';
-import type { SimulateSettings } from './simulate-options.js';
+import { readSimulateOptions, type SimulateSettings } from './simulate-options.js';
 import {
   plansDocument,
   renderBroken,

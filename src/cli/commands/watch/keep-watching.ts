@@ -1,12 +1,10 @@
 import { AppError } from '../../../platform/errors.js';
-import { pause } from '../../../platform/timers.js';
-import type { Timers } from '../../../platform/timers.js';
+import { pause, type Timers } from '../../../platform/timers.js';
 import type { FullScreen } from '../../terminal/full-screen.js';
 import type { Act, Run } from './act.js';
 import { pressKey } from './keys.js';
 import { renderScreen } from './screen.js';
-import { firstState, takeAnswer, takeEffect } from './watch-state.js';
-import type { Seen } from './watch-state.js';
+import { firstState, takeAnswer, takeEffect, type Seen } from './watch-state.js';
 
 export interface WatchParts {
   readonly screen: FullScreen;

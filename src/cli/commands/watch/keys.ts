@@ -1,7 +1,6 @@
 import type { ServerDocument } from '../../../api/documents/server.js';
 import { serversByAddress } from '../../tables/server-table.js';
-import { giveUpHistory, moveMaster, pauseOrResume } from './act.js';
-import type { Act } from './act.js';
+import { giveUpHistory, moveMaster, pauseOrResume, type Act } from './act.js';
 import type { WatchState } from './watch-state.js';
 
 /** A key of the table. */

@@ -1,9 +1,7 @@
 import type { GroupDocument } from '../../../api/documents/group.js';
 import { renderServerDetail } from '../../tables/server-detail.js';
-import { WIDE_HEADS, serverRow, serversByAddress } from '../../tables/server-table.js';
-import type { ServerHead } from '../../tables/server-table.js';
-import { layOutTable, renderTextTable } from '../../tables/text-table.js';
-import type { TableLines } from '../../tables/text-table.js';
+import { WIDE_HEADS, serverRow, serversByAddress, type ServerHead } from '../../tables/server-table.js';
+import { layOutTable, renderTextTable, type TableLines } from '../../tables/text-table.js';
 import { printable, printableLines } from '../../../values/printable.js';
 import type { Style } from '../../terminal/style.js';
 import { foldText } from '../../terminal/wrap.js';

@@ -1,13 +1,11 @@
 import { joinAddress } from '../../../endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { systemTimers } from '../../../platform/timers.js';
-import type { Timers } from '../../../platform/timers.js';
+import { systemTimers, type Timers } from '../../../platform/timers.js';
 import type { WatchOptions } from '../../client/options.js';
 import { askGroupList, askGroups, askHistory } from '../../client/questions.js';
 import { askMonitors, listMonitors } from '../../client/session.js';
 import { openFullScreen } from '../../terminal/full-screen.js';
-import { CHANGE_GOES_ON } from '../../terminal/io.js';
-import type { Io } from '../../terminal/io.js';
+import { CHANGE_GOES_ON, type Io } from '../../terminal/io.js';
 import { styleOf } from '../../terminal/style.js';
 import type { Run } from './act.js';
 import { keepWatching } from './keep-watching.js';

@@ -2,8 +2,7 @@ import type { Socket } from 'node:net';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import type { HttpRequests } from './requests.js';
-import { faulty, readStatement } from './statement.js';
-import type { Failure, Order, Statement } from './statement.js';
+import { faulty, readStatement, type Failure, type Order, type Statement } from './statement.js';
 
 /** Sends an order to a process, or only a question, and returns the answer. */
 export type Ask = (order?: Order) => Promise<Statement | Failure>;

@@ -1,5 +1,4 @@
-import { Agent as PlainAgent, request as requestPlain } from 'node:http';
-import type { ClientRequest, RequestOptions } from 'node:http';
+import { Agent as PlainAgent, request as requestPlain, type ClientRequest, type RequestOptions } from 'node:http';
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
 import type { Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';

@@ -1,8 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ActionResult, ServerId, ServerReport } from '../../../../sentinel/index.js';
 import type { EngineServer } from '../../contract/engine.js';
-import { POSITION, reportOf } from './statement.js';
-import type { Failure, Order, Statement } from './statement.js';
+import { POSITION, reportOf, type Failure, type Order, type Statement } from './statement.js';
 import type { AppClient } from './app-client.js';
 
 type Answer = Statement | Failure;

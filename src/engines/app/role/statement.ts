@@ -1,6 +1,12 @@
 import * as z from 'zod/mini';
-import { healthyReport, serverId } from '../../../../sentinel/index.js';
-import type { Fault, ProbeResult, ServerId, ServerReport } from '../../../../sentinel/index.js';
+import {
+  healthyReport,
+  serverId,
+  type Fault,
+  type ProbeResult,
+  type ServerId,
+  type ServerReport,
+} from '../../../../sentinel/index.js';
 import { readAddress } from '../../../endpoint/host-port.js';
 import { parseJson } from '../../http/read-text.js';
 

@@ -10,8 +10,7 @@ import { contentOf, isDiskFull, readPidFile, systemIdOf } from '../host/data-dir
 import { openLocal, using } from '../host/local-session.js';
 import { systemIdsOf } from '../host/other-server.js';
 import { asUser, ownerOf } from '../host/owner.js';
-import { programOf, siteOf } from '../host/site.js';
-import type { Site } from '../host/site.js';
+import { programOf, siteOf, type Site } from '../host/site.js';
 import type { PostgresGroup } from '../settings/keys.js';
 import { reasonOf } from '../sql/session.js';
 import { planOf } from './plan.js';

@@ -1,11 +1,9 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Caution, MasterChange } from '../../contract/engine.js';
-import { askAgent } from '../agent-link/ask-agent.js';
-import type { AgentPlace } from '../agent-link/ask-agent.js';
+import { askAgent, type AgentPlace } from '../agent-link/ask-agent.js';
 import { FOREIGN_SLOTS } from '../host/hazards.js';
 import { askServer } from '../host/other-server.js';
-import { listOf, reasonOf } from '../sql/session.js';
-import type { Login } from '../sql/session.js';
+import { listOf, reasonOf, type Login } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';
 
 /** How a monitor reaches the agent of its host, and the servers. */

@@ -2,12 +2,10 @@ import type { ServerId } from '../../../../sentinel/index.js';
 import type { Advice, GroupNote } from '../../contract/engine.js';
 import { hasRules, rulesOf } from '../host/hba.js';
 import { missingRole } from '../host/role.js';
-import { slotOf } from '../host/site.js';
-import type { Site } from '../host/site.js';
+import { slotOf, type Site } from '../host/site.js';
 import { leftRecoveryTargets, missingSettings } from '../host/wanted-settings.js';
 import { readerOf } from '../sql/facts.js';
-import { firstValue } from '../sql/session.js';
-import type { Session } from '../sql/session.js';
+import { firstValue, type Session } from '../sql/session.js';
 
 /** What the agent will change on a server that runs. */
 export async function planOf(

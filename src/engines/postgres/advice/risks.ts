@@ -8,8 +8,7 @@ import { listInDatabases, unloggedTables } from '../host/databases.js';
 import { hazardsOf } from '../host/hazards.js';
 import { askServer } from '../host/other-server.js';
 import type { Site } from '../host/site.js';
-import { firstValue, listOf, literal } from '../sql/session.js';
-import type { Session } from '../sql/session.js';
+import { firstValue, listOf, literal, type Session } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';
 
 /** What would go wrong at or after a failover. `peers` are the other servers with the same database that answer. */

@@ -1,11 +1,9 @@
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 import type { CopyOrder, CopyResult, CopySink } from '../../contract/history-copy.js';
 import { codeOf, reasonOf } from '../sql/session.js';
 import { linesOf, onEachLine } from './lines.js';
-import { answerShape, hostNowMs } from './messages.js';
-import type { Answer, Order } from './messages.js';
+import { answerShape, hostNowMs, type Answer, type Order } from './messages.js';
 
 /** Where the agent is. */
 export interface AgentPlace {

@@ -1,5 +1,4 @@
-import { listOf } from '../sql/session.js';
-import type { Session } from '../sql/session.js';
+import { listOf, type Session } from '../sql/session.js';
 import { openLocal, using } from './local-session.js';
 import type { Site } from './site.js';
 

@@ -1,9 +1,7 @@
 import { splitAddress } from '../../../endpoint/host-port.js';
 import type { Advice } from '../../contract/engine.js';
-import { listOf, literal } from '../sql/session.js';
-import type { Session } from '../sql/session.js';
-import { SLOT_PREFIX } from './site.js';
-import type { Site } from './site.js';
+import { listOf, literal, type Session } from '../sql/session.js';
+import { SLOT_PREFIX, type Site } from './site.js';
 
 /** What harms a server even without a failover, and only its operator can end. The table and `ts check config` show it. */
 export async function hazardsOf(site: Site, session: Session): Promise<readonly Advice[]> {

@@ -1,5 +1,4 @@
-import { openSession } from '../sql/session.js';
-import type { Session, SessionOptions } from '../sql/session.js';
+import { openSession, type Session, type SessionOptions } from '../sql/session.js';
 import { AGENT_NAME } from '../sql/facts.js';
 import { readPidFile } from './data-directory.js';
 import type { Site } from './site.js';

@@ -2,8 +2,7 @@ import type { ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import { AGENT_NAME } from '../sql/facts.js';
-import { openSession } from '../sql/session.js';
-import type { Session } from '../sql/session.js';
+import { openSession, type Session } from '../sql/session.js';
 import { using } from './local-session.js';
 import type { Site } from './site.js';
 

@@ -1,7 +1,6 @@
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import * as z from 'zod/mini';
-import { firstValue, identifier, literal } from '../sql/session.js';
-import type { Login, Session } from '../sql/session.js';
+import { firstValue, identifier, literal, type Login, type Session } from '../sql/session.js';
 
 /** What `pg_rewind` reads with, and what `ts check config` compares. */
 const FUNCTIONS = [

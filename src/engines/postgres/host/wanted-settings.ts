@@ -2,9 +2,8 @@ import * as z from 'zod/mini';
 import { splitAddress } from '../../../endpoint/host-port.js';
 import { NO_RECOVERY_TARGET } from '../sql/recovery-targets.js';
 import type { Session } from '../sql/session.js';
-import { SLOT_PREFIX, SLOT_WAL_FACTOR } from './site.js';
+import { SLOT_PREFIX, SLOT_WAL_FACTOR, type Site } from './site.js';
 import { isBeingRestored } from './data-directory.js';
-import type { Site } from './site.js';
 
 /** A setting that must change. */
 export interface Change {

@@ -3,8 +3,7 @@ import type { Concern, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
-import { codeOf, openSession, reasonOf } from './session.js';
-import type { Login } from './session.js';
+import { codeOf, openSession, reasonOf, type Login } from './session.js';
 
 export interface ClientCheckOptions {
   readonly server: ServerId;

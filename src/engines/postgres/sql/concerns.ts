@@ -1,6 +1,5 @@
 import type { Concern, ServerId } from '../../../../sentinel/index.js';
-import { isPaused } from './facts.js';
-import type { Facts } from './facts.js';
+import { isPaused, type Facts } from './facts.js';
 
 /** Why a standby does not replay all that it receives; null if it does. */
 export function replayConcern(server: ServerId, facts: Facts): (Concern & { word: string; text: string }) | null {

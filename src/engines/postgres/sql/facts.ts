@@ -1,11 +1,9 @@
 import * as z from 'zod/mini';
-import { serverId } from '../../../../sentinel/index.js';
-import type { ServerId } from '../../../../sentinel/index.js';
+import { serverId, type ServerId } from '../../../../sentinel/index.js';
 import { joinAddress, readAddress } from '../../../endpoint/host-port.js';
 import { RECOVERY_TARGET_IN_FORCE } from './recovery-targets.js';
 import type { Session } from './session.js';
-import { lineOf, offsetOf } from './timeline.js';
-import type { WalPlace } from './timeline.js';
+import { lineOf, offsetOf, type WalPlace } from './timeline.js';
 
 /** How the name of the agent's session begins. The words after it tell every monitor what SQL cannot: see `agentName`. */
 export const AGENT_NAME = 'quorate-postgres';

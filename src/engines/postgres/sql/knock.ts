@@ -1,8 +1,12 @@
 import { connect } from 'node:net';
-import { healthyReport, serverId } from '../../../../sentinel/index.js';
-import type { CopyProgress, ServerId, ServerReport } from '../../../../sentinel/index.js';
-import { readAddress } from '../../../endpoint/host-port.js';
-import type { Address } from '../../../endpoint/host-port.js';
+import {
+  healthyReport,
+  serverId,
+  type CopyProgress,
+  type ServerId,
+  type ServerReport,
+} from '../../../../sentinel/index.js';
+import { readAddress, type Address } from '../../../endpoint/host-port.js';
 
 /** A connection that is ended at once. */
 export interface Knock {

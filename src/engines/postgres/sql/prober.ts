@@ -5,13 +5,10 @@ import type { Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';
 import { tlsFault } from '../../contract/tls-fault.js';
 import { replayConcern } from './concerns.js';
-import { agentSays, followedBy, hasReadOwnWal, isStreaming, placeSince, readerOf } from './facts.js';
-import type { Reader } from './facts.js';
-import { knock, noDataReport } from './knock.js';
-import type { Knock } from './knock.js';
+import { agentSays, followedBy, hasReadOwnWal, isStreaming, placeSince, readerOf, type Reader } from './facts.js';
+import { knock, noDataReport, type Knock } from './knock.js';
 import { reportOf } from './report.js';
-import { codeOf, openSession, reasonOf } from './session.js';
-import type { Login, Session } from './session.js';
+import { codeOf, openSession, reasonOf, type Login, type Session } from './session.js';
 import type { WalPlace } from './timeline.js';
 
 export interface ProberOptions {

@@ -1,12 +1,25 @@
-import { healthyReport, serverId } from '../../../../sentinel/index.js';
-import type { Details, ServerId, ServerReport, Shortage } from '../../../../sentinel/index.js';
+import {
+  healthyReport,
+  serverId,
+  type Details,
+  type ServerId,
+  type ServerReport,
+  type Shortage,
+} from '../../../../sentinel/index.js';
 import { readAddress } from '../../../endpoint/host-port.js';
 import { sizeText } from '../../../values/measure-text.js';
 import { replayConcern } from './concerns.js';
-import { agentSays, detachedInEpoch, followedBy, hasBacklog, isDetached, isStreaming } from './facts.js';
-import type { AgentWord, Facts } from './facts.js';
-import { lsnOf, offsetOf, positionOf } from './timeline.js';
-import type { WalPlace } from './timeline.js';
+import {
+  agentSays,
+  detachedInEpoch,
+  followedBy,
+  hasBacklog,
+  isDetached,
+  isStreaming,
+  type AgentWord,
+  type Facts,
+} from './facts.js';
+import { lsnOf, offsetOf, positionOf, type WalPlace } from './timeline.js';
 
 /** What a report is made of. */
 export interface Reading {

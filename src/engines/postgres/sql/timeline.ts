@@ -1,5 +1,4 @@
-import { MOST_ANCESTORS } from '../../../../sentinel/index.js';
-import type { Position } from '../../../../sentinel/index.js';
+import { MOST_ANCESTORS, type Position } from '../../../../sentinel/index.js';
 
 /** A timeline, and the place in the WAL where it begins. The first one begins at 0. */
 export interface Timeline {

@@ -1,7 +1,6 @@
 import { within } from '../../../platform/limit.js';
 import { loginWords } from '../connection/auth.js';
-import { ignoreLoss, openRedisLink } from '../connection/link.js';
-import type { RedisLink } from '../connection/link.js';
+import { ignoreLoss, openRedisLink, type RedisLink } from '../connection/link.js';
 import type { SessionOptions } from '../session/session.js';
 
 /**

@@ -5,11 +5,17 @@ import type { Failure } from '../connection/failure.js';
 import { transact } from '../connection/transaction.js';
 import { ALLOW_COPIES, WITHHOLD_COPIES } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
-import { isForbidding, refusalText } from '../connection/reply.js';
-import type { RedisReply } from '../connection/reply.js';
+import { isForbidding, refusalText, type RedisReply } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
-import { fenceOver, isFence, limitsIn, READ_LIMITS, redisLimits, wordsToSet } from '../session/write-limits.js';
-import type { RedisLimits } from '../session/write-limits.js';
+import {
+  fenceOver,
+  isFence,
+  limitsIn,
+  READ_LIMITS,
+  redisLimits,
+  wordsToSet,
+  type RedisLimits,
+} from '../session/write-limits.js';
 
 /** Makes a server refuse writes: sets limits that it cannot meet, reads them back, and on a master tries a write. */
 export async function fence(peer: RedisPeer, { keepLimits }: Pick<FenceOptions, 'keepLimits'>): Promise<FenceResult> {

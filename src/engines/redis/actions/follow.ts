@@ -7,8 +7,7 @@ import { WITHHOLD_COPIES } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
 import { settingOf } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
-import { transact } from '../connection/transaction.js';
-import type { Words } from '../connection/transaction.js';
+import { transact, type Words } from '../connection/transaction.js';
 
 /** The master to follow, and the conditions. */
 export interface FollowOrder {

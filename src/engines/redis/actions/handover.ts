@@ -2,8 +2,7 @@ import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
 import { KILL_CLIENTS } from './clients.js';
 import type { Failure } from '../connection/failure.js';
 import { readReport } from '../session/probe.js';
-import { refusalText } from '../connection/reply.js';
-import type { ErrorReply, RedisReply } from '../connection/reply.js';
+import { refusalText, type ErrorReply, type RedisReply } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
 
 /** Pauses writes, then reads the position. The server answers in this order, so no write comes after that position. */

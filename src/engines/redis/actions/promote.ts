@@ -3,13 +3,18 @@ import type { PromoteOptions } from '../../contract/engine.js';
 import { fence, unfence } from './fence.js';
 import { ALLOW_COPIES, WITHHOLD_COPIES } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';
-import { isForbidding, refusalText } from '../connection/reply.js';
-import type { ErrorReply } from '../connection/reply.js';
+import { isForbidding, refusalText, type ErrorReply } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
-import { transact } from '../connection/transaction.js';
-import type { Transaction, Words } from '../connection/transaction.js';
-import { fenceOver, isFence, limitsIn, READ_LIMITS, redisLimits, wordsToSet } from '../session/write-limits.js';
-import type { RedisLimits } from '../session/write-limits.js';
+import { transact, type Transaction, type Words } from '../connection/transaction.js';
+import {
+  fenceOver,
+  isFence,
+  limitsIn,
+  READ_LIMITS,
+  redisLimits,
+  wordsToSet,
+  type RedisLimits,
+} from '../session/write-limits.js';
 
 /** The state in which a promotion leaves a server. */
 export type PromoteOrder = Omit<PromoteOptions, 'limitMs'>;

@@ -2,13 +2,11 @@ import type { ServerId } from '../../../../sentinel/index.js';
 import { isOwnAddress, ownInterfaces } from '../../../endpoint/own-address.js';
 import type { Failure } from '../connection/failure.js';
 import { settingOf } from '../connection/reply.js';
-import { createSession } from '../session/session.js';
-import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
+import { createSession, type RedisPeer, type Session, type SessionOptions } from '../session/session.js';
 import { checkCommands } from './commands.js';
 import { checkConfigFile } from './config-file.js';
 import type { Finding } from './finding.js';
-import { checkFit, readProfile } from './fit.js';
-import type { Profiles } from './fit.js';
+import { checkFit, readProfile, type Profiles } from './fit.js';
 
 /** What a new connection has found. */
 export interface Audit {

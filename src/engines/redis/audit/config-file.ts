@@ -1,7 +1,6 @@
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { parseInfo, parsePairs } from '../connection/info.js';
-import type { InfoFields } from '../connection/info.js';
+import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
 import { textOf } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
 import type { Finding } from './finding.js';

@@ -5,8 +5,7 @@ import { loginWords } from '../connection/auth.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
-import { createSession } from '../session/session.js';
-import type { RedisPeer, SessionOptions } from '../session/session.js';
+import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
 import type { Finding } from './finding.js';
 
 /** What the last audit of a server has read. */

@@ -1,12 +1,8 @@
-import { loginWords } from './auth.js';
-import type { RedisAuth } from './auth.js';
-import { failureOfReply, faultyFailure } from './failure.js';
-import type { Failure } from './failure.js';
-import { parseInfo, parseWhole } from './info.js';
-import type { InfoFields } from './info.js';
+import { loginWords, type RedisAuth } from './auth.js';
+import { failureOfReply, faultyFailure, type Failure } from './failure.js';
+import { parseInfo, parseWhole, type InfoFields } from './info.js';
 import type { RedisLink } from './link.js';
-import { textOf } from './reply.js';
-import type { ErrorReply, RedisReply } from './reply.js';
+import { textOf, type ErrorReply, type RedisReply } from './reply.js';
 
 /** The server at the other end of a connection. */
 export interface RedisIdentity {

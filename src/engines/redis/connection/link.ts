@@ -2,12 +2,9 @@ import type { Socket } from 'node:net';
 import { Redis } from 'ioredis';
 import type { Address } from '../../../endpoint/host-port.js';
 import { connectorOver } from './connector.js';
-import { failureOfConnect, isCutOff } from './failure.js';
-import type { Failure } from './failure.js';
-import { errorReplyOf } from './reply.js';
-import type { RedisReply } from './reply.js';
-import { openSocket } from './socket.js';
-import type { PreparedTls } from './socket.js';
+import { failureOfConnect, isCutOff, type Failure } from './failure.js';
+import { errorReplyOf, type RedisReply } from './reply.js';
+import { openSocket, type PreparedTls } from './socket.js';
 
 /** How a connection ended: by us, by the other side, or by us because of bytes that are no Redis protocol. */
 export type LinkEnd = 'dropped' | 'closed' | 'garbage';

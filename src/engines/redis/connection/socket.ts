@@ -1,7 +1,5 @@
-import { connect as connectTcp } from 'node:net';
-import type { LookupFunction, Socket } from 'node:net';
-import { connect as connectTls, createSecureContext } from 'node:tls';
-import type { SecureContext } from 'node:tls';
+import { connect as connectTcp, type LookupFunction, type Socket } from 'node:net';
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import type { Address } from '../../../endpoint/host-port.js';
 
 /** PEM texts and rules for speaking TLS with a server. */

@@ -1,6 +1,5 @@
 import type { RedisLink } from './link.js';
-import { errorReplyOf } from './reply.js';
-import type { ErrorReply, RedisReply } from './reply.js';
+import { errorReplyOf, type ErrorReply, type RedisReply } from './reply.js';
 
 /** A command with its words. */
 export type Words = readonly [string, ...string[]];

@@ -1,7 +1,6 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { CopySink } from '../../contract/history-copy.js';
-import { openProgram } from '../../../platform/processes/open-program.js';
-import type { OpenProgram } from '../../../platform/processes/open-program.js';
+import { openProgram, type OpenProgram } from '../../../platform/processes/open-program.js';
 import type { ProgramWay } from '../../../platform/processes/program-way.js';
 import type { Timers } from '../../../platform/timers.js';
 

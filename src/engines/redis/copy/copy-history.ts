@@ -1,10 +1,13 @@
 import type { ActionResult, Fork, Position } from '../../../../sentinel/index.js';
 import type { CopyOrder, CopyResult } from '../../contract/history-copy.js';
-import { parseInfo, parseWhole } from '../connection/info.js';
-import type { InfoFields } from '../connection/info.js';
+import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { reportOf } from '../session/report.js';
-import { CopyFailure, openReplicationSocket } from './replication-socket.js';
-import type { ReplicationSocket, ReplicationSocketOptions } from './replication-socket.js';
+import {
+  CopyFailure,
+  openReplicationSocket,
+  type ReplicationSocket,
+  type ReplicationSocketOptions,
+} from './replication-socket.js';
 import { transferRdb } from './rdb-transfer.js';
 import { createWriteCounter } from './write-counter.js';
 

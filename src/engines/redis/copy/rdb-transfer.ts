@@ -1,6 +1,5 @@
 import type { CopySink } from '../../contract/history-copy.js';
-import { CopyFailure } from './replication-socket.js';
-import type { ReplicationSocket } from './replication-socket.js';
+import { CopyFailure, type ReplicationSocket } from './replication-socket.js';
 
 /** Called for every piece with the bytes so far and the total; the total is null when the server does not tell. */
 export type OnBytes = (done: number, total: number | null) => Promise<void>;

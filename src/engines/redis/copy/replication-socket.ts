@@ -2,11 +2,9 @@ import { encodeCommand } from '../../../redis-protocol/request-encoder.js';
 import type { Address } from '../../../endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
-import { loginWords } from '../connection/auth.js';
-import type { RedisAuth } from '../connection/auth.js';
+import { loginWords, type RedisAuth } from '../connection/auth.js';
 import { failureOfConnect } from '../connection/failure.js';
-import { openSocket } from '../connection/socket.js';
-import type { PreparedTls } from '../connection/socket.js';
+import { openSocket, type PreparedTls } from '../connection/socket.js';
 
 /** Why a copy failed: the rest of a sentence that begins with the address of the server. */
 export class CopyFailure extends Error {

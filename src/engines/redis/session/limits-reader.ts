@@ -1,7 +1,6 @@
 import type { RedisLink } from '../connection/link.js';
 import { isForbidding } from '../connection/reply.js';
-import { limitsIn, READ_LIMITS } from './write-limits.js';
-import type { RedisLimits } from './write-limits.js';
+import { limitsIn, READ_LIMITS, type RedisLimits } from './write-limits.js';
 
 /**
  * Reads the write limits of a master without a second round trip. If the last answer came from a master, limits and

@@ -1,5 +1,4 @@
-import { completed } from '../../../../sentinel/index.js';
-import type { Position, ServerReport } from '../../../../sentinel/index.js';
+import { completed, type Position, type ServerReport } from '../../../../sentinel/index.js';
 
 /** Completes the reports of one server, in the order in which they come. */
 export type Lineage = (report: ServerReport) => ServerReport;

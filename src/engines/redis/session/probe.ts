@@ -1,16 +1,12 @@
 import type { ProbeResult, ServerReport, Shortage } from '../../../../sentinel/index.js';
-import { failureOfReply } from '../connection/failure.js';
-import type { Failure } from '../connection/failure.js';
-import { parseInfo, parseWhole } from '../connection/info.js';
-import type { InfoFields } from '../connection/info.js';
+import { failureOfReply, type Failure } from '../connection/failure.js';
+import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { ignoreLoss } from '../connection/link.js';
-import type { RedisReply } from '../connection/reply.js';
-import { textOf } from '../connection/reply.js';
+import { textOf, type RedisReply } from '../connection/reply.js';
 import { countedReplicasOf, reportOf } from './report.js';
 import type { RedisPeer } from './session.js';
 import type { Vitals } from './vitals.js';
-import { isFence } from './write-limits.js';
-import type { RedisLimits } from './write-limits.js';
+import { isFence, type RedisLimits } from './write-limits.js';
 
 /**
  * One probe of a server, in one round trip. A server that loads data still answers INFO; only PING shows the loading. A

@@ -1,10 +1,14 @@
-import { MOST_MEMBERS, serverId } from '../../../../sentinel/index.js';
-import type { Position, ServerId, ServerReport, Upstream } from '../../../../sentinel/index.js';
+import {
+  MOST_MEMBERS,
+  serverId,
+  type Position,
+  type ServerId,
+  type ServerReport,
+  type Upstream,
+} from '../../../../sentinel/index.js';
 import { canonicalHost, joinAddress, readAddress } from '../../../endpoint/host-port.js';
-import { faultyFailure } from '../connection/failure.js';
-import type { Failure } from '../connection/failure.js';
-import { parsePairs, parseWhole } from '../connection/info.js';
-import type { InfoFields } from '../connection/info.js';
+import { faultyFailure, type Failure } from '../connection/failure.js';
+import { parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 
 /** Redis' own default. */
 export const DEFAULT_PRIORITY = 100;

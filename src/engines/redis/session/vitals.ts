@@ -1,6 +1,5 @@
 import type { Timers } from '../../../platform/timers.js';
-import { parseInfo, parsePairs, parseWhole } from '../connection/info.js';
-import type { InfoFields } from '../connection/info.js';
+import { parseInfo, parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
 

@@ -1,5 +1,4 @@
-import { hostOf } from '../../../../sentinel/index.js';
-import type { Heartbeat, MonitorId, Table } from '../../../../sentinel/index.js';
+import { hostOf, type Heartbeat, type MonitorId, type Table } from '../../../../sentinel/index.js';
 import type { Host } from '../../model/host.js';
 import type { Observer, Site } from '../../model/site.js';
 import { Violation } from '../../model/violation.js';

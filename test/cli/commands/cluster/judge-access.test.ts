@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import type { ProbeResult } from '../../../../sentinel/index.js';
-import { judgeAccess } from '../../../../src/cli/commands/cluster/judge-access.js';
-import type { Access } from '../../../../src/cli/commands/cluster/judge-access.js';
+import { judgeAccess, type Access } from '../../../../src/cli/commands/cluster/judge-access.js';
 import { S, reportOf } from '../../../kit/worlds/lab.js';
 
 const master = reportOf('master');

@@ -1,8 +1,6 @@
 import { expect } from 'chai';
-import { monitorId } from '../../../../sentinel/index.js';
-import type { GroupPicture } from '../../../../sentinel/index.js';
-import { startHttpBed } from '../../../http/http-bed.js';
-import type { HttpBed } from '../../../http/http-bed.js';
+import { monitorId, type GroupPicture } from '../../../../sentinel/index.js';
+import { startHttpBed, type HttpBed } from '../../../http/http-bed.js';
 import { sampleMonitor, samplePicture, sampleView } from '../../../kit/monitor/sample-picture.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 import { ts } from '../../ts-bed.js';

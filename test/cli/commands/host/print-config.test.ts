@@ -128,7 +128,7 @@ groups:
 
   it('refuses a file that is not from a Sentinel, and a missing file', async () => {
     expect(await print('port 6379\nsentinel monitor x\n')).to.deep.include({ exitCode: 64, stdout: '' });
-    const program = join(import.meta.dirname, '..', '..', '..', '..', 'bin', 'ts');
+    const program = join(import.meta.dirname, '../../../../bin/ts');
     const { status, stderr } = spawnSync(program, ['print', 'config', join(dir, 'none')], { encoding: 'utf8' });
     expect([status, stderr.includes('No such file or directory [E_CONFIG_FILE]')]).to.deep.equal([64, true]);
   });

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { pressKey } from '../../../../src/cli/commands/watch/keys.js';
-import { takeAnswer, takeEffect } from '../../../../src/cli/commands/watch/watch-state.js';
-import type { WatchState } from '../../../../src/cli/commands/watch/watch-state.js';
+import { takeAnswer, takeEffect, type WatchState } from '../../../../src/cli/commands/watch/watch-state.js';
 import { sampleServer } from '../../../kit/monitor/sample-picture.js';
 import { seenGroups, watching } from './sample-state.js';
 

@@ -1,8 +1,7 @@
 import type { GroupPicture } from '../../../../sentinel/index.js';
 import { groupDocument } from '../../../../src/api/documents/group.js';
 import { groupSummary } from '../../../../src/api/documents/group-summary.js';
-import { firstState } from '../../../../src/cli/commands/watch/watch-state.js';
-import type { Seen, WatchState } from '../../../../src/cli/commands/watch/watch-state.js';
+import { firstState, type Seen, type WatchState } from '../../../../src/cli/commands/watch/watch-state.js';
 import { NOW_UNIX_MS, samplePicture } from '../../../kit/monitor/sample-picture.js';
 
 /** What a monitor with these groups answers about the first one. */

@@ -1,11 +1,8 @@
 import { expect } from 'chai';
-import { serverId } from '../../../../sentinel/index.js';
-import type { GroupPicture, Status } from '../../../../sentinel/index.js';
+import { serverId, type GroupPicture, type Status } from '../../../../sentinel/index.js';
 import { pressKey } from '../../../../src/cli/commands/watch/keys.js';
-import { renderScreen } from '../../../../src/cli/commands/watch/screen.js';
-import type { ScreenOptions } from '../../../../src/cli/commands/watch/screen.js';
-import { takeEffect } from '../../../../src/cli/commands/watch/watch-state.js';
-import type { WatchState } from '../../../../src/cli/commands/watch/watch-state.js';
+import { renderScreen, type ScreenOptions } from '../../../../src/cli/commands/watch/screen.js';
+import { takeEffect, type WatchState } from '../../../../src/cli/commands/watch/watch-state.js';
 import { localTime } from '../../../../src/values/times.js';
 import { sampleServer } from '../../../kit/monitor/sample-picture.js';
 import { watching } from './sample-state.js';

@@ -2,12 +2,10 @@ import { PassThrough } from 'node:stream';
 import type { ReadStream, WriteStream } from 'node:tty';
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
-import { startHttpBed } from '../../../http/http-bed.js';
-import type { HttpBed } from '../../../http/http-bed.js';
+import { startHttpBed, type HttpBed } from '../../../http/http-bed.js';
 import { samplePicture } from '../../../kit/monitor/sample-picture.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { ts } from '../../ts-bed.js';
-import type { TsResult } from '../../ts-bed.js';
+import { ts, type TsResult } from '../../ts-bed.js';
 
 /** A terminal in memory, with what stands on it. */
 function createTerminal() {

@@ -3,8 +3,7 @@ import { Redis } from 'ioredis';
 import type { EngineServer } from '../../../../src/engines/contract/engine.js';
 import { done } from '../../../contract/engine-contract.js';
 import { freshHost } from '../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../../kit/servers/redis-server.js';
-import type { RedisProcess } from '../../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { attach, closeAttached, LIMIT_MS } from '../kit.js';
 

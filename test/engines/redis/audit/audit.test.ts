@@ -6,8 +6,7 @@ import { whyMountForbids } from '../../../../src/engines/redis/audit/config-file
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { answered } from '../../../contract/engine-contract.js';
 import { freshHost } from '../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../../kit/servers/redis-server.js';
-import type { RedisProcess } from '../../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { LIMIT_MS, attach, attacher, closeAttached } from '../kit.js';
 

@@ -3,8 +3,7 @@ import { expect } from 'chai';
 import type { RedisAuth } from '../../../../src/engines/redis/connection/auth.js';
 import { answered, done, notDone } from '../../../contract/engine-contract.js';
 import { freshHost } from '../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../../kit/servers/redis-server.js';
-import type { RedisProcess } from '../../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { attach, closeAttached, LIMIT_MS, PROMOTE } from '../kit.js';
 

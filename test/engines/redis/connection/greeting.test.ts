@@ -1,8 +1,12 @@
 import { expect } from 'chai';
-import { bulk, masterReplies, serverInfo, startRedisStub } from '../../../kit/servers/redis-stub.js';
-import type { RedisStubOptions } from '../../../kit/servers/redis-stub.js';
-import type { TcpStub } from '../../../kit/servers/tcp-stub.js';
-import { listenAs } from '../../../kit/servers/tcp-stub.js';
+import {
+  bulk,
+  masterReplies,
+  serverInfo,
+  startRedisStub,
+  type RedisStubOptions,
+} from '../../../kit/servers/redis-stub.js';
+import { listenAs, type TcpStub } from '../../../kit/servers/tcp-stub.js';
 import { attach, closeAttached, LIMIT_MS } from '../kit.js';
 
 describe('Redis greeting', () => {

@@ -2,11 +2,9 @@ import { expect } from 'chai';
 import { AppError } from '../../../../src/platform/errors.js';
 import type { RedisTls } from '../../../../src/engines/redis/connection/socket.js';
 import { answered, done } from '../../../contract/engine-contract.js';
-import { makeCertificates } from '../../../kit/certificates.js';
-import type { Certificates } from '../../../kit/certificates.js';
+import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
 import { freshHost } from '../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../../kit/servers/redis-server.js';
-import type { RedisProcess } from '../../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { attach, closeAttached, LIMIT_MS, PROMOTE } from '../kit.js';
 

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { freshHost } from '../../../kit/servers/loopback.js';
-import { startRedis, stopAllRedis } from '../../../kit/servers/redis-server.js';
-import type { RedisProcess } from '../../../kit/servers/redis-server.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { copyInto } from '../../../integration/copy/copy-bed.js';
 import { LIMIT_MS, attach, closeAttached } from '../kit.js';

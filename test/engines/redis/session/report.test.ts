@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import type { Failure } from '../../../../src/engines/redis/connection/failure.js';
 import { parseInfo } from '../../../../src/engines/redis/connection/info.js';
-import { reportOf } from '../../../../src/engines/redis/session/report.js';
-import type { ReplicationReport } from '../../../../src/engines/redis/session/report.js';
+import { reportOf, type ReplicationReport } from '../../../../src/engines/redis/session/report.js';
 
 const ID = 'a'.repeat(40);
 const ID2 = 'b'.repeat(40);

@@ -4,8 +4,7 @@ import { APP, GROUP_PASSWORD, POSTGRES_PORT } from '../../../../src/local-hosts/
 import { findProgram } from '../../../../src/local-hosts/programs.js';
 import { startOn } from '../../hosts/lab-host.js';
 import { TOOL_PATH } from '../../hosts/system-tool.js';
-import { CLIENT_HOST } from './postgres-lab.js';
-import type { PostgresLab, PostgresLabOptions } from './postgres-lab.js';
+import { CLIENT_HOST, type PostgresLab, type PostgresLabOptions } from './postgres-lab.js';
 
 export const VIRTUAL_ADDRESS = '10.77.0.100';
 /** Where the PgBouncer of a lab listens. */

@@ -1,8 +1,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { APP } from '../../../../src/local-hosts/postgres/postgres-host.js';
-import { setReport } from '../../writes/set-report.js';
-import type { Lapse, SetReport } from '../../writes/set-report.js';
+import { setReport, type Lapse, type SetReport } from '../../writes/set-report.js';
 import type { Files } from './host-files.js';
 import type { Writers } from './writers.js';
 

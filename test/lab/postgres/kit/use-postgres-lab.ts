@@ -2,10 +2,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { requireLab } from '../../hosts/permission.js';
-import { reportText, violationsOf } from '../../writes/set-report.js';
-import type { SetReport } from '../../writes/set-report.js';
-import { openPostgresLab } from './postgres-lab.js';
-import type { Files, PostgresLab, PostgresLabHost, PostgresLabOptions } from './postgres-lab.js';
+import { reportText, violationsOf, type SetReport } from '../../writes/set-report.js';
+import {
+  openPostgresLab,
+  type Files,
+  type PostgresLab,
+  type PostgresLabHost,
+  type PostgresLabOptions,
+} from './postgres-lab.js';
 
 const LIMIT_MS = 180_000;
 

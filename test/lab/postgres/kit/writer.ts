@@ -1,6 +1,5 @@
 import { openSync, writeSync } from 'node:fs';
-import { writeRows } from '../../../../src/local-hosts/postgres/row-writer.js';
-import type { RowWriterOptions } from '../../../../src/local-hosts/postgres/row-writer.js';
+import { writeRows, type RowWriterOptions } from '../../../../src/local-hosts/postgres/row-writer.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { sharedNowMs } from '../../clients/client-plan.js';
 

@@ -4,8 +4,7 @@ import type { Address } from '../../../../src/endpoint/host-port.js';
 import type { ProcessHandle } from '../../../../src/local-hosts/process-handle.js';
 import { startScript } from '../../hosts/lab-host.js';
 import type { Network } from '../../hosts/network.js';
-import { readHistory } from '../../writes/write-history.js';
-import type { Write } from '../../writes/write-history.js';
+import { readHistory, type Write } from '../../writes/write-history.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import type { WriterPlan } from './writer.js';
 

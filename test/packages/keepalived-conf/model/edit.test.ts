@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { setField } from '../../../../packages/keepalived-conf/model/edit.js';
-import type { Edit } from '../../../../packages/keepalived-conf/model/edit.js';
+import { setField, type Edit } from '../../../../packages/keepalived-conf/model/edit.js';
 import { getField } from '../../../../packages/keepalived-conf/model/model.js';
 import { parse } from '../../../../packages/keepalived-conf/syntax/parse.js';
 import { print } from '../../../../packages/keepalived-conf/syntax/syntax.js';
