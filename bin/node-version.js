@@ -5,5 +5,5 @@ export function whyTooOld() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   const [oldestMajor, oldestMinor] = OLDEST;
   if (major > oldestMajor || (major === oldestMajor && minor >= oldestMinor)) return null;
-  return `Node ${process.versions.node} is too old: install ${OLDEST.join('.')} or newer (docs/guide/install.md#node, https://nodejs.org)`;
+  return `Node ${process.versions.node} is too old: install ${OLDEST.join('.')} or newer (docs/start/install.md#node, https://nodejs.org)`;
 }

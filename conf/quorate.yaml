@@ -25,7 +25,7 @@ monitor:
   # other hosts does not start without it (refuse), unless you write anybody-may-command.
   without_secret: refuse
 
-  # TLS for clients of both ports and between monitors: docs/guide/tls.md
+  # TLS for clients of both ports and between monitors: docs/guides/tls.md
   #tls:
     #cert_file: /etc/quorate/monitor.pem
     #key_file: /etc/quorate/monitor.key
@@ -37,7 +37,7 @@ monitor:
   #password: "change me"
   #password_file: /etc/quorate/password
 
-  # Resets this host if the monitor of a master is dead or hangs for a whole lease: docs/reference/watchdog.md
+  # Resets this host if the monitor of a master is dead or hangs for a whole lease: docs/concepts/watchdog.md
   #watchdog_device: /dev/watchdog
 
   # Writes that only a returning master has are saved below data_dir before it becomes a replica: how long they are kept,
@@ -65,7 +65,7 @@ monitor:
 
   log_level: info                      # debug, info, warn, error
 
-# Who gets the events of the groups, such as a new master: docs/guide/notifications.md. Write the same on every host.
+# Who gets the events of the groups, such as a new master: docs/guides/notifications.md. Write the same on every host.
 #notifications:
   #mail:
     #url: smtp://10.0.0.25             # smtps:// for TLS from the start
@@ -183,7 +183,7 @@ groups:
       #key_file: /etc/quorate/monitor.key
       #verify: true
 
-  # A group of PostgreSQL: docs/guide/postgresql.md. It needs auth and postgres, and can have the keys above, too.
+  # A group of PostgreSQL: docs/guides/postgresql.md. It needs auth and postgres, and can have the keys above, too.
   #- name: orders
     #engine: postgres
     #servers: [10.0.0.5:5432, 10.0.0.6:5432, 10.0.0.7:5432]
@@ -223,13 +223,13 @@ groups:
       # PgBouncers that are paused during a planned move. address or address:port (default: 6432).
       #pgbouncer: [10.0.0.20:6432]
 
-  # Programs of which one leads: docs/guide/applications.md.
+  # Programs of which one leads: docs/guides/applications.md.
   #- name: reports
     #engine: app
     #servers: [10.0.0.5:8080, 10.0.0.6:8080]
     #app: { protocol: lease }
 
-  # Anything that your own programs can check and change: docs/guide/commands.md.
+  # Anything that your own programs can check and change: docs/guides/commands.md.
   #- name: volume
     #engine: command
     #servers: [10.0.0.5:2049, 10.0.0.6:2049]
@@ -243,14 +243,14 @@ groups:
       #check_every: 500ms
       #limit: 3s
 
-  # Web servers that all work: docs/guide/active-active.md. depends_on names the group through which they are reached.
+  # Web servers that all work: docs/guides/active-active.md. depends_on names the group through which they are reached.
   #- name: web
     #engine: http
     #servers: [10.0.0.5:80, 10.0.0.6:80, 10.0.0.7:80]
     #http: { path: /, min_working: 1 }
     #depends_on: documents
 
-  # A cluster of RabbitMQ: docs/guide/rabbitmq.md.
+  # A cluster of RabbitMQ: docs/guides/rabbitmq.md.
   #- name: broker
     #engine: rabbitmq
     #servers: [10.0.0.5:5672, 10.0.0.6:5672, 10.0.0.7:5672]
@@ -264,7 +264,7 @@ groups:
       #look_every: 10s
       #upgrade_command: [/usr/lib/rabbitmq/bin/rabbitmq-upgrade]
 
-  # A replica set of MongoDB: docs/guide/mongodb.md.
+  # A replica set of MongoDB: docs/guides/mongodb.md.
   #- name: documents
     #engine: mongodb
     #servers: [10.0.0.5:27017, 10.0.0.6:27017, 10.0.0.7:27017]

@@ -1,5 +1,5 @@
 # Web servers behind a balancer, PostgreSQL, and a pair of shared volumes. Database and volume each have an address.
-# The same file goes on every host. docs/guide/postgresql.md, docs/guide/commands.md
+# The same file goes on every host. docs/guides/postgresql.md, docs/guides/commands.md
 monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
   secret_file: /etc/quorate/secret

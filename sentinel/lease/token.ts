@@ -1,7 +1,7 @@
 /**
  * Fencing tokens: each opening of a master gets a number above all before it, on any host. A token follows from the
  * table, so nothing more is kept on disk. A monitor cannot know which tokens its earlier runs have given. So it gives
- * tokens only under a table that was written after its start (docs/adr/0058-tokens-follow-from-new-tables.md).
+ * tokens only under a table that was written after its start (docs/internals/adr/0058-tokens-follow-from-new-tables.md).
  */
 import { isEnough, isPresent, mutedReason } from '../members/members.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';

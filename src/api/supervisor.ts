@@ -7,10 +7,10 @@ import type {
   PreviewedChange,
   ServerId,
 } from '../../sentinel/index.js';
-import type { AuditEntry } from '../clients/audit.js';
-import type { VirtualAddressReport } from '../virtual-address/mover.js';
-import type { RungReport } from '../fence/rung.js';
-import type { LostAndFound } from '../lost-and-found/lost-and-found.js';
+import type { AuditEntry } from '../net/client-limits/audit.js';
+import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
+import type { RungReport } from '../host/fence/rung.js';
+import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import type { Caution, MasterChange } from '../engines/contract/engine.js';
 import type { ChannelDocument, ChannelTest } from './documents/events/notifications.js';
 import type { Answer } from '../texts/refusals.js';

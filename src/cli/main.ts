@@ -2,9 +2,9 @@ import { CommanderError } from 'commander';
 import { AppError, EXIT } from '../platform/errors.js';
 import { exitCodeOfError } from './terminal/exit-code.js';
 import type { Io } from './terminal/io.js';
-import { printableLines } from '../values/printable.js';
+import { printableLines } from '../platform/values/printable.js';
 import { createProgram } from './program.js';
-import { readVersion } from './version.js';
+import { readVersion } from '../platform/files/package-file.js';
 
 /**
  * The program `ts`: runs one command line (without the program's own name); returns the exit code and never rejects.

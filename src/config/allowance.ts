@@ -1,6 +1,6 @@
-import { splitAddress } from '../endpoint/host-port.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { MonitorConfig } from './config.js';
-import { isOwnAddress, type Interfaces } from '../endpoint/own-address.js';
+import { isOwnAddress, type Interfaces } from '../platform/endpoint/own-address.js';
 
 /**
  * What privileged programs may change on this host, one item per line: the configured servers on this host, the

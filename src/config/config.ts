@@ -2,7 +2,7 @@ import type { CoreConfig, MonitorId } from '../../sentinel/index.js';
 import type { VirtualAddress } from './virtual-address.js';
 import type { EngineSettings } from '../engines/contract/engine-kind.js';
 import type { EngineName } from '../engines/registry.js';
-import type { TlsSettings } from '../tls/monitor-tls.js';
+import type { TlsSettings } from '../net/tls/monitor-tls.js';
 import type { NotificationConfig } from './notifications.js';
 import type { KeepalivedConfig, KeepalivedFileConfig } from './keepalived-config.js';
 import type { Labels } from '../texts/status-text.js';

@@ -43,7 +43,7 @@ export function requireKnownPort({ monitor, groups }: MonitorConfig, records: Re
       'E_CONFIG',
       `monitor.resp_port: this monitor votes in group ${name} as ${known}, not as ${monitor}`,
       {
-        hint: `Keep the port. To change it, remove this host and add it with the new port (docs/guide/members.md), one host after the other.`,
+        hint: `Keep the port. To change it, remove this host and add it with the new port (docs/guides/members.md), one host after the other.`,
       },
     );
   }

@@ -1,7 +1,7 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { AppError } from '../platform/errors.js';
-import { isOwnAddress, ownInterfaces } from '../endpoint/own-address.js';
+import { isOwnAddress, ownInterfaces } from '../platform/endpoint/own-address.js';
 import type { MonitorConfig } from './config.js';
 import { loadConfig } from './load.js';
 import { closeToOthers, type SideFile } from './file/side-files.js';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { monitorId, serverId, type LeaseLength, type MonitorId } from '../../sentinel/index.js';
-import { joinAddress, type GivenAddress } from '../endpoint/host-port.js';
+import { joinAddress, type GivenAddress } from '../platform/endpoint/host-port.js';
 import type { Auth, Tls } from '../engines/contract/engine-kind.js';
 import { engineOf } from '../engines/registry.js';
 import { secretsIn } from '../platform/secrets.js';

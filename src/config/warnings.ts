@@ -1,5 +1,5 @@
 import { hostOf } from '../../sentinel/index.js';
-import { isLoopback, splitAddress } from '../endpoint/host-port.js';
+import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
 
 /** Warns of settings that are allowed, but seldom intended. */

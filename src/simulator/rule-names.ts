@@ -1,6 +1,6 @@
 import type { BreakableRule } from './model/site.js';
 
-/** The rules that can be switched off, in short. docs/reference/simulator.md explains them. */
+/** The rules that can be switched off, in short. docs/internals/simulator.md explains them. */
 export const RULES: Readonly<Record<BreakableRule, string>> = {
   'one-vote-an-epoch': 'a voter votes once an epoch, and in none below the one that it promised',
   'lease-promise': 'a voter that promised a lease votes for nobody else until it ends',

@@ -1,6 +1,6 @@
 import type { Happening, Removal } from '../../sentinel/index.js';
-import { splitAddress } from '../endpoint/host-port.js';
-import { isoTime } from '../values/times.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
+import { isoTime } from '../platform/values/times.js';
 import { setbackText } from './refusals.js';
 import { muteText, refusedVotesText } from './vote-refusal-text.js';
 

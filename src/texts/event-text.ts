@@ -2,7 +2,7 @@ import type { FailoverSummary, Happening } from '../../sentinel/index.js';
 import { announcementText } from './announcement-text.js';
 import { powerFenceText } from './refusals.js';
 import { causeText } from './write-stop-text.js';
-import { durationText } from '../values/measure-text.js';
+import { durationText } from '../platform/values/measure-text.js';
 
 type Kind = Happening['kind'];
 

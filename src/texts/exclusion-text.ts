@@ -1,5 +1,5 @@
 import type { Exclusion, JudgedReplica, ServerId, ServerProspect } from '../../sentinel/index.js';
-import { durationText, sizeText } from '../values/measure-text.js';
+import { durationText, sizeText } from '../platform/values/measure-text.js';
 
 /** Why a server cannot be promoted; "it" is the server. */
 export function exclusionText(exclusion: Exclusion): string {

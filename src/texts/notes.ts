@@ -1,5 +1,5 @@
 import type { FirstStart, MonitorId, Note, ServerId, ServerProspect } from '../../sentinel/index.js';
-import { splitAddress } from '../endpoint/host-port.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
 import { removalText } from './announcement-text.js';
 import { backoffText, pauseText } from './pause-text.js';
 import { orderCommand } from './order-command.js';
@@ -7,8 +7,8 @@ import { acceptLossText, forceText, replicasText } from './exclusion-text.js';
 import { muteText } from './vote-refusal-text.js';
 import { voterCountText } from './voter-count-text.js';
 import { writeStopText } from './write-stop-text.js';
-import { zonedTime } from '../values/times.js';
-import { durationText } from '../values/measure-text.js';
+import { zonedTime } from '../platform/values/times.js';
+import { durationText } from '../platform/values/measure-text.js';
 
 type NoteOf<K extends Note['kind']> = Extract<Note, { readonly kind: K }>;
 

@@ -1,6 +1,6 @@
 import type { Backoff, PauseNotice } from '../../sentinel/index.js';
-import { durationText } from '../values/measure-text.js';
-import { zonedTime } from '../values/times.js';
+import { durationText } from '../platform/values/measure-text.js';
+import { zonedTime } from '../platform/values/times.js';
 
 /** What an operator has switched off, until when, and why; without a full stop. */
 export function pauseText({ untilUnixMs, reason }: PauseNotice): string {

@@ -1,6 +1,6 @@
 import type { Fate, Loss, Preview } from '../../sentinel/index.js';
-import { durationText, sizeText } from '../values/measure-text.js';
-import { printable } from '../values/printable.js';
+import { durationText, sizeText } from '../platform/values/measure-text.js';
+import { printable } from '../platform/values/printable.js';
 
 type Change = Exclude<Preview, { readonly kind: 'answered' }>;
 

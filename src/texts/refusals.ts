@@ -1,7 +1,7 @@
 import type { ActRefusal, Change, Outcome, ServerProspect, Setback } from '../../sentinel/index.js';
-import { splitAddress } from '../endpoint/host-port.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
-import { durationText } from '../values/measure-text.js';
+import { durationText } from '../platform/values/measure-text.js';
 import { acceptLossText, forceText, replicasText, unfitText } from './exclusion-text.js';
 import { pauseText } from './pause-text.js';
 import { orderCommand } from './order-command.js';

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import { sizeText } from '../values/measure-text.js';
+import { sizeText } from '../platform/values/measure-text.js';
 
 /**
  * What an operator has asked for, as the object of a sentence. `request`: a command, or method and path; `given`: its

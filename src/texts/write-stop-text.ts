@@ -26,7 +26,7 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
     case 'misconfigured':
       return `${cause}. See the log of the server.`;
     case 'fenced':
-      return `${cause}. docs/reference/fence.md says how to open it.`;
+      return `${cause}. docs/concepts/fencing.md says how to open it.`;
   }
 }
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { readText } from '../kit/source/source-tree.js';
 import { waitFor } from '../kit/wait-for.js';
-import { sharedNowMs } from '../lab/clients/client-plan.js';
-import { requireLab } from '../lab/hosts/permission.js';
-import type { Write } from '../lab/writes/write-history.js';
+import { sharedNowMs } from '../kit/lab/clients/client-plan.js';
+import { requireLab } from '../kit/lab/hosts/permission.js';
+import type { Write } from '../kit/lab/writes/write-history.js';
 import { InstallSite } from './site.js';
 
 const HOOK_LIMIT_MS = 900_000;
@@ -53,14 +53,14 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   });
 
   it('have a configuration about which `ts check config` has no warning', async () => {
-    await site.follow('docs/guide/install.md');
+    await site.follow('docs/start/install.md');
     for (const host of site.hosts) {
       expect(await host.run('ts check config /etc/quorate/quorate.yaml')).to.match(/^\S+ is right: [^\n]*\n$/);
     }
   });
 
   it('give their services no more rights than the guide says', async () => {
-    const units = [...readText('docs/guide/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
+    const units = [...readText('docs/start/install.md').matchAll(/^\| `(quorate\S+\.service)` \|.*\| ([\d.]+) \|$/gm)];
     expect(units).to.have.length(6);
     for (const [, unit = '', exposure] of units) {
       const output = await site.host('10.0.0.5').run(`systemd-analyze security --no-pager ${unit} | tail -1`);
@@ -172,7 +172,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   it('can move a virtual address with the rights that the guide gives them', async () => {
     const line = '    virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]';
     for (const host of site.hosts) await host.run(`echo '${line}' >> /etc/quorate/quorate.yaml`);
-    await site.follow('docs/guide/virtual-address.md');
+    await site.follow('docs/guides/virtual-address.md');
     const ping = `redis-cli -h 10.0.0.100 ${PASSWORD} ROLE | head -1`;
     expect(await site.host('10.0.0.7').run(ping)).to.equal('master\n');
     await gapAfter('kill -KILL $(pidof redis-server)');
@@ -184,7 +184,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   it('lead an application of another user, and a volume by its unit, and drain the host of all of them', async () => {
     const groupsIn = (page: string): string =>
-      /^groups:\n([^]*?)^```/m.exec(readText(`docs/guide/${page}.md`))?.[1] ?? '';
+      /^groups:\n([^]*?)^```/m.exec(readText(`docs/guides/${page}.md`))?.[1] ?? '';
     const pair = [site.host('10.0.0.5'), site.host('10.0.0.6')] as const;
     for (const host of site.hosts) {
       await host.run(`cat >> /etc/quorate/quorate.yaml <<'END'\n${groupsIn('applications')}${groupsIn('commands')}END
@@ -203,7 +203,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await pair[0].run('ts undrain 10.0.0.5');
   });
 
-  // These hosts are containers. test/device has the device itself.
+  // These hosts are containers. test/install/device has the device itself.
   it('say so if their watchdog device is missing, and keep their master', async () => {
     const master = await site.master();
     const host = site.host(master.address === '10.0.0.7' ? '10.0.0.6' : '10.0.0.7');

@@ -1,4 +1,4 @@
-import { waitUntil } from '../../src/local-hosts/deadline.js';
+import { waitUntil } from '../../tools/local-hosts/deadline.js';
 import { systemTimers as timers } from '../../src/platform/timers.js';
 
 /** Polls until the condition holds. After the limit it throws, with the name of the condition and the last error. */

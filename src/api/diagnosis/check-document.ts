@@ -1,6 +1,6 @@
 import type { MonitorId, ServerPicture } from '../../../sentinel/index.js';
-import type { LinkState } from '../../peers/peer.js';
-import { toSeconds } from '../../values/times.js';
+import type { LinkState } from '../../net/peers/peer.js';
+import { toSeconds } from '../../platform/values/times.js';
 import type { FindingDocument } from './host-findings.js';
 import type { Settings } from './settings.js';
 

@@ -1,11 +1,11 @@
 import type { GroupPicture } from '../../../sentinel/index.js';
-import { createSharedAnswers } from '../../clients/shared-answers.js';
+import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
 import type { MonitorConfig } from '../../config/config.js';
-import type { PeerLinks } from '../../peers/links.js';
+import type { PeerLinks } from '../../net/peers/links.js';
 import { within } from '../../platform/limit.js';
 import type { Timers } from '../../platform/timers.js';
-import type { HostView } from '../../preflight/host-view.js';
-import { isoTime } from '../../values/times.js';
+import type { HostView } from '../../host/preflight/host-view.js';
+import { isoTime } from '../../platform/values/times.js';
 import type { Supervisor } from '../supervisor.js';
 import { linkDocument, reachDocument, type CheckDocument } from './check-document.js';
 import { hostFindings } from './host-findings.js';

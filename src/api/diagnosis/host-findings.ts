@@ -3,8 +3,8 @@ import type { MonitorConfig } from '../../config/config.js';
 import { driftIssues, type Records } from '../../config/drift.js';
 import { pathText } from '../../config/file/path.js';
 import { warningsAbout } from '../../config/warnings.js';
-import type { HostView } from '../../preflight/host-view.js';
-import { findingsOf } from '../../preflight/preflight.js';
+import type { HostView } from '../../host/preflight/host-view.js';
+import { findingsOf } from '../../host/preflight/preflight.js';
 
 /** A problem of a monitor's host or configuration, and what to do. */
 export interface FindingDocument {

@@ -1,7 +1,7 @@
 import type { GroupConfig } from '../../config/config.js';
 import { virtualAddressText } from '../../config/virtual-address.js';
 import { engineOf } from '../../engines/registry.js';
-import { toSeconds } from '../../values/times.js';
+import { toSeconds } from '../../platform/values/times.js';
 
 /** Settings by their names in quorate.yaml. Durations are in seconds, sizes in bytes. */
 export type Settings = Readonly<Record<string, unknown>>;

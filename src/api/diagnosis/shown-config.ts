@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
-import { toSeconds } from '../../values/times.js';
+import { toSeconds } from '../../platform/values/times.js';
 import { sharedSettings, type Settings } from './settings.js';
 
 /**

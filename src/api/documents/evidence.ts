@@ -1,5 +1,5 @@
 import type { MonitorId, View } from '../../../sentinel/index.js';
-import { toSeconds } from '../../values/times.js';
+import { toSeconds } from '../../platform/values/times.js';
 
 /** What one monitor sees of one server. */
 export interface EvidenceDocument {

@@ -1,5 +1,5 @@
 import type { GroupPicture } from '../../../sentinel/index.js';
-import { isoTime } from '../../values/times.js';
+import { isoTime } from '../../platform/values/times.js';
 
 /** A host that was removed from a group. */
 export interface FormerDocument {

@@ -1,13 +1,13 @@
 import type { GroupPicture, ServerProspect } from '../../../sentinel/index.js';
-import { compareAddresses } from '../../endpoint/address-order.js';
+import { compareAddresses } from '../../platform/endpoint/address-order.js';
 import { factDocument, type FactDocument } from './fact.js';
 import { formerDocuments, type FormerDocument } from './former.js';
 import { groupState, isServing, type GroupState } from './group-state.js';
 import { monitorDocument, type MonitorDocument } from './monitor.js';
 import { leaseDocument, type LeaseDocument } from './lease.js';
-import { isoTime } from '../../values/times.js';
+import { isoTime } from '../../platform/values/times.js';
 import { serverDocument, type ServerDocument } from './server.js';
-import { shownAddresses } from '../../endpoint/shown-address.js';
+import { shownAddresses } from '../../platform/endpoint/shown-address.js';
 import { noteText } from '../../texts/notes.js';
 import type { Labels } from '../../texts/status-text.js';
 

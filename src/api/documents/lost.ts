@@ -1,4 +1,4 @@
-import type { Manifest } from '../../lost-and-found/manifest.js';
+import type { Manifest } from '../../host/lost-and-found/manifest.js';
 
 /** The lost histories that one monitor has kept; other monitors may have more. */
 export interface LostDocument {

@@ -1,7 +1,7 @@
 import type { MonitorPicture } from '../../../sentinel/index.js';
 import { muteText } from '../../texts/vote-refusal-text.js';
 import { factDocument, type FactDocument } from './fact.js';
-import { toSeconds } from '../../values/times.js';
+import { toSeconds } from '../../platform/values/times.js';
 
 /** One monitor of a group, as the monitor that answers knows it. */
 export interface MonitorDocument {

@@ -1,10 +1,10 @@
 import type { GroupPicture, ServerPicture } from '../../../sentinel/index.js';
-import { compareAddresses } from '../../endpoint/address-order.js';
+import { compareAddresses } from '../../platform/endpoint/address-order.js';
 import { evidenceDocument, type EvidenceDocument } from './evidence.js';
 import { factDocument, type FactDocument } from './fact.js';
-import { splitAddress } from '../../endpoint/host-port.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { labelFor, statusText, type Labels } from '../../texts/status-text.js';
-import { toSeconds } from '../../values/times.js';
+import { toSeconds } from '../../platform/values/times.js';
 
 /** One server of a group; the fields down to `last_changed_seconds` make its row in the table. */
 export interface ServerDocument {

@@ -1,5 +1,5 @@
 import type { GroupPicture } from '../../../sentinel/index.js';
-import type { VirtualAddressReport } from '../../virtual-address/mover.js';
+import type { VirtualAddressReport } from '../../host/virtual-address/mover.js';
 
 /** The virtual addresses of a group as they stand on the host of the answering monitor. */
 export interface VirtualAddressesDocument {

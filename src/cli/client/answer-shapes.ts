@@ -11,7 +11,7 @@ import type { BudgetDocument } from '../../api/documents/forecast/budget.js';
 import type { HostForecast, ServerForecast, WhyDocument } from '../../api/documents/forecast/why.js';
 import type { LeaseDocument } from '../../api/documents/lease.js';
 import type { LostDocument } from '../../api/documents/lost.js';
-import type { Manifest, ManifestPosition } from '../../lost-and-found/manifest.js';
+import type { Manifest, ManifestPosition } from '../../host/lost-and-found/manifest.js';
 import type { MonitorDocument } from '../../api/documents/monitor.js';
 import type { NonceDocument } from '../../api/documents/nonce.js';
 import type { ServerDocument } from '../../api/documents/server.js';

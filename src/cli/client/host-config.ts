@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import type { Address } from '../../endpoint/host-port.js';
+import type { Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { secretsIn } from '../../platform/secrets.js';
-import { isOwnAddress, ownInterfaces } from '../../endpoint/own-address.js';
-import { HTTP_PORT } from '../../endpoint/default-ports.js';
+import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
+import { HTTP_PORT } from '../../platform/endpoint/default-ports.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
 /** What `ts` takes from this host's quorate.yaml; only the daemon checks the whole file. */

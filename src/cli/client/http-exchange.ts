@@ -1,5 +1,5 @@
 import { Agent, request as startRequest, type ClientRequest, type IncomingMessage } from 'node:http';
-import { joinAddress, type Address } from '../../endpoint/host-port.js';
+import { joinAddress, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 

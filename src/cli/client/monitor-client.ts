@@ -1,4 +1,4 @@
-import type { Address } from '../../endpoint/host-port.js';
+import type { Address } from '../../platform/endpoint/host-port.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 import { digestOf, signRequest } from '../../api/signature.js';

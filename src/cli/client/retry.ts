@@ -1,6 +1,6 @@
 import { AppError, type ErrorCode } from '../../platform/errors.js';
 import { pause, systemTimers } from '../../platform/timers.js';
-import { printable } from '../../values/printable.js';
+import { printable } from '../../platform/values/printable.js';
 import type { Io } from '../terminal/io.js';
 
 /** Which refusals are tried again, and for how long. */

@@ -1,7 +1,7 @@
 import type { NotificationsDocument } from '../../api/documents/events/notifications.js';
-import { printable } from '../../values/printable.js';
+import { printable } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';
-import { localTime } from '../../values/times.js';
+import { localTime } from '../../platform/values/times.js';
 import { renderTextTable } from './text-table.js';
 
 const HEADS = ['Channel', 'Waiting', 'Sent By', 'Last Sent', 'Problem'];

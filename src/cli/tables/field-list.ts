@@ -1,4 +1,4 @@
-import { printable } from '../../values/printable.js';
+import { printable } from '../../platform/values/printable.js';
 
 /** All about one thing: a name and a value on each line, with the values aligned. */
 export function renderFields(fields: readonly (readonly [name: string, value: string])[]): string {

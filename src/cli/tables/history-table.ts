@@ -1,6 +1,6 @@
 import type { EventDocument } from '../../api/documents/events/event.js';
 import type { TimelineEntry } from '../../api/documents/events/timeline.js';
-import { localTime } from '../../values/times.js';
+import { localTime } from '../../platform/values/times.js';
 import type { Style } from '../terminal/style.js';
 import { renderTextTable } from './text-table.js';
 

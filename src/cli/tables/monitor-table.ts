@@ -1,7 +1,7 @@
 import type { GroupDocument } from '../../api/documents/group.js';
 import type { MonitorDocument } from '../../api/documents/monitor.js';
 import { formatAge } from './age.js';
-import { printable } from '../../values/printable.js';
+import { printable } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { renderTextTable, type Cell } from './text-table.js';
 

@@ -1,5 +1,5 @@
 import type { GroupDocument } from '../../api/documents/group.js';
-import { printable } from '../../values/printable.js';
+import { printable } from '../../platform/values/printable.js';
 
 /** The pauses of automatic failovers, to stand below a table that has no notes; pure. */
 export function renderPauses(groups: readonly GroupDocument[]): string {

@@ -1,10 +1,10 @@
-import { joinAddress } from '../../endpoint/host-port.js';
-import { compareAddresses } from '../../endpoint/address-order.js';
+import { joinAddress } from '../../platform/endpoint/host-port.js';
+import { compareAddresses } from '../../platform/endpoint/address-order.js';
 import type { GroupDocument } from '../../api/documents/group.js';
 import type { ServerDocument } from '../../api/documents/server.js';
-import { sizeText } from '../../values/measure-text.js';
+import { sizeText } from '../../platform/values/measure-text.js';
 import { formatAge } from './age.js';
-import { printable } from '../../values/printable.js';
+import { printable } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { statusColor } from './state-color.js';
 import { renderTextTable, type Cell } from './text-table.js';

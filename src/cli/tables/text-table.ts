@@ -1,5 +1,5 @@
 import stringWidth from 'fast-string-width';
-import { printable } from '../../values/printable.js';
+import { printable } from '../../platform/values/printable.js';
 import { paint, type Color, type Style } from '../terminal/style.js';
 import { wrapText } from '../terminal/wrap.js';
 

@@ -1,4 +1,4 @@
-import { splitAddress } from '../../endpoint/host-port.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../api/documents/virtual-addresses.js';
 import type { Style } from '../terminal/style.js';
 import { formatAge } from './age.js';

@@ -1,7 +1,7 @@
 import type { WhyDocument } from '../../api/documents/forecast/why.js';
 import type { GroupDocument } from '../../api/documents/group.js';
-import { durationText } from '../../values/measure-text.js';
-import { printable } from '../../values/printable.js';
+import { durationText } from '../../platform/values/measure-text.js';
+import { printable } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { renderHistory } from './history-table.js';
 import { renderTextTable } from './text-table.js';

@@ -1,4 +1,4 @@
-import type { HostView } from '../../preflight/host-view.js';
+import type { HostView } from '../../host/preflight/host-view.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Terminal } from './full-screen.js';
 

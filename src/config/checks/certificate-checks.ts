@@ -1,8 +1,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { hostAddress } from '../../values/address.js';
+import { hostAddress } from '../../platform/values/address.js';
 import type { Issue } from '../file/problem.js';
 import { pathText, valueAt } from '../file/path.js';
-import { valueOf } from '../../values/reading.js';
+import { valueOf } from '../../platform/values/reading.js';
 import type { SideFiles } from '../file/side-files.js';
 
 /** Problems of the monitor's own certificate, and warnings before it expires. */

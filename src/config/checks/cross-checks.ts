@@ -1,12 +1,12 @@
-import { HTTP_PORT, RESP_PORT } from '../../endpoint/default-ports.js';
-import { isLoopback, joinAddress } from '../../endpoint/host-port.js';
+import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/default-ports.js';
+import { isLoopback, joinAddress } from '../../platform/endpoint/host-port.js';
 import { ENGINE_KEYS, likelyEngine } from '../../engines/registry.js';
-import { endpoint, hostAddress } from '../../values/address.js';
+import { endpoint, hostAddress } from '../../platform/values/address.js';
 import { virtualAddressIssues } from './virtual-address-checks.js';
 import type { Issue } from '../file/problem.js';
 import { pathText, valueAt, type Path } from '../file/path.js';
-import { duration } from '../../values/quantity.js';
-import { valueOf, type Kind } from '../../values/reading.js';
+import { duration } from '../../platform/values/quantity.js';
+import { valueOf, type Kind } from '../../platform/values/reading.js';
 import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js';
 
 /**

@@ -1,8 +1,8 @@
-import { endpoint, interfaceName, prefixedAddress } from '../../values/address.js';
-import { advertInterval, wholePath } from '../../values/keepalived-words.js';
+import { endpoint, interfaceName, prefixedAddress } from '../../platform/values/address.js';
+import { advertInterval, wholePath } from '../../platform/values/keepalived-words.js';
 import type { Issue } from '../file/problem.js';
 import { pathText, valueAt, type Path } from '../file/path.js';
-import { valueOf } from '../../values/reading.js';
+import { valueOf } from '../../platform/values/reading.js';
 
 /** Names of instances in keepalived.conf may be longer, but nobody could read them. */
 const MAX_NAME = 64;

@@ -1,6 +1,6 @@
-import { endpoint } from '../../values/address.js';
+import { endpoint } from '../../platform/values/address.js';
 import { valueAt } from '../file/path.js';
-import { valueOf } from '../../values/reading.js';
+import { valueOf } from '../../platform/values/reading.js';
 
 /**
  * Fills in a missing `monitor.address`: the one address in `monitor.peers` that this host has, so that one file can

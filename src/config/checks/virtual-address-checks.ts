@@ -1,8 +1,8 @@
-import { endpoint, prefixedAddress } from '../../values/address.js';
+import { endpoint, prefixedAddress } from '../../platform/values/address.js';
 import { keepalivedIssues } from './keepalived-checks.js';
 import type { Issue } from '../file/problem.js';
 import { pathText, valueAt, type Path } from '../file/path.js';
-import { valueOf } from '../../values/reading.js';
+import { valueOf } from '../../platform/values/reading.js';
 
 /** Problems of the virtual addresses of all groups, compared with each other and with the hosts. */
 export function virtualAddressIssues(data: unknown, groups: readonly Path[]): Issue[] {

@@ -1,4 +1,4 @@
-import { keyDocs, type KeyDoc } from '../../values/key.js';
+import { keyDocs, type KeyDoc } from '../../platform/values/key.js';
 import { configSchema } from './schema.js';
 
 /** One key of quorate.yaml, such as `groups[].tls.verify`. */

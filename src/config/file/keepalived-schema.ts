@@ -1,9 +1,9 @@
 import * as z from 'zod/mini';
-import { hostAddress, portNumber } from '../../values/address.js';
-import { advertInterval, mailAddress, vrrpPassword, wholePath } from '../../values/keepalived-words.js';
-import { optional, required, requiredList, withDefault } from '../../values/key.js';
-import { wholeSeconds } from '../../values/quantity.js';
-import { plainName, wholeNumber } from '../../values/word.js';
+import { hostAddress, portNumber } from '../../platform/values/address.js';
+import { advertInterval, mailAddress, vrrpPassword, wholePath } from '../../platform/values/keepalived-words.js';
+import { optional, required, requiredList, withDefault } from '../../platform/values/key.js';
+import { wholeSeconds } from '../../platform/values/quantity.js';
+import { plainName, wholeNumber } from '../../platform/values/word.js';
 
 const mail = z.strictObject({
   to: requiredList(mailAddress, 'Who gets a mail from keepalived when an address comes or goes.'),

@@ -1,10 +1,10 @@
 import * as z from 'zod/mini';
 import { eventNames } from '../../texts/event-names.js';
-import { optional, optionalList, required, requiredList, withDefault } from '../../values/key.js';
-import { mailAddress } from '../../values/keepalived-words.js';
-import type { Kind } from '../../values/reading.js';
-import { url } from '../../values/url.js';
-import { plainName, text } from '../../values/word.js';
+import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
+import { mailAddress } from '../../platform/values/keepalived-words.js';
+import type { Kind } from '../../platform/values/reading.js';
+import { url } from '../../platform/values/url.js';
+import { plainName, text } from '../../platform/values/word.js';
 
 const path = text('a path');
 

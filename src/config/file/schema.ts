@@ -1,13 +1,13 @@
 import * as z from 'zod/mini';
 import { MOST_MEMBERS } from '../../../sentinel/index.js';
-import { HTTP_PORT, RESP_PORT } from '../../endpoint/default-ports.js';
+import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/default-ports.js';
 import { DEFAULT_ENGINE, ENGINE_KEYS, ENGINE_NAMES, ENGINES } from '../../engines/registry.js';
-import { endpoint, hostAddress, interfaceName, portNumber, prefixedAddress } from '../../values/address.js';
+import { endpoint, hostAddress, interfaceName, portNumber, prefixedAddress } from '../../platform/values/address.js';
 import { keepalivedFile, keepalivedGroup } from './keepalived-schema.js';
 import { notifications } from './notifications-schema.js';
-import { optional, optionalList, required, requiredList, withDefault } from '../../values/key.js';
-import { duration, size } from '../../values/quantity.js';
-import { flag, oneOf, plainName, text, wholeNumber } from '../../values/word.js';
+import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
+import { duration, size } from '../../platform/values/quantity.js';
+import { flag, oneOf, plainName, text, wholeNumber } from '../../platform/values/word.js';
 
 const path = text('a path');
 

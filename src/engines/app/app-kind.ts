@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
-import { withDefault } from '../../values/key.js';
-import { oneOf } from '../../values/word.js';
+import { withDefault } from '../../platform/values/key.js';
+import { oneOf } from '../../platform/values/word.js';
 import type { LedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
 import { createMemberEngine } from '../member/member-engine.js';

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
-import { optionalList, requiredList, withDefault } from '../../values/key.js';
-import { duration } from '../../values/quantity.js';
-import { text } from '../../values/word.js';
+import { optionalList, requiredList, withDefault } from '../../platform/values/key.js';
+import { duration } from '../../platform/values/quantity.js';
+import { text } from '../../platform/values/word.js';
 
 const argument = text('an argument');
 

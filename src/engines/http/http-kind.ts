@@ -1,9 +1,9 @@
 import * as z from 'zod/mini';
 import { healthyReport, type ProbeResult } from '../../../sentinel/index.js';
-import { splitAddress } from '../../endpoint/host-port.js';
-import { withDefault } from '../../values/key.js';
-import type { Kind } from '../../values/reading.js';
-import { wholeNumber } from '../../values/word.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { withDefault } from '../../platform/values/key.js';
+import type { Kind } from '../../platform/values/reading.js';
+import { wholeNumber } from '../../platform/values/word.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faulty.js';
 import { prepareTls } from './prepare-tls.js';

@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import type { Address } from '../../endpoint/host-port.js';
+import type { Address } from '../../platform/endpoint/host-port.js';
 import type { Timers } from '../../platform/timers.js';
 
 /** Whether something listens at the address. The connection is closed at once. */

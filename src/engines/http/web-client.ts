@@ -1,7 +1,7 @@
 import { Agent as PlainAgent, request as requestPlain, type IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
 import type { ProbeResult } from '../../../sentinel/index.js';
-import type { Address } from '../../endpoint/host-port.js';
+import type { Address } from '../../platform/endpoint/host-port.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faulty.js';

@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import { healthyReport, serverId, type Position, type ProbeResult } from '../../../sentinel/index.js';
-import { readAddress } from '../../endpoint/host-port.js';
+import { readAddress } from '../../platform/endpoint/host-port.js';
 
 /** A short text that a program may give as its name. */
 export const wordShape = z.string().check(z.regex(/^[\w.:,/@+=-]{1,100}$/));

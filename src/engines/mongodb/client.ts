@@ -1,6 +1,6 @@
 import type { Document, MongoClient } from 'mongodb';
 import type { ServerId } from '../../../sentinel/index.js';
-import { splitAddress } from '../../endpoint/host-port.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { within } from '../../platform/limit.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faulty.js';

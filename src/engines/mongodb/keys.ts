@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
-import { optional, withDefault } from '../../values/key.js';
-import { duration } from '../../values/quantity.js';
-import { text } from '../../values/word.js';
+import { optional, withDefault } from '../../platform/values/key.js';
+import { duration } from '../../platform/values/quantity.js';
+import { text } from '../../platform/values/word.js';
 
 const mongodb = z.strictObject({
   replica_set: optional(text('a name'), 'any name', 'The name that the replica set must have.'),

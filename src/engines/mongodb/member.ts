@@ -6,7 +6,7 @@ import {
   type ServerId,
   type ServerReport,
 } from '../../../sentinel/index.js';
-import { durationText } from '../../values/measure-text.js';
+import { durationText } from '../../platform/values/measure-text.js';
 import type { WatchedServer } from '../contract/engine.js';
 import { faulty } from '../contract/faulty.js';
 import { DirectClient, Unanswered, type Access } from './client.js';

@@ -1,5 +1,5 @@
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
-import { splitAddress } from '../../endpoint/host-port.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
 import type { Caller } from '../contract/engine-kind.js';
 import { agentSocket } from './agent-link/messages.js';

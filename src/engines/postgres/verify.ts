@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { ServerId } from '../../../sentinel/index.js';
-import { splitAddress } from '../../endpoint/host-port.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { within } from '../../platform/limit.js';
 import { pause } from '../../platform/timers.js';
 import type { ServerAccess, VerifyOrder, VerifyStep } from '../contract/engine-kind.js';

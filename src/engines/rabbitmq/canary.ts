@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { ChannelModel } from 'amqplib';
-import type { Address } from '../../endpoint/host-port.js';
+import type { Address } from '../../platform/endpoint/host-port.js';
 import { within } from '../../platform/limit.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';

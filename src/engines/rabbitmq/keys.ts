@@ -1,9 +1,9 @@
 import * as z from 'zod/mini';
-import { portNumber } from '../../values/address.js';
-import { optional, optionalList, withDefault } from '../../values/key.js';
-import { duration } from '../../values/quantity.js';
-import type { Kind } from '../../values/reading.js';
-import { text } from '../../values/word.js';
+import { portNumber } from '../../platform/values/address.js';
+import { optional, optionalList, withDefault } from '../../platform/values/key.js';
+import { duration } from '../../platform/values/quantity.js';
+import type { Kind } from '../../platform/values/reading.js';
+import { text } from '../../platform/values/word.js';
 
 const pattern: Kind<string> = {
   form: 'a regular expression',

@@ -73,5 +73,5 @@ async function upgrade({ settings, timers }: Cluster, verb: 'drain' | 'revive', 
   const node = name === '' ? [] : ['--node', name, ...(name.includes('.') ? ['--longnames'] : [])];
   const { problem } = await runToEnd({ command: [...program, verb, ...node], limitMs: LIMIT_MS, timers });
   if (problem !== null)
-    throw new Error(`${problem}. The monitor needs the Erlang cookie for this: see docs/guide/rabbitmq.md`);
+    throw new Error(`${problem}. The monitor needs the Erlang cookie for this: see docs/guides/rabbitmq.md`);
 }

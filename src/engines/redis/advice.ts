@@ -54,7 +54,7 @@ export function adviceFor({ result, why }: Failure): readonly Advice[] {
   return [{ problem: why, hint: HINTS[result.kind === 'faulty' ? result.fault : result.kind] ?? SEE_GUIDE }];
 }
 
-const SEE_GUIDE = 'see docs/guide/install.md#redis';
+const SEE_GUIDE = 'see docs/start/install.md#redis';
 const HINTS: Readonly<Partial<Record<Exclude<Failure['result']['kind'], 'faulty'> | Fault, string>>> = {
   refused: 'start it; Debian lets it listen at 127.0.0.1 only: put bind * -::* into its redis.conf',
   silent: 'see whether it hangs, or a packet filter is in between',

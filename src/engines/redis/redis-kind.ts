@@ -1,5 +1,5 @@
-import { withDefault } from '../../values/key.js';
-import { wholeSeconds } from '../../values/quantity.js';
+import { withDefault } from '../../platform/values/key.js';
+import { wholeSeconds } from '../../platform/values/quantity.js';
 import type { LedKind } from '../contract/engine-kind.js';
 import { createRedisEngine } from './engine.js';
 

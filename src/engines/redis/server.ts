@@ -1,6 +1,6 @@
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { Advice, EngineServer, FenceResult } from '../contract/engine.js';
-import { splitAddress } from '../../endpoint/host-port.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { adviceFor, adviseOn } from './advice.js';
 import { dismiss } from './actions/clients.js';
 import { endScript } from './actions/end-script.js';

@@ -1,6 +1,6 @@
 /**
  * The cases in which a checker sees its rule broken and accepts that, each named `rule/reason`.
- * docs/reference/simulator.md explains them.
+ * docs/internals/simulator.md explains them.
  */
 export const EXCUSES = [
   'one-writer/leases-off',

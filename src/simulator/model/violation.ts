@@ -1,6 +1,6 @@
 /** A checker saw that a rule was broken. */
 export class Violation extends Error {
-  /** The name of the rule in docs/reference/simulator.md. */
+  /** The name of the rule in docs/internals/simulator.md. */
   readonly rule: string;
 
   constructor(rule: string, text: string) {

@@ -142,7 +142,7 @@ function gather(gathering: Gathering, context: ActionContext, goal: Goal): void 
 
 const always = (): boolean => true;
 
-/** As in src/fence/, a server is not opened if its keeper has asked for a fence meanwhile. */
+/** As in src/host/fence/, a server is not opened if its keeper has asked for a fence meanwhile. */
 function newWish(host: Host, { kind }: ModelAction): () => boolean {
   if (kind !== 'fence' && kind !== 'unfence') return always;
   const { life } = host;

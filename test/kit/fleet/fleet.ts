@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import type { GroupDocument } from '../../../src/api/documents/group.js';
 import { renderServerTable } from '../../../src/cli/tables/server-table.js';
-import { waitUntil } from '../../../src/local-hosts/deadline.js';
-import { startProcess, type ProcessHandle } from '../../../src/local-hosts/process-handle.js';
+import { waitUntil } from '../../../tools/local-hosts/deadline.js';
+import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { beginLab } from '../../lab/hosts/lab-life.js';
-import { createNetwork, type Network } from '../../lab/hosts/network.js';
+import { beginLab } from '../lab/hosts/lab-life.js';
+import { createNetwork, type Network } from '../lab/hosts/network.js';
 import { ROOT } from '../source/source-tree.js';
 
 export const HOSTS = [1, 2, 3] as const;

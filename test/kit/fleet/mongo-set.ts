@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { MongoClient, type Document } from 'mongodb';
-import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
+import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { waitFor } from '../wait-for.js';
 import { HOSTS, type Fleet } from './fleet.js';
 import { MongoStandIn } from './mongo-stand-in.js';

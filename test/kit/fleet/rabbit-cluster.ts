@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ProcessHandle } from '../../../src/local-hosts/process-handle.js';
+import type { ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
 import { waitFor } from '../wait-for.js';
 import { HOSTS, type Fleet } from './fleet.js';
 

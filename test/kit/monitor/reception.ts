@@ -1,9 +1,9 @@
-import type { Audit, AuditEntry } from '../../../src/clients/audit.js';
-import { createClientLimits, type ClientLimits } from '../../../src/clients/limits.js';
-import { createTurns, type Turns } from '../../../src/clients/turns.js';
+import type { Audit, AuditEntry } from '../../../src/net/client-limits/audit.js';
+import { createClientLimits, type ClientLimits } from '../../../src/net/client-limits/limits.js';
+import { createTurns, type Turns } from '../../../src/net/client-limits/turns.js';
 import type { Diagnosis } from '../../../src/api/diagnosis/diagnosis.js';
 import { sampleDiagnosis } from './sample-diagnosis.js';
-import type { LagHistory } from '../../../src/page-server/lag-history.js';
+import type { LagHistory } from '../../../src/ports/page/lag-history.js';
 import { processorMs, systemTimers, type Timers } from '../../../src/platform/timers.js';
 
 /** What the ports of a monitor need, and the audit entries that they wrote. */

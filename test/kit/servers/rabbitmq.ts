@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type Channel } from 'amqplib';
-import { startProcess } from '../../../src/local-hosts/process-handle.js';
+import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../wait-for.js';
 

@@ -10,19 +10,19 @@ import {
   masterWithAddress,
   moveAway,
   watchLab,
-} from './address-lab.js';
-import { isAnnouncement, isClaim } from '../watch/frame-form.js';
-import { wrongFrames } from '../watch/heard-frames.js';
-import { sharedNowMs } from '../clients/client-plan.js';
-import { between } from '../hosts/cut.js';
-import { getDocument } from '../hosts/host-sockets.js';
-import type { Lab } from '../kit/lab.js';
-import type { LabHost } from '../hosts/lab-host.js';
-import { LAB_GROUP } from '../hosts/monitor-program.js';
-import { MoverClient } from './mover-client.js';
-import { openLab } from '../kit/open-lab.js';
-import { requireLab } from '../hosts/permission.js';
-import type { AddressWatch } from '../watch/watch.js';
+} from '../../kit/lab/addresses/address-lab.js';
+import { isAnnouncement, isClaim } from '../../kit/lab/watch/frame-form.js';
+import { wrongFrames } from '../../kit/lab/watch/heard-frames.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
+import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
+import { MoverClient } from '../../kit/lab/addresses/mover-client.js';
+import { openLab } from '../../kit/lab/open-lab.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import type { AddressWatch } from '../../kit/lab/watch/watch.js';
 import { SOON_MS } from '../../kit/soon.js';
 
 describe('an IPv4 and an IPv6 virtual address', () => {

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { waitUntil } from '../../../src/local-hosts/deadline.js';
+import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
-import { removeLab, removeLeftovers } from '../hosts/leftovers.js';
-import { FLOOD_LANES, MoverClient } from './mover-client.js';
-import { createNetwork, type Network } from '../hosts/network.js';
-import { requireLab } from '../hosts/permission.js';
-import { runTool } from '../hosts/system-tool.js';
+import { removeLab, removeLeftovers } from '../../kit/lab/hosts/leftovers.js';
+import { FLOOD_LANES, MoverClient } from '../../kit/lab/addresses/mover-client.js';
+import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { runTool } from '../../kit/lab/hosts/system-tool.js';
 import { SOON_MS } from '../../kit/soon.js';
 
 const ADDRESS = '10.77.0.100';

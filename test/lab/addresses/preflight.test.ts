@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from '../../kit/source/source-tree.js';
-import { namespaceName, removeLab, removeLeftovers } from '../hosts/leftovers.js';
-import { createNetwork, type Network } from '../hosts/network.js';
-import { requireLab } from '../hosts/permission.js';
-import { runTool } from '../hosts/system-tool.js';
+import { namespaceName, removeLab, removeLeftovers } from '../../kit/lab/hosts/leftovers.js';
+import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { runTool } from '../../kit/lab/hosts/system-tool.js';
 
 const LIMIT_MS = 20_000;
 

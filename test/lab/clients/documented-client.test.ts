@@ -2,18 +2,18 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fencedBlocks } from '../../kit/source/markdown.js';
 import { readText } from '../../kit/source/source-tree.js';
-import { between } from '../hosts/cut.js';
-import type { DocumentedPlan } from './documented-client.js';
-import type { Lab } from '../kit/lab.js';
-import { startScript } from '../hosts/lab-host.js';
-import { quoratedProgram } from '../hosts/monitor-program.js';
-import { openLab } from '../kit/open-lab.js';
-import { requireLab } from '../hosts/permission.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import type { DocumentedPlan } from '../../kit/lab/clients/documented-client.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { startScript } from '../../kit/lab/hosts/lab-host.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { openLab } from '../../kit/lab/open-lab.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
 
 /** Time for `down_after`, and for the attempts of the client to reach the lost host. */
 const BACK_WITHIN_MS = 10_000;
 
-describe('a client that is set up as docs/guide/clients.md shows it', () => {
+describe('a client that is set up as docs/guides/clients.md shows it', () => {
   let lab: Lab;
 
   before(async function () {
@@ -25,7 +25,7 @@ describe('a client that is set up as docs/guide/clients.md shows it', () => {
 
   /** The sample for ioredis, with the addresses of the lab. */
   function sample(): string {
-    const [source = ''] = fencedBlocks(readText('docs/guide/clients.md'), 'js');
+    const [source = ''] = fencedBlocks(readText('docs/guides/clients.md'), 'js');
     const hosts = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
     return hosts.reduce((text, host, place) => text.replace(host, lab.host(place + 1).address), source);
   }

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { BOTH_ADDRESSES, bothFamiliesProgram, moveAway } from '../addresses/address-lab.js';
-import { sharedNowMs } from './client-plan.js';
-import { IDLE_KEY, IdleClient } from './idle-client.js';
-import type { Lab } from '../kit/lab.js';
-import { openLab } from '../kit/open-lab.js';
-import { requireLab } from '../hosts/permission.js';
+import { BOTH_ADDRESSES, bothFamiliesProgram, moveAway } from '../../kit/lab/addresses/address-lab.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { IDLE_KEY, IdleClient } from '../../kit/lab/clients/idle-client.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { openLab } from '../../kit/lab/open-lab.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { SOON_MS } from '../../kit/soon.js';
 
 describe('a client that is connected through a virtual address, and silent', () => {

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { startBothClients } from '../kit/both-clients.js';
-import { between, oneWay } from '../hosts/cut.js';
-import { historiesBelow } from '../writes/kept-writes.js';
-import type { Lab } from '../kit/lab.js';
-import { quoratedProgram } from '../hosts/monitor-program.js';
-import { expectSound } from '../kit/soundness.js';
-import { useLab } from '../kit/use-lab.js';
+import { startBothClients } from '../../kit/lab/both-clients.js';
+import { between, oneWay } from '../../kit/lab/hosts/cut.js';
+import { historiesBelow } from '../../kit/lab/writes/kept-writes.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { expectSound } from '../../kit/lab/soundness.js';
+import { useLab } from '../../kit/lab/use-lab.js';
 
 /** The lease, and time for a cut and an answer on a busy machine. After that the old master acknowledges no write. */
 const REFUSED_WITHIN_MS = 1100;

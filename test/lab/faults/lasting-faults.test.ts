@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { pause, systemTimers as timers } from '../../../src/platform/timers.js';
-import { startBothClients } from '../kit/both-clients.js';
-import type { Lab } from '../kit/lab.js';
-import { quoratedProgram } from '../hosts/monitor-program.js';
-import { expectSound } from '../kit/soundness.js';
-import { useLab } from '../kit/use-lab.js';
-import { closeServerPort, sendCostlyQuestions, slowDisk, slowDisks, stopSaving } from '../kit/lasting-faults.js';
+import { startBothClients } from '../../kit/lab/both-clients.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { expectSound } from '../../kit/lab/soundness.js';
+import { useLab } from '../../kit/lab/use-lab.js';
+import { closeServerPort, sendCostlyQuestions, slowDisk, slowDisks, stopSaving } from '../../kit/lab/lasting-faults.js';
 
 describe('a group with a lasting fault', () => {
   let lab: Lab;

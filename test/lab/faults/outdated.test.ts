@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { sharedNowMs } from '../clients/client-plan.js';
-import { between } from '../hosts/cut.js';
-import type { Lab } from '../kit/lab.js';
-import { quoratedProgram } from '../hosts/monitor-program.js';
-import { openLab } from '../kit/open-lab.js';
-import { requireLab } from '../hosts/permission.js';
-import { documentOf } from '../kit/settling.js';
-import { expectSound } from '../kit/soundness.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { openLab } from '../../kit/lab/open-lab.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { documentOf } from '../../kit/lab/settling.js';
+import { expectSound } from '../../kit/lab/soundness.js';
 
 describe('a monitor that was paused during a failover, in a group without a watchdog,', () => {
   let lab: Lab;

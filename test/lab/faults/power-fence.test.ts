@@ -2,13 +2,13 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { sharedNowMs } from '../clients/client-plan.js';
-import { between } from '../hosts/cut.js';
-import type { LabHost } from '../hosts/lab-host.js';
-import { quoratedProgram } from '../hosts/monitor-program.js';
-import type { Lab } from '../kit/lab.js';
-import { expectSound } from '../kit/soundness.js';
-import { useLabWithClients } from '../kit/use-lab.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { expectSound } from '../../kit/lab/soundness.js';
+import { useLabWithClients } from '../../kit/lab/use-lab.js';
 
 /** The power switch of the lab. The file of a host has the PIDs of its processes; without that file the switch fails. */
 const SWITCH = 'echo "$1" >> "$0/asked"; pids=$(cat "$0/$1") || exit 1; kill -KILL $pids; true';

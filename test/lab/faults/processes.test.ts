@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
-import { sharedNowMs } from '../clients/client-plan.js';
-import type { Lab } from '../kit/lab.js';
-import { between } from '../hosts/cut.js';
-import type { LabHost } from '../hosts/lab-host.js';
-import { quoratedProgram } from '../hosts/monitor-program.js';
-import { expectSound } from '../kit/soundness.js';
-import { useLabWithClients } from '../kit/use-lab.js';
-import type { Write } from '../writes/write-history.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { expectSound } from '../../kit/lab/soundness.js';
+import { useLabWithClients } from '../../kit/lab/use-lab.js';
+import type { Write } from '../../kit/lab/writes/write-history.js';
 
 describe('processes that hang or end', () => {
   let lab: Lab;

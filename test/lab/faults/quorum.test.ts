@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { sharedNowMs } from '../clients/client-plan.js';
-import type { Lab } from '../kit/lab.js';
-import type { LabHost } from '../hosts/lab-host.js';
-import { quoratedProgram } from '../hosts/monitor-program.js';
-import { documentOf } from '../kit/settling.js';
-import { expectSound } from '../kit/soundness.js';
-import { useLabWithClients } from '../kit/use-lab.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import type { LabHost } from '../../kit/lab/hosts/lab-host.js';
+import { quoratedProgram } from '../../kit/lab/hosts/monitor-program.js';
+import { documentOf } from '../../kit/lab/settling.js';
+import { expectSound } from '../../kit/lab/soundness.js';
+import { useLabWithClients } from '../../kit/lab/use-lab.js';
 
 /** The lease, and time for an answer on a busy machine. */
 const REFUSED_WITHIN_MS = 1100;

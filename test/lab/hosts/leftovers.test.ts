@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { waitFor } from '../../kit/wait-for.js';
-import { removeLeftovers } from './leftovers.js';
-import { requireLab } from './permission.js';
-import { runTool } from './system-tool.js';
+import { removeLeftovers } from '../../kit/lab/hosts/leftovers.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { runTool } from '../../kit/lab/hosts/system-tool.js';
 
 describe('the leftovers of a lab', () => {
   before(function () {
@@ -61,7 +61,7 @@ describe('the leftovers of a lab', () => {
 
 function startSoak(): ChildProcess {
   const loader = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href;
-  const script = join(import.meta.dirname, '../soak.ts');
+  const script = join(import.meta.dirname, '../../../tools/soak/main.ts');
   return spawn(process.execPath, ['--import', loader, script, '--minutes', '1'], { stdio: 'ignore' });
 }
 

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { APP } from '../../../src/local-hosts/postgres/postgres-host.js';
+import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { sharedNowMs } from '../clients/client-plan.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from './kit/postgres-lab.js';
-import { agentLogDuring, expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('one PostgreSQL with stock settings, and two empty directories', () => {
   let lab: PostgresLab;

@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { APP, POSTGRES_PORT } from '../../../src/local-hosts/postgres/postgres-host.js';
+import { APP, POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { sharedNowMs } from '../clients/client-plan.js';
-import { closePort, isTraced, signalOne, slowDisk } from './kit/faults.js';
-import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from './kit/postgres-lab.js';
-import { expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { closePort, isTraced, signalOne, slowDisk } from '../../kit/lab/postgres/faults.js';
+import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 describe('a master of PostgreSQL, with a client that tries to get around the fence,', () => {
   let lab: PostgresLab;

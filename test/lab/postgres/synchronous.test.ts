@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { firstValue } from '../../../src/engines/postgres/sql/session.js';
-import { APP } from '../../../src/local-hosts/postgres/postgres-host.js';
-import { signal } from '../../../src/postgres-agent/server/processes.js';
+import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
+import { signal } from '../../../src/engines/postgres/agent/server/processes.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { sharedNowMs } from '../clients/client-plan.js';
-import { between } from '../hosts/cut.js';
-import { awaitFork, dropNewConnections } from './kit/faults.js';
-import { tsOn, type PostgresLab, type PostgresLabHost } from './kit/postgres-lab.js';
-import { expectSound, replaced, usePostgresLab } from './kit/use-postgres-lab.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import { awaitFork, dropNewConnections } from '../../kit/lab/postgres/faults.js';
+import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
 
 let lab: PostgresLab;
 let master: PostgresLabHost;

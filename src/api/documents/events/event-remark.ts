@@ -1,7 +1,7 @@
 import type { Announcement, Forecast, GroupPicture } from '../../../../sentinel/index.js';
 import type { EventRemark } from './event.js';
 import { replicasText } from '../../../texts/exclusion-text.js';
-import { sizeText } from '../../../values/measure-text.js';
+import { sizeText } from '../../../platform/values/measure-text.js';
 
 /** A group at the moment of an event. */
 export interface GroupAtEvent {

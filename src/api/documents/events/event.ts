@@ -2,7 +2,7 @@ import type { MonitorId } from '../../../../sentinel/index.js';
 import { eventName } from '../../../texts/event-names.js';
 import { eventText } from '../../../texts/event-text.js';
 import type { ToldEvent } from './told-event.js';
-import { isoTime } from '../../../values/times.js';
+import { isoTime } from '../../../platform/values/times.js';
 import { publicFields } from '../fact.js';
 
 /** An event as every program outside a monitor gets it (docs/reference/events.md). */

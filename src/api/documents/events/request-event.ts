@@ -1,10 +1,10 @@
 import type { GroupPicture } from '../../../../sentinel/index.js';
-import type { AuditEntry } from '../../../clients/audit.js';
-import { splitAddress } from '../../../endpoint/host-port.js';
-import { isoTime } from '../../../values/times.js';
+import type { AuditEntry } from '../../../net/client-limits/audit.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { isoTime } from '../../../platform/values/times.js';
 import { requestText } from '../../../texts/request-text.js';
 import type { EventDocument } from './event.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 
 /** The event that an operator asked for something; `picture` is the group when the request had ended. Pure. */
 export function requestEvent(entry: AuditEntry, picture: GroupPicture, atUnixMs: number): EventDocument {

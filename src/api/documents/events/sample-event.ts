@@ -1,5 +1,5 @@
 import type { GroupPicture } from '../../../../sentinel/index.js';
-import { isoTime } from '../../../values/times.js';
+import { isoTime } from '../../../platform/values/times.js';
 import type { EventDocument } from './event.js';
 
 /** An event that says nothing, to try how events are sent. Pure. */

@@ -1,5 +1,5 @@
 import type { GroupPicture } from '../../../../sentinel/index.js';
-import { shownAddresses } from '../../../endpoint/shown-address.js';
+import { shownAddresses } from '../../../platform/endpoint/shown-address.js';
 
 /** How far the replicas were behind their master in the last hour. */
 export interface LagDocument {

@@ -1,6 +1,6 @@
-import { parseAddress } from '../../../endpoint/typed-address.js';
+import { parseAddress } from '../../../platform/endpoint/typed-address.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 import { changeAnswer, fact } from '../../client/answer-shapes.js';
 import type { FailoverOptions } from '../../client/options.js';
 import { askOnlyGroup, groupPath } from '../../client/questions.js';

@@ -1,5 +1,5 @@
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 import type { FailoverOptions } from '../../client/options.js';
 import { askFailover, askFailoverPreview, askGroups } from '../../client/questions.js';
 import { askMonitors, listMonitors } from '../../client/session.js';

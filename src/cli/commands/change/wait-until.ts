@@ -1,7 +1,7 @@
 import { AppError } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { formatAge } from '../../tables/age.js';
-import { localTime } from '../../../values/times.js';
+import { localTime } from '../../../platform/values/times.js';
 import type { Io } from '../../terminal/io.js';
 
 /**

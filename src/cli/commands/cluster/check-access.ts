@@ -9,8 +9,8 @@ import {
   splitAddress,
   splitGiven,
   type Address,
-} from '../../../endpoint/host-port.js';
-import { isOwnAddress, ownInterfaces } from '../../../endpoint/own-address.js';
+} from '../../../platform/endpoint/host-port.js';
+import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import { engineOf } from '../../../engines/registry.js';
 import { AppError } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';

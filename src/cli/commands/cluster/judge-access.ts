@@ -1,5 +1,5 @@
 import type { ProbeResult, ServerReport } from '../../../../sentinel/index.js';
-import { isLoopback, splitAddress } from '../../../endpoint/host-port.js';
+import { isLoopback, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { inOrder, type CheckResult } from './check-result.js';
 
 /** What was found at the address that clients use. */

@@ -1,4 +1,4 @@
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { answeredIn, unansweredIn, type AnsweredCheck, type CheckAnswers } from './answered-check.js';
 import { inOrder, type CheckResult } from './check-result.js';
 import { clockResults } from './clock-check.js';
@@ -73,7 +73,7 @@ function versionResults(answered: readonly AnsweredCheck[]): readonly CheckResul
   const hosts = hostsOf(answered);
   if (versions.size === 1) return [pass(hosts, `Quorate ${[...versions.keys()].join()}`)];
   const text = `different versions of Quorate: ${spread(versions)}`;
-  return [{ result: 'warn', hosts, text, hint: 'upgrade the older ones (docs/guide/install.md#upgrade)' }];
+  return [{ result: 'warn', hosts, text, hint: 'upgrade the older ones (docs/start/install.md#upgrade)' }];
 }
 
 function settingResults(answered: readonly AnsweredCheck[]): readonly CheckResult[] {

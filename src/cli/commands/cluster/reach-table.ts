@@ -1,4 +1,4 @@
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { renderTextTable } from '../../tables/text-table.js';
 import type { Style } from '../../terminal/style.js';
 import { answeredIn, type AnsweredCheck, type CheckAnswers } from './answered-check.js';

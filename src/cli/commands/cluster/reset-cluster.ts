@@ -1,4 +1,4 @@
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { GroupDocument } from '../../../api/documents/group.js';
 import type { ServerDocument } from '../../../api/documents/server.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
@@ -11,7 +11,7 @@ import { renderJson } from '../../terminal/json-output.js';
 import { askGroups, askOnlyGroup, askRemoveMember, groupPath } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 import { evenText } from '../../../texts/refusals.js';
 
 type Tell = (text: string) => void;

@@ -1,9 +1,9 @@
 import type { FactDocument } from '../../../api/documents/fact.js';
 import type { GroupDocument } from '../../../api/documents/group.js';
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 import type { ReplaceOptions } from '../../client/options.js';
 import { askGroups } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';

@@ -1,10 +1,10 @@
 import type { DrainDocument, HostDocument, HostGroupDocument } from '../../../api/documents/forecast/host.js';
-import { joinAddress } from '../../../endpoint/host-port.js';
-import { parseAddress } from '../../../endpoint/typed-address.js';
+import { joinAddress } from '../../../platform/endpoint/host-port.js';
+import { parseAddress } from '../../../platform/endpoint/typed-address.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { drainText } from '../../../texts/drain-text.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 import { changeAnswer } from '../../client/answer-shapes.js';
 import { parseMonitorAddress } from '../../client/monitor-address.js';
 import type { MonitorClient } from '../../client/monitor-client.js';

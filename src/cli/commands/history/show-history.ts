@@ -6,7 +6,7 @@ import { renderHistory } from '../../tables/history-table.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 
 /** `ts history`: the changes of each group, with their reasons. */
 export async function showHistory(io: Io, options: HistoryOptions): Promise<number> {

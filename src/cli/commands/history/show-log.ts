@@ -7,7 +7,7 @@ import { askEvents, askGroupNames } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 import { renderEvent } from '../../tables/history-table.js';
 import type { Io } from '../../terminal/io.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 
 /** How often `--follow` asks for new events, in ms. */
 const INTERVAL_MS = 1000;

@@ -8,7 +8,7 @@ import { nodeFileSystem } from '../../../platform/files/file-system.js';
 import { checkHost } from './host-check.js';
 import type { Io } from '../../terminal/io.js';
 import type { CheckOptions } from '../../client/options.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 
 /** `ts check config FILE`: reads the file as the daemon would and checks this host for it, but starts nothing. */
 export async function checkConfig(io: Io, file: string, options: CheckOptions): Promise<number> {

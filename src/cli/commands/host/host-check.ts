@@ -16,7 +16,7 @@ export interface HostCheck {
 export async function checkHost(io: Io, config: MonitorConfig, file: string): Promise<HostCheck | null> {
   const host = io.host ?? (await systemHost(io));
   if (!host.isOwnAddress(config.address)) return null;
-  const { findingsOf, groupsHere } = await import('../../../preflight/preflight.js');
+  const { findingsOf, groupsHere } = await import('../../../host/preflight/preflight.js');
   const groups = groupsHere({ config, host });
   const findings = await findingsOf({ config, host });
   const { describeIssue } = await import('../../../config/file/problem.js');
@@ -35,8 +35,8 @@ export async function checkHost(io: Io, config: MonitorConfig, file: string): Pr
 }
 
 async function systemHost(io: Io) {
-  const { createSystemHost } = await import('../../../preflight/system-host.js');
-  const { findKeepalived } = await import('../../../virtual-address/keepalived/find-keepalived.js');
+  const { createSystemHost } = await import('../../../host/preflight/system-host.js');
+  const { findKeepalived } = await import('../../../host/virtual-address/keepalived/find-keepalived.js');
   const { systemTimers } = await import('../../../platform/timers.js');
   return createSystemHost({
     timers: io.timers ?? systemTimers,

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runningKeepalived } from '../../../virtual-address/keepalived/keepalived-process.js';
+import { runningKeepalived } from '../../../host/virtual-address/keepalived/keepalived-process.js';
 import { AppError } from '../../../platform/errors.js';
 
 /** Whether keepalived itself accepts a file. */

@@ -6,7 +6,7 @@ import { AppError } from '../../../platform/errors.js';
 import { DEFAULT_CONFIG_FILE } from '../../client/host-config.js';
 import type { CommonOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 
 /**
  * Reads this host's quorate.yaml as the monitor does, and warns where it names other members than the monitor knows.

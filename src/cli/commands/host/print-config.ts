@@ -1,19 +1,19 @@
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import type { MonitorId } from '../../../../sentinel/index.js';
-import { canonicalHost, splitAddress } from '../../../endpoint/host-port.js';
+import { canonicalHost, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
 import type { PrintOptions } from '../../client/options.js';
-import { printableLines } from '../../../values/printable.js';
+import { printableLines } from '../../../platform/values/printable.js';
 
 /** `ts print config SENTINEL_CONF`: turns the configuration of a redis-sentinel into a quorate.yaml. */
 export async function printConfig(io: Io, file: string, { host }: PrintOptions): Promise<number> {
-  const { readWhatCanBe } = await import('../../../drop-in/sentinel-conf/read.js');
-  const { toMonitorConfig } = await import('../../../drop-in/sentinel-conf/to-monitor-config.js');
-  const { monitorsOf, toQuorateYaml } = await import('../../../drop-in/sentinel-conf/to-quorate-yaml.js');
-  const { resolveHost } = await import('../../../endpoint/resolve-host.js');
-  const { localAddressTowards } = await import('../../../endpoint/local-address.js');
+  const { readWhatCanBe } = await import('../../../monitor/drop-in/sentinel-conf/read.js');
+  const { toMonitorConfig } = await import('../../../monitor/drop-in/sentinel-conf/to-monitor-config.js');
+  const { monitorsOf, toQuorateYaml } = await import('../../../monitor/drop-in/sentinel-conf/to-quorate-yaml.js');
+  const { resolveHost } = await import('../../../platform/endpoint/resolve-host.js');
+  const { localAddressTowards } = await import('../../../platform/endpoint/local-address.js');
   const { conf, refused } = await readWhatCanBe({ args: [file], workingDirectory: resolve('.'), resolveHost });
   const [first] = conf.groups;
   if (first === undefined) {

@@ -1,7 +1,7 @@
-import type { KeepalivedFile } from '../../../virtual-address/keepalived/keepalived-files.js';
-import { findKeepalived } from '../../../virtual-address/keepalived/find-keepalived.js';
-import { movedGroups } from '../../../virtual-address/keepalived/moved-groups.js';
-import { canonicalHost } from '../../../endpoint/host-port.js';
+import type { KeepalivedFile } from '../../../host/virtual-address/keepalived/keepalived-files.js';
+import { findKeepalived } from '../../../host/virtual-address/keepalived/find-keepalived.js';
+import { movedGroups } from '../../../host/virtual-address/keepalived/moved-groups.js';
+import { canonicalHost } from '../../../platform/endpoint/host-port.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
@@ -9,13 +9,13 @@ import { readPresent, replaceFile } from './keepalived-install.js';
 import { readOwnConfig } from './own-config.js';
 import { checkWithKeepalived, reloadKeepalived } from './keepalived-program.js';
 import type { PrintOptions } from '../../client/options.js';
-import { printableLines } from '../../../values/printable.js';
+import { printableLines } from '../../../platform/values/printable.js';
 
 /** `ts print keepalived`: prints keepalived.conf for every host, or for one; `--write` installs the file of this host. */
 export async function printKeepalived(io: Io, options: PrintOptions): Promise<number> {
   requireRightOptions(options);
   const config = readOwnConfig(io, options);
-  const { keepalivedFiles } = await import('../../../virtual-address/keepalived/keepalived-files.js');
+  const { keepalivedFiles } = await import('../../../host/virtual-address/keepalived/keepalived-files.js');
   const files = keepalivedFiles({ ...config, groups: wantedGroups(config, options) });
   if (options.write === true) return writeOwn(io, { config, files, options });
   const shown = options.host === undefined ? files : [findHost(files, options.host)];

@@ -1,11 +1,11 @@
 import { serverId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
-import { joinAddress } from '../../../endpoint/host-port.js';
+import { joinAddress } from '../../../platform/endpoint/host-port.js';
 import type { VerifyStep } from '../../../engines/contract/engine-kind.js';
 import { engineOf } from '../../../engines/registry.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 import type { ShowOptions } from '../../client/options.js';
 import { askGroups } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';

@@ -1,5 +1,5 @@
 import { AppError } from '../../../platform/errors.js';
-import type { Manifest } from '../../../lost-and-found/manifest.js';
+import type { Manifest } from '../../../host/lost-and-found/manifest.js';
 import { lostAnswer } from '../../client/answer-shapes.js';
 import { askEveryMonitor } from '../../client/every-monitor.js';
 import type { Io } from '../../terminal/io.js';

@@ -5,7 +5,7 @@ import { styleOf } from '../../terminal/style.js';
 import { findLostHistories } from './lost-histories.js';
 import { renderLostTable } from '../../tables/lost-table.js';
 import type { ShowOptions } from '../../client/options.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 
 /** `ts lost list`: the lost histories on all hosts. */
 export async function lostList(io: Io, options: ShowOptions): Promise<number> {

@@ -3,7 +3,7 @@ import type { GroupOptions } from '../../client/options.js';
 import { askGroupNames, askNotificationTest } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 
 /** `ts test events`: the asked monitor sends a sample on every channel, as an event of the first group. */
 export async function testEvents(io: Io, options: GroupOptions): Promise<number> {

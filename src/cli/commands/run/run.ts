@@ -6,7 +6,7 @@ import type { CommandSettings } from '../../../engines/command/keys.js';
 import { memberSocketOf } from '../../../engines/member/member-socket.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
-import { duration } from '../../../values/quantity.js';
+import { duration } from '../../../platform/values/quantity.js';
 import type { RunOptions } from '../../client/options.js';
 import { DEFAULT_CONFIG_FILE, readGroupPlace } from '../../client/host-config.js';
 import type { Io } from '../../terminal/io.js';

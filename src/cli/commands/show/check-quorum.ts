@@ -2,7 +2,7 @@ import { EXIT } from '../../../platform/errors.js';
 import type { GroupDocument } from '../../../api/documents/group.js';
 import type { Io } from '../../terminal/io.js';
 import type { GroupOptions } from '../../client/options.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 import { askGroups } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 

@@ -1,4 +1,4 @@
-import { joinAddress, splitAddress } from '../../../endpoint/host-port.js';
+import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { VirtualAddressesDocument } from '../../../api/documents/virtual-addresses.js';
 import { renderVirtualAddressTable, virtualAddressViews } from '../../tables/virtual-address-table.js';

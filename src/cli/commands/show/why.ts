@@ -6,7 +6,7 @@ import { exitCodeOf } from '../../terminal/exit-code.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
-import { printable } from '../../../values/printable.js';
+import { printable } from '../../../platform/values/printable.js';
 
 /** `ts why`: what happened last to the master of each group, and what would happen next. */
 export async function showWhy(io: Io, options: ShowOptions): Promise<number> {

@@ -1,7 +1,7 @@
 import { formatAge } from '../../tables/age.js';
 import { leaseText } from '../../tables/lease-table.js';
 import { stateColor } from '../../tables/state-color.js';
-import { printable, printableLines } from '../../../values/printable.js';
+import { printable, printableLines } from '../../../platform/values/printable.js';
 import { paint, type Color, type Style } from '../../terminal/style.js';
 import { foldText } from '../../terminal/wrap.js';
 import { KEYS } from './keys.js';

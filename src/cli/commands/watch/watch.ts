@@ -1,4 +1,4 @@
-import { joinAddress } from '../../../endpoint/host-port.js';
+import { joinAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers, type Timers } from '../../../platform/timers.js';
 import type { WatchOptions } from '../../client/options.js';

@@ -2,7 +2,7 @@ import { Agent as PlainAgent, request as requestPlain, type ClientRequest, type 
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
 import type { Socket } from 'node:net';
 import type { SecureContext } from 'node:tls';
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Auth } from '../../contract/engine-kind.js';
 import { readText } from '../../http/read-text.js';

@@ -7,7 +7,7 @@ import {
   type ServerId,
   type ServerReport,
 } from '../../../../sentinel/index.js';
-import { readAddress } from '../../../endpoint/host-port.js';
+import { readAddress } from '../../../platform/endpoint/host-port.js';
 import { parseJson } from '../../http/read-text.js';
 
 /** An order to a process. A missing field changes nothing. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { MOST_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
-import { readAddress } from '../../../endpoint/host-port.js';
+import { readAddress } from '../../../platform/endpoint/host-port.js';
 import type { Home } from '../../contract/engine-kind.js';
 
 /** Where the agent of a group listens. Only the monitor and root may enter this directory. */

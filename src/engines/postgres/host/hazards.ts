@@ -1,4 +1,4 @@
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { Advice } from '../../contract/engine.js';
 import { listOf, literal, type Session } from '../sql/session.js';
 import { SLOT_PREFIX, type Site } from './site.js';

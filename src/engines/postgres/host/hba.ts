@@ -11,7 +11,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { isIP } from 'node:net';
-import { isLoopback, splitAddress } from '../../../endpoint/host-port.js';
+import { isLoopback, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { identifier } from '../sql/session.js';
 import type { Site } from './site.js';
 

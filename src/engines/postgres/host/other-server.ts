@@ -1,5 +1,5 @@
 import type { ServerId } from '../../../../sentinel/index.js';
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import { AGENT_NAME } from '../sql/facts.js';
 import { openSession, type Session } from '../sql/session.js';

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { NO_RECOVERY_TARGET } from '../sql/recovery-targets.js';
 import type { Session } from '../sql/session.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR, type Site } from './site.js';

@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import type { Concern, ServerId } from '../../../../sentinel/index.js';
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import { codeOf, openSession, reasonOf, type Login } from './session.js';

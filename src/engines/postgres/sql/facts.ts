@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import { serverId, type ServerId } from '../../../../sentinel/index.js';
-import { joinAddress, readAddress } from '../../../endpoint/host-port.js';
+import { joinAddress, readAddress } from '../../../platform/endpoint/host-port.js';
 import { RECOVERY_TARGET_IN_FORCE } from './recovery-targets.js';
 import type { Session } from './session.js';
 import { lineOf, offsetOf, type WalPlace } from './timeline.js';

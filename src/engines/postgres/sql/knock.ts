@@ -6,7 +6,7 @@ import {
   type ServerId,
   type ServerReport,
 } from '../../../../sentinel/index.js';
-import { readAddress, type Address } from '../../../endpoint/host-port.js';
+import { readAddress, type Address } from '../../../platform/endpoint/host-port.js';
 
 /** A connection that is ended at once. */
 export interface Knock {

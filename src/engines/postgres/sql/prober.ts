@@ -1,5 +1,5 @@
 import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';

@@ -6,8 +6,8 @@ import {
   type ServerReport,
   type Shortage,
 } from '../../../../sentinel/index.js';
-import { readAddress } from '../../../endpoint/host-port.js';
-import { sizeText } from '../../../values/measure-text.js';
+import { readAddress } from '../../../platform/endpoint/host-port.js';
+import { sizeText } from '../../../platform/values/measure-text.js';
 import { replayConcern } from './concerns.js';
 import {
   agentSays,

@@ -1,7 +1,7 @@
 import { Socket } from 'node:net';
 import type { Client as PgClient, ClientConfig, Connection } from 'pg';
 import type * as z from 'zod/mini';
-import type { Address } from '../../../endpoint/host-port.js';
+import type { Address } from '../../../platform/endpoint/host-port.js';
 import { oneByOne } from '../../../platform/one-by-one.js';
 import type { ServerAccess, Tls } from '../../contract/engine-kind.js';
 

@@ -1,5 +1,5 @@
 import type { ActionResult, ServerId, ServerReport } from '../../../../sentinel/index.js';
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { RedisAuth } from '../connection/auth.js';
 import { KILL_CLIENTS } from './clients.js';
 import type { Failure } from '../connection/failure.js';

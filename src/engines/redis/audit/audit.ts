@@ -1,5 +1,5 @@
 import type { ServerId } from '../../../../sentinel/index.js';
-import { isOwnAddress, ownInterfaces } from '../../../endpoint/own-address.js';
+import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
 import type { Failure } from '../connection/failure.js';
 import { settingOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from '../session/session.js';

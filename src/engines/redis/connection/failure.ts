@@ -1,5 +1,5 @@
 import type { Fault, ProbeResult, ServerReport } from '../../../../sentinel/index.js';
-import { isTlsError } from '../../../tls/tls-error.js';
+import { isTlsError } from '../../../net/tls/tls-error.js';
 import { tlsFault } from '../../contract/tls-fault.js';
 import type { ErrorReply } from './reply.js';
 

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { Redis } from 'ioredis';
-import type { Address } from '../../../endpoint/host-port.js';
+import type { Address } from '../../../platform/endpoint/host-port.js';
 import { connectorOver } from './connector.js';
 import { failureOfConnect, isCutOff, type Failure } from './failure.js';
 import { errorReplyOf, type RedisReply } from './reply.js';

@@ -1,6 +1,6 @@
 import { connect as connectTcp, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
-import type { Address } from '../../../endpoint/host-port.js';
+import type { Address } from '../../../platform/endpoint/host-port.js';
 
 /** PEM texts and rules for speaking TLS with a server. */
 export interface RedisTls {

@@ -28,7 +28,7 @@ export interface CopyMeans extends ReplicationSocketOptions {
 const TELL_MS = 1000;
 
 /**
- * Copies a server's data as a replica would get them (docs/adr/0017-lost-histories.md). If the server still has the
+ * Copies a server's data as a replica would get them (docs/internals/adr/0017-lost-histories.md). If the server still has the
  * stream after the fork, only that is copied, since nothing else would be lost. Otherwise all data are copied. Errors
  * of the order's files are thrown.
  */

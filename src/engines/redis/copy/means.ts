@@ -1,5 +1,5 @@
 import type { ServerId } from '../../../../sentinel/index.js';
-import { splitAddress } from '../../../endpoint/host-port.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { CopyOrder } from '../../contract/history-copy.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import { promote } from '../actions/promote.js';

@@ -1,5 +1,5 @@
-import { encodeCommand } from '../../../redis-protocol/request-encoder.js';
-import type { Address } from '../../../endpoint/host-port.js';
+import { encodeCommand } from '../../../net/resp-codec/request-encoder.js';
+import type { Address } from '../../../platform/endpoint/host-port.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import { loginWords, type RedisAuth } from '../connection/auth.js';

@@ -7,7 +7,7 @@ import { isFence, limitsIn, READ_LIMITS } from './write-limits.js';
 
 /**
  * Keeps a server that may have come back with old data from giving its replicas a full copy, which would replace their
- * newer data (docs/adr/0056-no-copy-before-acceptance.md). A promotion or an unfence allows copies again.
+ * newer data (docs/internals/adr/0056-no-copy-before-acceptance.md). A promotion or an unfence allows copies again.
  */
 export interface FullSyncGuard {
   /** Must be given the report of every probe. Sends commands only if the state of the server has changed. */

@@ -6,7 +6,7 @@ import {
   type ServerReport,
   type Upstream,
 } from '../../../../sentinel/index.js';
-import { canonicalHost, joinAddress, readAddress } from '../../../endpoint/host-port.js';
+import { canonicalHost, joinAddress, readAddress } from '../../../platform/endpoint/host-port.js';
 import { faultyFailure, type Failure } from '../connection/failure.js';
 import { parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 

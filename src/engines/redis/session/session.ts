@@ -1,7 +1,7 @@
 import type { Timers } from '../../../platform/timers.js';
-import type { Address } from '../../../endpoint/host-port.js';
+import type { Address } from '../../../platform/endpoint/host-port.js';
 import type { RedisAuth } from '../connection/auth.js';
-import { isTlsError } from '../../../tls/tls-error.js';
+import { isTlsError } from '../../../net/tls/tls-error.js';
 import { failureOfConnect, faultyFailure, silence, type Failure } from '../connection/failure.js';
 import { greet, type RedisIdentity } from '../connection/greeting.js';
 import { within } from '../../../platform/limit.js';

@@ -1,0 +1,242 @@
+import type { CoreConfig } from '../../../../sentinel/index.js';
+import type { GroupNote } from '../../contract/engine.js';
+import type { AgentStatus, Answer, Order, Problem, Request } from '../agent-link/messages.js';
+import { contentOf } from '../host/data-directory.js';
+import { unloggedTables } from '../host/databases.js';
+import { openLocal, using } from '../host/local-session.js';
+import { otherCluster } from '../host/strangers.js';
+import { reasonOf } from '../sql/session.js';
+import { oneByOne } from '../../../platform/one-by-one.js';
+import { pause } from '../../../platform/timers.js';
+import { OtherCluster, copy, detach, follow, promote, type Call } from './orders.js';
+import { isAdopted } from './rejoin/copy-data.js';
+import { Rejoin } from './rejoin/rejoin.js';
+import { Gate } from './server/gate.js';
+import { Postmaster, type PostmasterOptions } from './server/postmaster.js';
+import { Sessions } from './server/sessions.js';
+import { Writes } from './server/writes.js';
+import { demandTrusted, trustedPart, unlistedConcern, type Listed } from './trust.js';
+import { loginAdvice } from './upkeep/adoption.js';
+import { Chores, PREPARING } from './upkeep/chores.js';
+import type { Parts } from './upkeep/parts.js';
+import { Watch } from './upkeep/watch.js';
+
+export interface AgentOptions extends PostmasterOptions {
+  readonly config: Pick<CoreConfig, 'servers' | 'voters' | 'minHealthyReplicas' | 'lease'>;
+}
+
+const WATCH_MS = 500;
+const CHORES_MS = 1000;
+/** While the server is being started or prepared, both look more often. */
+const EAGER_MS = 50;
+/** A postmaster that has closed its port is gone within this time, in ms. */
+const EXIT_MS = 20;
+
+/** Looks after the server of one group on this host, and does to it what its monitor orders. */
+export class Agent {
+  readonly #parts: Parts;
+  readonly #watch: Watch;
+  readonly #chores: Chores;
+  readonly #inTurn = oneByOne();
+  readonly #listed: Listed;
+  /** As the monitor has told it, and the part of that which is trusted. */
+  #told: GroupNote;
+  #group: GroupNote;
+  #heardAtMs: number | null = null;
+  /** How many orders have changed whom the server follows. */
+  #changes = 0;
+  #fenceSentAtMs = 0;
+  /** The master that has another database. */
+  #stranger: GroupNote['master'] = null;
+  #isDetaching = false;
+  #isClosed = false;
+
+  constructor(options: AgentOptions) {
+    const { site, log, config } = options;
+    const startedAtMs = site.timers.nowMs();
+    this.#group = { servers: config.servers, voters: config.voters, master: null };
+    this.#told = this.#group;
+    this.#listed = config;
+    const group = (): GroupNote => this.#group;
+    const [postmaster, sessions] = [new Postmaster(options), new Sessions(site)];
+    const gate = new Gate({ site, sessions, members: () => [...group().servers, ...group().voters] });
+    const writes = new Writes({ site, log, postmaster, sessions, gate, servers: () => this.#told.servers });
+    const parts = {
+      site,
+      log,
+      postmaster,
+      sessions,
+      gate,
+      writes,
+      group,
+      rejoin: new Rejoin({ site, log, postmaster }),
+    };
+    const watch = new Watch({
+      ...parts,
+      isGroupKnown: () => this.#heardAtMs !== null,
+      heardAtMs: () => this.#heardAtMs ?? startedAtMs,
+      isUnfit: () => this.#chores.readiness.isUnfit,
+      leastStandbys: config.minHealthyReplicas,
+    });
+    this.#parts = parts;
+    this.#watch = watch;
+    this.#chores = new Chores({
+      ...parts,
+      watch,
+      leaseMs: config.lease?.lengthMs ?? 0,
+      changer: () => this.#changer(),
+    });
+    void this.#repeat(WATCH_MS, () => watch.look());
+    // Only the monitor knows the present members.
+    void this.#repeat(CHORES_MS, async () => (this.#heardAtMs === null ? undefined : this.#chores.run()));
+  }
+
+  /** Never rejects. @returns the last answer */
+  async handle({ order, sentAtMs }: Request, call: Call): Promise<Answer> {
+    try {
+      // Each action has a connection of its own, so one that was sent before a fence may be read after it.
+      if (order.kind === 'fence' || order.kind === 'stop')
+        this.#fenceSentAtMs = Math.max(sentAtMs, this.#fenceSentAtMs);
+      else if (call.leftMs() <= 0 || (order.kind === 'unfence' && sentAtMs < this.#fenceSentAtMs))
+        throw new Error('got the order too late');
+      return (await this.#carryOut(order, call)) ?? { kind: 'done' };
+    } catch (error) {
+      if (error instanceof OtherCluster) this.#stranger = error.master;
+      this.#parts.log.warn({ order: order.kind, reason: reasonOf(error) }, 'an order has failed');
+      return { kind: 'failed', reason: reasonOf(error).slice(0, 500) };
+    }
+  }
+
+  /** The server goes on as it is. */
+  close(): void {
+    this.#isClosed = true;
+    this.#parts.rejoin.close();
+    this.#parts.sessions.close();
+  }
+
+  async #carryOut(order: Order, call: Call): Promise<Answer | void> {
+    const { site, rejoin, postmaster } = this.#parts;
+    if (order.kind === 'status') return this.#hear(order.group);
+    if (order.kind === 'ended') return this.#proveEnd();
+    if ('master' in order) demandTrusted(order.master, site.server, this.#listed);
+    if (rejoin.lacksData() && order.kind === 'follow') return rejoin.follow(order.master);
+    // A server whose files were removed goes on, and its sessions still commit.
+    if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(order.kind)) return postmaster.kill();
+    if (rejoin.lacksData() && ['fence', 'dismiss', 'resume'].includes(order.kind)) return undefined;
+    if (rejoin.lacksData() || !isAdopted(site)) throw new Error('does not have the database of the group');
+    return this.#act(order, call);
+  }
+
+  async #act(order: Order, call: Call): Promise<Answer | void> {
+    const { site, postmaster, gate, writes } = this.#parts;
+    switch (order.kind) {
+      case 'fence':
+        await writes.fence();
+        if (postmaster.running() === null) return this.#status('none');
+        return void this.#watch.tell().catch(() => undefined);
+      case 'stop':
+        writes.interrupt();
+        return postmaster.kill();
+      case 'dismiss':
+        return writes.fencedMs() === null ? gate.dismiss(() => 'true') : undefined;
+      case 'unfence':
+        return this.#unfence(call, order.highestTimeline);
+      case 'hold':
+        return writes.hold(order.forMs, call.leftMs);
+      case 'unlogged': {
+        const names = await using(openLocal(site), (session) => unloggedTables(site, session));
+        return { kind: 'tables', names: names.slice(0, 100) };
+      }
+      case 'resume':
+        return writes.resume();
+      case 'promote':
+        return this.#change(() => promote(this.#parts, call));
+      case 'follow':
+        return this.#change(() => follow(this.#parts, order, call));
+      default:
+        return order.kind === 'copy' ? copy(this.#parts, order.master, call) : undefined;
+    }
+  }
+
+  async #unfence({ leftMs }: Call, highestTimeline = 0): Promise<void> {
+    await this.#parts.writes.unfence(leftMs, highestTimeline);
+    await this.#watch.tell();
+  }
+
+  #hear(group: GroupNote | null): AgentStatus {
+    this.#heardAtMs = this.#parts.site.timers.nowMs();
+    this.#told = group ?? this.#told;
+    this.#group = trustedPart(this.#told, this.#listed);
+    void this.#detach();
+    return this.#status('runs');
+  }
+
+  /** This is done again with each status, for as long as the failover lasts. */
+  async #detach(): Promise<void> {
+    const { site, log, sessions, rejoin } = this.#parts;
+    if (this.#group.detachment === undefined || this.#isDetaching || rejoin.lacksData() || !isAdopted(site)) return;
+    this.#isDetaching = true;
+    await this.#inTurn(async () => {
+      const { detachment } = this.#group;
+      if (detachment === undefined || this.#watch.facts === null) return;
+      const session = sessions.quick();
+      await detach(this.#parts, detachment.master);
+      await this.#watch.tellDetached(session, detachment.epoch);
+    }).catch((error: unknown) => log.warn({ reason: reasonOf(error) }, 'the server cannot be detached'));
+    this.#isDetaching = false;
+  }
+
+  /** After the postmaster was killed, its children go on, and still commit. */
+  async #proveEnd(): Promise<AgentStatus> {
+    const { site, postmaster, rejoin } = this.#parts;
+    if (postmaster.isRestarting || rejoin.lacksData() || !isAdopted(site)) return this.#status('restarts');
+    for (let waitedMs = 0; postmaster.running() !== null; waitedMs += 2) {
+      if (waitedMs >= EXIT_MS) return this.#status('runs');
+      await pause(site.timers, 2);
+    }
+    return this.#status((await postmaster.endOrphans()) ? 'none' : 'runs');
+  }
+
+  #status(process: AgentStatus['process']): AgentStatus {
+    const unlisted = unlistedConcern(this.#told, this.#parts.site.server, this.#listed);
+    const concerns = [...this.#chores.concerns(), ...(unlisted === null ? [] : [unlisted])];
+    return { kind: 'status', process, problem: this.#problem(), concerns };
+  }
+
+  #problem(): Problem | null {
+    const { site, postmaster, rejoin } = this.#parts;
+    const notReady = (detail: string): Problem => ({ fault: 'not-ready', detail });
+    if (rejoin.lacksData()) return rejoin.failure === null ? null : notReady(`it cannot be cloned: ${rejoin.failure}`);
+    if (!isAdopted(site)) return this.#chores.problem ?? notReady('its agent is looking at it');
+    if (this.#stranger !== null && this.#stranger === this.#group.master) return otherCluster(site, this.#stranger);
+    if (postmaster.failure !== null) return notReady(`it does not start: ${postmaster.failure}`);
+    return this.#watch.loginFailure === null
+      ? this.#chores.problem
+      : notReady(loginAdvice(site, this.#watch.loginFailure));
+  }
+
+  #change(work: () => Promise<void>): Promise<void> {
+    this.#changes += 1;
+    return this.#inTurn(work).finally(() => void (this.#changes += 1));
+  }
+
+  #changer(): (work: () => Promise<void> | void) => Promise<void> {
+    const changes = this.#changes;
+    return (work) => this.#inTurn(async () => (changes === this.#changes ? work() : undefined));
+  }
+
+  async #repeat(periodMs: number, work: () => Promise<void>): Promise<void> {
+    const { site, log, postmaster, rejoin } = this.#parts;
+    let told = '';
+    while (!this.#isClosed) {
+      const reason = await work().then(() => '', reasonOf);
+      if (reason !== told && reason !== '')
+        log.warn({ server: site.server, reason }, 'the server cannot be looked after');
+      told = reason;
+      if (rejoin.lacksData()) this.#stranger = null;
+      await pause(site.timers, EAGER_MS);
+      const isEager = postmaster.isStarting || this.#chores.problem === PREPARING;
+      if (!isEager) await pause(site.timers, periodMs - EAGER_MS);
+    }
+  }
+}

@@ -1,0 +1,184 @@
+import { constants } from 'node:fs';
+import { chmod, lstat, mkdir, open, readdir, rm, statfs, symlink, writeFile, type FileHandle } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { contentOf } from '../../host/data-directory.js';
+import type { Site } from '../../host/site.js';
+import { segmentName } from '../../sql/timeline.js';
+import { sizeText } from '../../../../platform/values/measure-text.js';
+import type { Backup, BackupSource, Entry } from './backup-source.js';
+import { cloneDir, type Tablespaces } from './clone-directory.js';
+
+export interface DeltaCopyOptions {
+  readonly site: Site;
+  readonly source: BackupSource;
+  readonly backup: Backup;
+  readonly tablespaces: Tablespaces;
+  readonly onPercent: (percent: number) => void;
+}
+
+/** How much of the data came over the network, and how much was on this host already. WAL is not counted. */
+export interface Amounts {
+  fetchedBytes: number;
+  reusedBytes: number;
+}
+
+/** The master has written WAL faster than it was copied. */
+export class WalRemoved extends Error {}
+
+interface File {
+  readonly path: string;
+  readonly size: number;
+}
+
+const PIECE_BYTES = 1024 * 1024;
+/** The WAL is fetched this often, before the master removes it, in ms. */
+const WAL_MS = 1000;
+/** Room for so many files of WAL must be left. */
+const SPARE_SEGMENTS = 4;
+
+/** What the manual of PostgreSQL leaves out of a base backup: the content of these directories, and these names. */
+const EMPTY_DIRECTORY = /^pg_(?:wal|replslot|dynshmem|notify|serial|snapshots|stat_tmp|subtrans)$/;
+const LEFT_OUT =
+  /^(?:pgsql_tmp|pg_internal\.init|\.s\.PGSQL\.|(?:postmaster\.(?:pid|opts)|backup_(?:label|manifest)|tablespace_map)$)/;
+
+/**
+ * Makes the clone directory a base backup of the master, whatever it holds now. Nothing in it is trusted: each piece is
+ * compared with the master's by its checksum, and fetched if it differs. A piece that it lacks is first sought in the old data.
+ */
+export class DeltaCopy {
+  readonly #options: DeltaCopyOptions;
+  readonly #root: string;
+  /** The first file of WAL that is not copied yet begins here. */
+  #walOffset: number;
+  #walAtMs = 0;
+
+  constructor(options: DeltaCopyOptions) {
+    const { site, backup } = options;
+    this.#options = options;
+    this.#root = cloneDir(site);
+    this.#walOffset = backup.offset - (backup.offset % backup.segmentBytes);
+  }
+
+  /** The files are not flushed. */
+  async run(): Promise<Amounts> {
+    const { site, source, backup, onPercent } = this.#options;
+    const files = await this.#matchDirectory('.');
+    await this.#demandRoom(files);
+    await mkdir(join(this.#root, 'pg_wal', 'archive_status'));
+    const totalBytes = files.reduce((sum, { size }) => sum + size, 0);
+    const amounts = { fetchedBytes: 0, reusedBytes: 0 };
+    for (const file of files) {
+      for await (const { bytes, isFetched } of this.#copyFile(file)) {
+        amounts[isFetched ? 'fetchedBytes' : 'reusedBytes'] += bytes;
+        onPercent(Math.floor((100 * (amounts.fetchedBytes + amounts.reusedBytes)) / totalBytes));
+        if (site.timers.nowMs() - this.#walAtMs > WAL_MS) await this.#copyWalBefore(await source.flushed());
+      }
+    }
+    const end = await source.end(backup);
+    await this.#copyWalBefore(end.offset + backup.segmentBytes - 1);
+    for (const { name, size } of await source.list('pg_wal'))
+      if (name.endsWith('.history')) await this.#copyWalFile(name, size);
+    await writeFile(join(this.#root, 'backup_label'), end.label);
+    return amounts;
+  }
+
+  /** Makes the master's directories, and removes what it does not have. @returns its files */
+  async #matchDirectory(path: string): Promise<readonly File[]> {
+    const { backup, tablespaces } = this.#options;
+    const [own, tablespace] = [join(this.#root, path), tablespaces.get(path)];
+    if (tablespace !== undefined) {
+      await symlink(dirname(tablespace), own);
+      return this.#matchDirectory(join(path, basename(tablespace)));
+    }
+    await mkdir(own, { recursive: true });
+    await chmod(own, backup.mode);
+    const entries = new Map((await this.#entriesOf(path)).map((entry) => [entry.name, entry]));
+    for (const name of await readdir(own)) {
+      const found = await lstat(join(own, name));
+      const isKept = !found.isSymbolicLink() && entries.get(name)?.isdir === found.isDirectory();
+      if (!isKept || tablespaces.has(join(path, name))) await rm(join(own, name), { recursive: true });
+    }
+    const files: (readonly File[])[] = [];
+    for (const { name, size, isdir } of entries.values())
+      files.push(isdir ? await this.#matchDirectory(join(path, name)) : [{ path: join(path, name), size }]);
+    return files.flat();
+  }
+
+  async #entriesOf(path: string): Promise<readonly Entry[]> {
+    const { source, tablespaces } = this.#options;
+    if (EMPTY_DIRECTORY.test(path)) return [];
+    // The replay of the WAL makes a tablespace that has come since the backup began.
+    const isCopied = (name: string) =>
+      path === 'pg_tblspc' ? tablespaces.has(join(path, name)) : !LEFT_OUT.test(name);
+    return (await source.list(path)).filter(({ name }) => isCopied(name));
+  }
+
+  /** A full disk would also keep the old data from starting, and the monitor from saving its votes. */
+  async #demandRoom(files: readonly File[]): Promise<void> {
+    const { site, backup } = this.#options;
+    let neededBytes = SPARE_SEGMENTS * backup.segmentBytes;
+    for (const { path, size } of files.filter((file) => !file.path.startsWith('pg_tblspc/')))
+      neededBytes += size - ((await lstat(join(this.#root, path)).catch(() => null))?.size ?? 0);
+    const { bavail, bsize } = await statfs(this.#root);
+    if (neededBytes <= bavail * bsize) return;
+    const orEmpty = contentOf(site) === 'nothing' ? '' : `, or empty ${site.dataDir} if you do not need its data`;
+    throw new Error(`the disk of ${site.workDir} lacks ${sizeText(neededBytes - bavail * bsize)}: make room${orEmpty}`);
+  }
+
+  /** Tells of each piece. If the file grows, shrinks or vanishes meanwhile, the WAL has that change, too. */
+  async *#copyFile({ path, size }: File): AsyncGenerator<{ readonly bytes: number; readonly isFetched: boolean }> {
+    const { site, source, backup } = this.#options;
+    const target = await open(join(this.#root, path), constants.O_RDWR | constants.O_CREAT);
+    const old = await open(join(site.dataDir, path)).catch(() => null);
+    try {
+      let offset = 0;
+      while (offset < size) {
+        const length = Math.min(PIECE_BYTES, size - offset);
+        const own = await readPiece(target, offset, length);
+        const known = own.length === length || old === null ? own : await readPiece(old, offset, length);
+        const bytes = await source.read({ path, offset, length }, known);
+        if (bytes === null) return await rm(join(this.#root, path));
+        if (bytes !== own) await writePiece(target, offset, bytes);
+        offset += bytes.length;
+        yield { bytes: bytes.length, isFetched: bytes !== known };
+        if (bytes.length < length) break;
+      }
+      await target.truncate(offset);
+      await target.chmod(backup.mode & 0o640);
+    } finally {
+      await Promise.all([target.close(), old?.close()]);
+    }
+  }
+
+  /** Copies the files of WAL that end at or before this offset. */
+  async #copyWalBefore(offset: number): Promise<void> {
+    const { site, source, backup } = this.#options;
+    const { timeline, segmentBytes } = backup;
+    for (; this.#walOffset + segmentBytes <= offset; this.#walOffset += segmentBytes)
+      await this.#copyWalFile(segmentName(timeline, this.#walOffset, segmentBytes), segmentBytes);
+    // A standby may ask for the last file again.
+    await source.release(Math.max(0, this.#walOffset - segmentBytes));
+    this.#walAtMs = site.timers.nowMs();
+  }
+
+  async #copyWalFile(name: string, size: number): Promise<void> {
+    let copiedBytes = 0;
+    for await (const { bytes } of this.#copyFile({ path: join('pg_wal', name), size })) copiedBytes += bytes;
+    if (copiedBytes < size) throw new WalRemoved(`the master has removed its WAL file ${name} too early`);
+    // The master sends it to the archive.
+    await writeFile(join(this.#root, 'pg_wal', 'archive_status', `${name}.done`), '');
+  }
+}
+
+/** What cannot be read is fetched. */
+async function readPiece(file: FileHandle, offset: number, length: number): Promise<Buffer> {
+  const buffer = Buffer.allocUnsafe(length);
+  const { bytesRead } = await file.read(buffer, 0, length, offset).catch(() => ({ bytesRead: 0 }));
+  return buffer.subarray(0, bytesRead);
+}
+
+/** On a disk that is nearly full, a write takes only some of the bytes. */
+async function writePiece(file: FileHandle, offset: number, bytes: Buffer): Promise<void> {
+  for (let done = 0; done < bytes.length; )
+    done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
+}

@@ -1,0 +1,99 @@
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import type { ServerId } from '../../../../../sentinel/index.js';
+import { splitAddress } from '../../../../platform/endpoint/host-port.js';
+import { contentOf } from '../../host/data-directory.js';
+import { using } from '../../host/local-session.js';
+import { askServer } from '../../host/other-server.js';
+import { slotOf, type Site } from '../../host/site.js';
+import { codeOf, openSession, reasonOf } from '../../sql/session.js';
+import type { Log } from '../../../../platform/log.js';
+import { conninfoTo } from '../server/files.js';
+import { runProgram } from '../server/run-program.js';
+import { BackupSource } from './backup-source.js';
+import { claimTablespaces, cloneDir, discardClone } from './clone-directory.js';
+import { DeltaCopy, WalRemoved, type Amounts } from './delta-copy.js';
+
+/** A copy of the data of a master to this host. The server here is down. */
+export interface Transfer {
+  readonly site: Site;
+  readonly log: Log;
+  readonly master: ServerId;
+  readonly signal: AbortSignal;
+  readonly onPercent: (percent: number) => void;
+}
+
+/** Under the name of its server, a clone that is not whole yet would count as a synchronous standby. */
+const COPY_NAME = 'quorate-copy';
+
+/** SQLSTATEs that another attempt does not mend: a missing right, a file name in another encoding, a loop of links. */
+const LASTING_ERROR = /^(?:42...|22...|XX000)$/;
+/** `pg_basebackup` keeps up with more WAL, because it has a connection for that alone. */
+const MOST_TRIES = 3;
+
+/** How the programs of PostgreSQL connect to the master for a copy. */
+export function sourceOf({ site, master }: Transfer): string {
+  return `${conninfoTo(site, master)} application_name=${COPY_NAME}`;
+}
+
+/**
+ * Resolves when the clone directory holds a base backup of the master, with its WAL, on disk. `pg_basebackup` can only begin
+ * from nothing. So if this host has old data, or a part of a clone, only the differences are fetched.
+ */
+export async function fetchClone(transfer: Transfer): Promise<void> {
+  const { site } = transfer;
+  try {
+    const hasFiles = existsSync(cloneDir(site)) || contentOf(site) !== 'nothing';
+    if (!hasFiles || !(await tryDifferences(transfer))) await fetchAll(transfer);
+  } catch (error) {
+    if (!/no space left on device|quota exceeded/i.test(reasonOf(error))) throw error;
+    await discardClone(site);
+    // With this directory the next attempt counts the room first, and does not fill the disk again.
+    await mkdir(cloneDir(site));
+    throw error;
+  }
+}
+
+/** False if this way does not work with this master. The clone directory is gone then. */
+async function tryDifferences(transfer: Transfer): Promise<boolean> {
+  const { site, log, master } = transfer;
+  for (let tries = 1; ; tries += 1) {
+    try {
+      log.info({ master, ...(await fetchDifferences(transfer)) }, 'the clone has used the data on this host');
+      return true;
+    } catch (error) {
+      if (error instanceof WalRemoved && tries < MOST_TRIES) continue;
+      if (!(error instanceof WalRemoved || LASTING_ERROR.test(codeOf(error)))) throw error;
+      log.warn({ master, reason: reasonOf(error) }, 'the clone cannot use the data on this host');
+      await discardClone(site);
+      return false;
+    }
+  }
+}
+
+async function fetchAll(transfer: Transfer): Promise<void> {
+  const { site, master } = transfer;
+  const slot = slotOf(site.server);
+  await askServer(site, master, async (session) => {
+    if ((await session.query(`select from pg_replication_slots where slot_name = '${slot}'`)).length === 0)
+      throw new Error(`the master has no slot ${slot} yet: see whether its agent runs`);
+    await claimTablespaces(site, session);
+  });
+  const options = ['--progress', '--checkpoint=fast', '--no-manifest', '--no-password', '--no-clean', '--slot', slot];
+  await runProgram(site, ['pg_basebackup', ...options, '-D', cloneDir(site), '-d', sourceOf(transfer)], transfer);
+}
+
+async function fetchDifferences({ site, master, signal, onPercent }: Transfer): Promise<Amounts> {
+  signal.throwIfAborted();
+  const session = openSession({ ...splitAddress(master), ...site.login, name: COPY_NAME });
+  const close = (): void => session.close();
+  signal.addEventListener('abort', close);
+  const amounts = await using(session, async () => {
+    const source = new BackupSource(site, session);
+    const backup = await source.begin();
+    const tablespaces = await askServer(site, master, (other) => claimTablespaces(site, other));
+    return new DeltaCopy({ site, source, backup, tablespaces, onPercent }).run();
+  }).finally(() => signal.removeEventListener('abort', close));
+  await runProgram(site, ['initdb', '--sync-only', '-D', cloneDir(site)], { signal });
+  return amounts;
+}

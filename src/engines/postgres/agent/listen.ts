@@ -1,0 +1,51 @@
+import { once } from 'node:events';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { onEachLine } from '../agent-link/lines.js';
+import { hostNowMs, requestShape, type Answer } from '../agent-link/messages.js';
+import type { Agent } from './agent.js';
+
+const MOST_CONNECTIONS = 200;
+
+/** A server that gives each order to the agent. The caller lets it listen. */
+export function orderServer(agent: () => Agent | undefined): Server {
+  const server = createServer((socket) => {
+    const control = new AbortController();
+    socket.once('close', () => control.abort());
+    onEachLine(socket, (line) => {
+      const found = agent();
+      if (found === undefined) socket.destroy();
+      else answer(found, { socket, signal: control.signal }, line).catch(() => socket.destroy());
+    });
+    socket.on('error', () => socket.destroy());
+  });
+  server.maxConnections = MOST_CONNECTIONS;
+  return server;
+}
+
+interface Connection {
+  readonly socket: Socket;
+  /** Aborts when it has ended. */
+  readonly signal: AbortSignal;
+}
+
+async function answer(agent: Agent, { socket, signal }: Connection, line: string): Promise<void> {
+  const request = requestShape.parse(JSON.parse(line));
+  const send = (each: Answer): Promise<void> =>
+    new Promise(
+      (resolve, reject) =>
+        void socket.write(`${JSON.stringify(each)}\n`, (error) => (error ? reject(error) : resolve())),
+    );
+  const leftMs = (): number => (signal.aborted ? 0 : Math.max(0, request.untilMs - hostNowMs()));
+  await send(await agent.handle(request, { leftMs, signal, send }));
+}
+
+/** Whether a program listens at this socket file. */
+export async function isListenedAt(path: string): Promise<boolean> {
+  const socket = connect(path);
+  return once(socket, 'connect')
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}

@@ -1,0 +1,143 @@
+import { createReadStream } from 'node:fs';
+import { basename } from 'node:path';
+import { createGzip } from 'node:zlib';
+import type { Fork } from '../../../../../sentinel/index.js';
+import type { LostTable } from '../../../contract/history-copy.js';
+import type { Answer } from '../../agent-link/messages.js';
+import { openLocal, using } from '../../host/local-session.js';
+import type { Site } from '../../host/site.js';
+import { firstValue, type Session } from '../../sql/session.js';
+import { positionOf, type WalPlace } from '../../sql/timeline.js';
+import { readCommitted, type ChangedRelation, type Committed } from './read-wal.js';
+import { connectLines, csvLine, describeTable, insertLine, rowsOf, sequenceLines, type Table } from './table-rows.js';
+
+/** A standby with WAL that its master lacks, and where the copy goes. */
+export interface LostRowsOrder {
+  readonly site: Site;
+  readonly own: WalPlace;
+  readonly fork: Fork;
+  readonly signal: AbortSignal;
+  /** Resolves when the monitor is ready for more. */
+  readonly send: (answer: Answer) => Promise<void>;
+  readonly onPercent: (percent: number) => void;
+}
+
+/** More tables would not fit into the manifest. Their rows are only in the WAL. */
+const MOST_TABLES = 1000;
+const PIECE_BYTES = 256 * 1024;
+
+/** Sends the rows that were committed after the fork, and the WAL itself. @returns the last answer */
+export async function copyLostRows(order: LostRowsOrder): Promise<Answer> {
+  const { site, own, fork, signal, onPercent } = order;
+  const position = positionOf(own);
+  const committed = fork.bytes === 0 ? null : await readCommitted(site, own, fork.offset, signal);
+  if (committed === null || committed.commits === 0)
+    return { kind: 'nothing', why: 'nothing was committed after the fork', position };
+  const found: Found = { tables: [], remarks: new Set() };
+  const databases = [...new Set(committed.relations.map(({ database }) => database))];
+  for (const [place, database] of databases.entries()) {
+    onPercent(10 + Math.floor((80 * place) / databases.length));
+    await copyDatabase(order, { committed, database, found });
+  }
+  onPercent(90);
+  for (const file of committed.files) await sendWal(order, file);
+  if (!committed.isWhole)
+    found.remarks.add('A transaction may have begun in WAL that is gone. Its earlier rows are missing.');
+  return {
+    kind: 'copied',
+    found: { position, fork, writes: committed.commits, remarks: [...found.remarks], tables: found.tables },
+  };
+}
+
+interface Found {
+  readonly tables: LostTable[];
+  readonly remarks: Set<string>;
+}
+
+const CATALOG =
+  'The catalog has changed, for example by CREATE, ALTER, DROP, TRUNCATE or ANALYZE. That is only in the WAL.';
+const GONE =
+  'A changed table was later dropped or rewritten, for example by VACUUM FULL. Its rows may be only in the WAL.';
+
+async function copyDatabase(
+  order: LostRowsOrder,
+  { committed, database: oid, found }: { committed: Committed; database: number; found: Found },
+): Promise<void> {
+  const { site } = order;
+  const names = await using(openLocal(site), (session) =>
+    session.query(`select datname from pg_database where oid = ${oid} and datallowconn`),
+  );
+  const database = firstValue(names);
+  if (database === null) return void found.remarks.add(CATALOG);
+  await using(openLocal(site, { database }), async (session) => {
+    await session.query(
+      'set extra_float_digits = 3; set datestyle = iso; set intervalstyle = postgres; set enable_seqscan = off; set jit = off; set lock_timeout = 5000',
+    );
+    for (const relation of committed.relations.filter((each) => each.database === oid)) {
+      const table = await describeTable(session, relation);
+      if (table?.is_table === false) continue;
+      if (table === null) found.remarks.add(GONE);
+      else if (table.is_catalog) found.remarks.add(CATALOG);
+      else if (table.is_locked)
+        found.remarks.add(`A transaction that did not end locks ${table.name}. Its rows are only in the WAL.`);
+      else if (found.tables.length >= MOST_TABLES)
+        found.remarks.add(`Only ${MOST_TABLES} tables are listed. The rows of the others are only in the WAL.`);
+      else
+        found.tables.push(
+          await copyTable(order, {
+            session,
+            database,
+            table,
+            relation,
+            xids: committed.xids,
+            number: found.tables.length + 1,
+          }),
+        );
+    }
+  });
+}
+
+interface TableOrder {
+  readonly session: Session;
+  readonly database: string;
+  readonly table: Table;
+  readonly relation: ChangedRelation;
+  readonly xids: ReadonlySet<number>;
+  /** It makes the names of the files unique. */
+  readonly number: number;
+}
+
+async function copyTable(
+  order: LostRowsOrder,
+  { session, database, table, relation, xids, number }: TableOrder,
+): Promise<LostTable> {
+  const name = `${number}-${`${database}.${table.name}`.replace(/[^\w.]+/g, '_').slice(0, 100)}`;
+  const [csv, sql] = [`${name}.csv`, `${name}.sql`];
+  await sendBytes(order, csv, Buffer.from(csvLine(table.columns)));
+  await sendBytes(order, sql, Buffer.from(connectLines(database)));
+  let rows = 0;
+  for await (const piece of rowsOf(session, table, relation, xids)) {
+    rows += piece.length;
+    await sendBytes(order, csv, Buffer.from(piece.map(csvLine).join('')));
+    await sendBytes(order, sql, Buffer.from(piece.map((values) => insertLine(table, values)).join('')));
+  }
+  await sendBytes(order, sql, Buffer.from(sequenceLines(table)));
+  for (const file of [csv, sql]) await order.send({ kind: 'bytes', file, base64: '' });
+  return { database, table: table.name, rows, deleted: relation.deleted, csv, sql };
+}
+
+async function sendWal(order: LostRowsOrder, path: string): Promise<void> {
+  const file = `${basename(path)}.gz`;
+  const packed = createGzip({ level: 1, chunkSize: PIECE_BYTES });
+  createReadStream(path)
+    .on('error', (error) => packed.destroy(error))
+    .pipe(packed);
+  for await (const piece of packed as AsyncIterable<Buffer>) await sendBytes(order, file, piece);
+  await order.send({ kind: 'bytes', file, base64: '' });
+}
+
+async function sendBytes({ send }: LostRowsOrder, file: string, bytes: Buffer): Promise<void> {
+  for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
+    await send({ kind: 'bytes', file, base64: bytes.toString('base64', at, at + PIECE_BYTES) });
+  }
+}

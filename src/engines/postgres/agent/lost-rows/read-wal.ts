@@ -1,0 +1,137 @@
+import { existsSync } from 'node:fs';
+import { mkdir, rm, symlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Site } from '../../host/site.js';
+import { lsnOf, offsetOf, segmentName, type WalPlace } from '../../sql/timeline.js';
+import { readControl, runProgram } from '../server/run-program.js';
+
+/** What was committed in the WAL of a server after a fork. */
+export interface Committed {
+  readonly commits: number;
+  /** Those of the transactions and of their subtransactions. */
+  readonly xids: ReadonlySet<number>;
+  readonly relations: readonly ChangedRelation[];
+  /** False if a transaction may have begun in WAL that is gone. */
+  readonly isWhole: boolean;
+  /** The files with this WAL. */
+  readonly files: readonly string[];
+}
+
+/** A table that these transactions have changed, by the numbers of its file. */
+export interface ChangedRelation {
+  readonly tablespace: number;
+  readonly database: number;
+  readonly filenode: number;
+  /** The pages into which they have put rows. */
+  readonly blocks: Set<number>;
+  deleted: number;
+}
+
+/** How many files of WAL before the fork are searched for the beginning of a transaction. */
+const MOST_EARLIER_FILES = 256;
+
+/** Reads the WAL of a server that does not change any more. */
+export async function readCommitted(
+  site: Site,
+  place: WalPlace,
+  fork: number,
+  signal: AbortSignal,
+): Promise<Committed> {
+  const segmentBytes = Number((await readControl(site))('Bytes per WAL segment'));
+  const wal = await linkWal(site, { place, fork, segmentBytes });
+  const dump = (kind: string, from: number, to: number, onLine: (line: string) => void) =>
+    runProgram(site, ['pg_waldump', '-p', wal.directory, '-t', '1', '-r', kind, '-s', lsnOf(from), '-e', lsnOf(to)], {
+      signal,
+      onLine,
+    });
+  const xids = new Set<number>();
+  let commits = 0;
+  await dump('Transaction', fork, place.offset, (line) => {
+    const committed = committedIn(line);
+    for (const xid of committed) xids.add(xid);
+    commits += Math.min(1, committed.length);
+  });
+  if (commits === 0) return { commits, xids, relations: [], isWhole: true, files: [] };
+  const start = await findStart(dump, { xids, fork, from: wal.from, segmentBytes });
+  const relations = new Map<string, ChangedRelation>();
+  for (const kind of ['Heap', 'Heap2'])
+    await dump(kind, start ?? wal.from, place.offset, (line) => noteChange(relations, xids, line));
+  return { commits, xids, relations: [...relations.values()], isWhole: start !== null, files: wal.files };
+}
+
+/** The transactions that a line of `pg_waldump` commits. */
+export function committedIn(line: string): readonly number[] {
+  const [, own, prepared] = /tx: +(\d+),.*? desc: COMMIT(?:_PREPARED (\d+):)? /.exec(line) ?? [];
+  const subtransactions = /; subxacts:((?: \d+)+)/.exec(line)?.[1]?.trim().split(' ') ?? [];
+  return own === undefined ? [] : [prepared ?? own, ...subtransactions].map(Number);
+}
+
+/** Notes the page or the deletion in a line of `pg_waldump`, if it is of one of these transactions. */
+export function noteChange(relations: Map<string, ChangedRelation>, xids: ReadonlySet<number>, line: string): void {
+  const change =
+    /tx: +(\d+),.*? desc: (INSERT|MULTI_INSERT|UPDATE|HOT_UPDATE|DELETE)\b.*?blkref #0: rel (\d+\/\d+\/\d+) blk (\d+)/.exec(
+      line,
+    );
+  const [, xid, kind, key = '', block] = change ?? [];
+  if (!xids.has(Number(xid))) return;
+  const [tablespace = 0, database = 0, filenode = 0] = key.split('/').map(Number);
+  const relation = relations.get(key) ?? { tablespace, database, filenode, blocks: new Set(), deleted: 0 };
+  relations.set(key, relation);
+  if (kind === 'DELETE') relation.deleted += 1;
+  else relation.blocks.add(Number(block));
+}
+
+interface Search {
+  readonly xids: ReadonlySet<number>;
+  readonly fork: number;
+  readonly from: number;
+  readonly segmentBytes: number;
+}
+
+type Dump = (kind: string, from: number, to: number, onLine: (line: string) => void) => Promise<unknown>;
+
+/** A place before the fork at which none of the transactions had begun; null when the WAL shows none. */
+async function findStart(dump: Dump, { xids, fork, from, segmentBytes }: Search): Promise<number | null> {
+  // Transaction numbers wrap around.
+  const oldest = [...xids].reduce((a, b) => (((a - b) | 0) < 0 ? a : b));
+  let start: number | null = null;
+  const look = (line: string): void => {
+    const [, lsn, next] = /lsn: (\S+),.*? desc: RUNNING_XACTS nextXid (\d+)/.exec(line) ?? [];
+    if (lsn !== undefined && ((Number(next) - oldest) | 0) <= 0) start = offsetOf(lsn);
+  };
+  for (let to = fork; start === null && to > from; to = (Math.ceil(to / segmentBytes) - 1) * segmentBytes) {
+    // A range may end in the middle of a record.
+    await dump('Standby', (Math.ceil(to / segmentBytes) - 1) * segmentBytes, to, look).catch(() => undefined);
+  }
+  return start;
+}
+
+interface LinkedWal {
+  readonly directory: string;
+  /** Where the first file begins. */
+  readonly from: number;
+  /** The files from the fork on. */
+  readonly files: readonly string[];
+}
+
+/** `pg_waldump` reads only one timeline. So the files of all timelines of the server get names of the first one. */
+async function linkWal(
+  site: Site,
+  { place, fork, segmentBytes }: { place: WalPlace; fork: number; segmentBytes: number },
+): Promise<LinkedWal> {
+  const directory = join(site.workDir, 'wal');
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory);
+  const files: string[] = [];
+  let from = Math.ceil(place.offset / segmentBytes) * segmentBytes;
+  while (from > Math.max(0, fork - MOST_EARLIER_FILES * segmentBytes)) {
+    const timeline = place.line.find(({ begin }) => begin < from)?.number ?? 1;
+    const file = join(site.dataDir, 'pg_wal', segmentName(timeline, from - 1, segmentBytes));
+    if (!existsSync(file)) break;
+    await symlink(file, join(directory, segmentName(1, from - 1, segmentBytes)));
+    if (from > fork) files.unshift(file);
+    from -= segmentBytes;
+  }
+  if (from > fork) throw new Error('its WAL since the fork is gone');
+  return { directory, from, files };
+}

@@ -1,0 +1,160 @@
+import type { ServerId } from '../../../../sentinel/index.js';
+import type { Answer, Order } from '../agent-link/messages.js';
+import { DETACHED, followedBy, hasReadOwnWal, isPaused, isReplaying, senderOf, type Facts } from '../sql/facts.js';
+import { firstValue } from '../sql/session.js';
+import { within } from '../../../platform/limit.js';
+import { pause } from '../../../platform/timers.js';
+import { copyLostRows } from './lost-rows/copy-lost-rows.js';
+import { compareWith, type Comparison } from './rejoin/compare.js';
+import { endCrashedTransactions } from './server/crash-recovery.js';
+import { conninfoTo, linkTo } from './server/files.js';
+import { endsOnOwnTimeline } from './server/own-wal.js';
+import { demandWholeReplay, endReaders, endReceiver } from './server/promotion.js';
+import type { LeftMs } from './server/writes.js';
+import type { Parts } from './upkeep/parts.js';
+import { syncNamesOf } from './upkeep/standbys.js';
+
+/** One order of the monitor, while it is carried out. */
+export interface Call {
+  readonly leftMs: LeftMs;
+  /** Aborts when the monitor has closed the connection. */
+  readonly signal: AbortSignal;
+  readonly send: (answer: Answer) => Promise<void>;
+}
+
+/** The master has another database than this server. */
+export class OtherCluster extends Error {
+  readonly master: ServerId;
+
+  constructor(master: ServerId) {
+    super(`has another database than ${master}`);
+    this.master = master;
+  }
+}
+
+/** Makes a standby follow nobody. It does not fork, and takes no write, before it is opened. */
+export async function promote(parts: Parts, call: Call): Promise<void> {
+  const { site, sessions } = parts;
+  const facts = await awaitFacts(parts, call);
+  if (!facts.is_standby) return;
+  demandWholeReplay(facts);
+  const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(parts) };
+  await sessions.set({ ...sync, primary_conninfo: '' });
+  await endReceiver(parts, call.leftMs() / 2);
+  // So the replay goes on while the monitors write the table. The opening tries this again.
+  if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
+}
+
+/** A WAL receiver that does not end within this time is killed, in ms. */
+const RECEIVER_MS = 1000;
+
+/** Resolves when the server acknowledges nothing more to the lost master. Only `follow` and `promote` end that. */
+export async function detach(parts: Parts, lost: ServerId): Promise<void> {
+  const { site, sessions } = parts;
+  const facts = await sessions.facts();
+  const isFollowing = followedBy(facts) === lost;
+  if (isFollowing) await sessions.set({ primary_conninfo: `${conninfoTo(site, lost)} ${DETACHED}` });
+  // While the replay is held up, the receiver stays with its former master, whatever the setting says.
+  if (isFollowing || senderOf(facts) === lost) await endReceiver(parts, RECEIVER_MS);
+}
+
+/** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */
+export async function follow(
+  parts: Parts,
+  { master, mayDiscard, isSuccessor = false }: Omit<Extract<Order, { kind: 'follow' }>, 'kind'>,
+  call: Call,
+): Promise<void> {
+  const { site, sessions, writes, rejoin, group } = parts;
+  if (rejoin.lacksData()) return rejoin.follow(master);
+  if (master === group().detachment?.master) throw new Error(`is a witness of the failover that replaces ${master}`);
+  const facts = await awaitFacts(parts, call);
+  if (writes.isPrimary(facts)) {
+    await writes.fence();
+    // It takes no write any more. If the shutdown takes too long, the successor goes on without it, and a rewind follows.
+    return within({
+      timers: site.timers,
+      limitMs: 0.8 * call.leftMs(),
+      work: writes.demote(master),
+      onLimit: () => undefined,
+    });
+  }
+  const followed = followedBy(facts);
+  if (mayDiscard || followed === null || !group().servers.includes(followed)) {
+    const { own, master: theirs, fork } = await compareOrRefuse(parts, master);
+    const timeline = own.line[0].number;
+    if (fork.bytes > 0 && !mayDiscard) throw new Error(`has WAL that ${master} lacks`);
+    if (fork.bytes > 0)
+      return rejoin.begin(master, timeline === theirs.line[0].number ? 'cloning' : 'rewinding', timeline);
+  }
+  // A standby connects to another server only when it has replayed all that it has.
+  const noDelay = isSuccessor && facts.has_apply_delay ? { recovery_min_apply_delay: '0' } : {};
+  await sessions.set({ ...linkTo(site, master), ...noDelay });
+  if (isSuccessor && isPaused(facts)) await sessions.quick().query('select pg_wal_replay_resume()');
+  // While a reader holds up the replay, the standby does not connect to its new master, whose commits may wait for it.
+  if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
+}
+
+const PROGRESS_MS = 2000;
+
+/** Sends what only this server has. It must be a standby, so that nothing changes meanwhile. */
+export async function copy(parts: Parts, master: ServerId, { signal, send }: Call): Promise<Answer> {
+  const { site, sessions, gate } = parts;
+  let percent = 0;
+  const tell = (): void => {
+    cancel = site.timers.after(PROGRESS_MS, tell);
+    void send({ kind: 'progress', percent }).catch(() => undefined);
+  };
+  let cancel = site.timers.after(PROGRESS_MS, tell);
+  try {
+    if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
+    await awaitReplay(parts, signal);
+    const isLocked = endsOnOwnTimeline(site) && firstValue(await sessions.slow().query(HAS_LOCKS)) === 't';
+    // A server that is only behind must not add to its WAL.
+    if (isLocked && (await compareOrRefuse(parts, master)).fork.bytes > 0) {
+      await endCrashedTransactions(parts);
+      await awaitReplay(parts, signal);
+    }
+    if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby any more');
+    // A former primary is still closed, also for the sessions that read its rows.
+    await gate.find();
+    if (gate.isClosed) await gate.open();
+    const { own, fork, isUndecided } = await compareOrRefuse(parts, master);
+    if (isUndecided) throw new Error(`is ahead of ${master}, which has not been opened yet`);
+    return await copyLostRows({ site, own, fork, signal, send, onPercent: (value) => void (percent = value) });
+  } finally {
+    cancel();
+  }
+}
+
+/** Whether the replay holds a lock that keeps readers from a table. */
+const HAS_LOCKS = "select exists (select from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock')";
+
+/** Commits that are replayed after the copy would be rewound without being kept. */
+async function awaitReplay({ site, postmaster, sessions }: Parts, signal: AbortSignal): Promise<void> {
+  const isDone = (facts: Facts): boolean => hasReadOwnWal(facts) && !isReplaying(facts);
+  while (postmaster.isRestarting || !isDone(await sessions.facts())) {
+    signal.throwIfAborted();
+    await pause(site.timers, 100);
+  }
+}
+
+async function compareOrRefuse(
+  { site }: Parts,
+  master: ServerId,
+): Promise<Comparison & { readonly fork: NonNullable<Comparison['fork']> }> {
+  const comparison = await compareWith(site, master);
+  if (comparison.fork === null) throw new OtherCluster(master);
+  return { ...comparison, fork: comparison.fork };
+}
+
+/** Waits for a server that the agent is restarting. */
+async function awaitFacts({ site, postmaster, sessions }: Parts, { leftMs }: Call): Promise<Facts> {
+  const wasRestarting = postmaster.isRestarting;
+  while (postmaster.isRestarting && leftMs() > 0) await pause(site.timers, 10);
+  for (;;) {
+    if (leftMs() <= 0) throw new Error('was too slow');
+    const facts = await sessions.facts();
+    if (!wasRestarting || hasReadOwnWal(facts)) return facts;
+    await pause(site.timers, 10);
+  }
+}

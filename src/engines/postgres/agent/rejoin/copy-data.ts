@@ -1,0 +1,135 @@
+import { existsSync } from 'node:fs';
+import { cp, readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { contentOf, readOrEmpty, systemIdOf } from '../../host/data-directory.js';
+import type { Site } from '../../host/site.js';
+import { cloneDir, discardClone, releaseTablespaces } from '../clone/clone-directory.js';
+import { fetchClone, sourceOf, type Transfer } from '../clone/fetch-clone.js';
+import { flush, linkTo, replaceFile, setOffline, startsAsStandby } from '../server/files.js';
+import { killAll } from '../server/processes.js';
+import { runProgram } from '../server/run-program.js';
+
+/** While this file exists, the data are half rewound or given up, and the server must not run. */
+export function unusableMarker({ workDir }: Site): string {
+  return join(workDir, 'unusable');
+}
+
+/** The file with the system identifier of the database that the agent looks after. */
+export function adoptionFile({ workDir }: Site): string {
+  return join(workDir, 'system-id');
+}
+
+/** Whether the data directory holds the database of the group. The agent changes nothing of any other. */
+export function isAdopted(site: Site): boolean {
+  try {
+    return contentOf(site) === 'database' && readOrEmpty(adoptionFile(site)) === systemIdOf(site);
+  } catch {
+    // Somebody is filling or emptying the directory.
+    return false;
+  }
+}
+
+/** Whether the data are half rewound or given up. The marker does not count for a database that came later. */
+export function isUnusable(site: Site): boolean {
+  return existsSync(unusableMarker(site)) && isAdopted(site);
+}
+
+/** Throws if somebody has put files into the data directory since the job began. `hadData`: those of the group. */
+export function demandReplaceable(site: Site, hadData: boolean): void {
+  if (contentOf(site) !== 'nothing' && !(hadData && isAdopted(site)))
+    throw new Error(`somebody has put other files into ${site.dataDir}`);
+}
+
+/** Saves the settings of this host, and marks the data as unusable. */
+export async function giveUpData(site: Site): Promise<void> {
+  if (existsSync(unusableMarker(site))) return;
+  await saveOwnFiles(site);
+  await replaceFile(
+    unusableMarker(site),
+    'The data directory is being replaced. quorate-postgres removes this file.\n',
+  );
+}
+
+/** Undoes what the master does not have. After a failure only a clone helps. */
+export async function rewind(transfer: Transfer): Promise<void> {
+  const { site } = transfer;
+  await endLeftPrograms(site);
+  const source = `${sourceOf(transfer)} dbname=postgres options='-c statement_timeout=0'`;
+  await runProgram(
+    site,
+    ['pg_rewind', '--progress', '--no-ensure-shutdown', '-D', site.dataDir, '--source-server', source],
+    transfer,
+  );
+  const first = /^START WAL LOCATION: .*\(file (\w+)\)/m.exec(readOrEmpty(join(site.dataDir, 'backup_label')))?.[1];
+  if (first === undefined) throw new Error('pg_rewind does not see that the timelines differ');
+  if (!existsSync(join(site.dataDir, 'pg_wal', first)))
+    throw new Error('the master no longer has the WAL since the fork');
+  await makeStandby(transfer, site);
+  await rm(unusableMarker(site));
+}
+
+/** Copies everything beside the data directory. Only a copy that is whole takes its place. */
+export async function clone(transfer: Transfer, hadData: boolean): Promise<void> {
+  const { site } = transfer;
+  const copy = { ...site, dataDir: cloneDir(site) };
+  const old = oldDir(site);
+  const wasEmpty = contentOf(site) === 'nothing';
+  await endLeftPrograms(site);
+  if (!wasEmpty && !existsSync(unusableMarker(site))) await saveOwnFiles(site);
+  await fetchClone(transfer);
+  await makeStandby(transfer, copy);
+  if (!wasEmpty) await rm(old, { recursive: true, force: true });
+  demandReplaceable(site, hadData);
+  await replaceFile(adoptionFile(site), systemIdOf(copy));
+  await releaseTablespaces(site);
+  if (!wasEmpty) await rename(site.dataDir, old);
+  // This fails if somebody has put files there meanwhile.
+  else if (existsSync(site.dataDir)) await rmdir(site.dataDir);
+  await rename(copy.dataDir, site.dataDir);
+  await flush(dirname(site.dataDir));
+  await rm(unusableMarker(site), { force: true });
+  await rm(old, { recursive: true, force: true });
+}
+
+/** Removes what an interrupted clone has left. Only for a server that works with the data that it has. */
+export async function removeLeftovers(site: Site): Promise<void> {
+  // The operator may have other plans for the tablespaces by now.
+  await releaseTablespaces(site);
+  await discardClone(site);
+  await rm(oldDir(site), { recursive: true, force: true });
+}
+
+function oldDir({ workDir }: Site): string {
+  return join(workDir, 'old');
+}
+
+/** A copy brings the master's own settings along, and the lock of its socket if that is among its data. */
+async function makeStandby({ site, master }: Transfer, target: Site): Promise<void> {
+  const saved = savedFiles(site);
+  for (const name of await readdir(saved).catch(() => [])) {
+    await rm(join(target.dataDir, name), { force: true });
+    await cp(join(saved, name), join(target.dataDir, name), { verbatimSymlinks: true });
+    await flush(join(target.dataDir, name));
+  }
+  const locks = (await readdir(target.dataDir)).filter((name) => name.startsWith('.s.PGSQL.'));
+  for (const name of locks) await rm(join(target.dataDir, name));
+  await setOffline(target, linkTo(site, master));
+  await startsAsStandby(target);
+}
+
+async function saveOwnFiles(site: Site): Promise<void> {
+  await rm(savedFiles(site), { recursive: true, force: true });
+  for (const name of (await readdir(site.dataDir)).filter((each) => /\.(?:conf|crt|key|pem)$/.test(each))) {
+    await cp(join(site.dataDir, name), join(savedFiles(site), name), { verbatimSymlinks: true });
+    await flush(join(savedFiles(site), name));
+  }
+}
+
+function savedFiles({ workDir }: Site): string {
+  return join(workDir, 'own-settings');
+}
+
+/** An agent that was killed may have left one running. */
+function endLeftPrograms({ workDir, timers }: Site): Promise<void> {
+  return killAll(workDir, ['pg_rewind', 'pg_basebackup'], timers);
+}

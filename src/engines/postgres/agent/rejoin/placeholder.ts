@@ -1,0 +1,40 @@
+import { createServer, type Server } from 'node:net';
+import { splitAddress } from '../../../../platform/endpoint/host-port.js';
+import type { Site } from '../../host/site.js';
+import { noDataNotice, type Copy } from '../../sql/knock.js';
+
+const MOST_CONNECTIONS = 100;
+const LINGER_MS = 1000;
+
+/** Answers at the port of a server that has no usable data, so that clients and monitors learn why. */
+export class Placeholder {
+  readonly #site: Site;
+  readonly #copy: () => Copy | null;
+  #server: Server | null = null;
+
+  constructor(site: Site, copy: () => Copy | null) {
+    this.#site = site;
+    this.#copy = copy;
+  }
+
+  /** Does nothing while it is open. If the port is in use, the next call tries again. */
+  open(): void {
+    if (this.#server !== null) return;
+    const server = createServer((socket) => {
+      socket.on('error', () => socket.destroy());
+      socket.on(
+        'close',
+        this.#site.timers.after(LINGER_MS, () => socket.destroy()),
+      );
+      socket.resume().end(noDataNotice(this.#copy()));
+    });
+    server.maxConnections = MOST_CONNECTIONS;
+    server.on('error', () => this.close());
+    this.#server = server.listen(splitAddress(this.#site.server));
+  }
+
+  close(): void {
+    this.#server?.close();
+    this.#server = null;
+  }
+}

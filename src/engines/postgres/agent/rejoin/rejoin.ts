@@ -1,0 +1,164 @@
+import type { CopyProgress, ServerId } from '../../../../../sentinel/index.js';
+import { contentOf } from '../../host/data-directory.js';
+import { askServer } from '../../host/other-server.js';
+import type { Site } from '../../host/site.js';
+import { readerOf } from '../../sql/facts.js';
+import type { Copy } from '../../sql/knock.js';
+import { firstValue, reasonOf } from '../../sql/session.js';
+import type { Log } from '../../../../platform/log.js';
+import { oneByOne } from '../../../../platform/one-by-one.js';
+import { pause } from '../../../../platform/timers.js';
+import type { Transfer } from '../clone/fetch-clone.js';
+import { forgetOwnTimeline } from '../server/own-wal.js';
+import type { Postmaster } from '../server/postmaster.js';
+import { readControl } from '../server/run-program.js';
+import { clone, demandReplaceable, giveUpData, isAdopted, isUnusable, removeLeftovers, rewind } from './copy-data.js';
+import { Placeholder } from './placeholder.js';
+import { fitSettings } from '../server/launch.js';
+
+export interface RejoinOptions {
+  readonly site: Site;
+  readonly log: Log;
+  readonly postmaster: Postmaster;
+}
+
+interface Job {
+  copy: Copy;
+  readonly control: AbortController;
+}
+
+const MOST_RETRY_MS = 30_000;
+
+/** Gives the server the data of a master: by a rewind if that is possible, else by a clone. */
+export class Rejoin {
+  /** Why the last attempt has failed; null when none has. */
+  failure: string | null = null;
+  /** When the server last got new data. */
+  endedAtMs = Number.NEGATIVE_INFINITY;
+  readonly #options: RejoinOptions;
+  readonly #placeholder: Placeholder;
+  readonly #inTurn = oneByOne();
+  #job: Job | null = null;
+
+  constructor(options: RejoinOptions) {
+    this.#options = options;
+    this.#placeholder = new Placeholder(options.site, () => this.#job?.copy ?? null);
+  }
+
+  /** Whether the server cannot run: it has no data, or they are being replaced. */
+  lacksData(): boolean {
+    const { site } = this.#options;
+    return this.#job !== null || contentOf(site) === 'nothing' || isUnusable(site);
+  }
+
+  /** Keeps a server without usable data down, and answers in its place. */
+  async tend(): Promise<void> {
+    if (!this.lacksData()) return this.#placeholder.close();
+    if (this.#job === null && contentOf(this.#options.site) === 'database') await this.#options.postmaster.kill();
+    if (this.lacksData()) this.#placeholder.open();
+  }
+
+  /** Makes a server that lacks data follow. If a job for another master has not changed the data yet, they stay. */
+  follow(master: ServerId): void {
+    const { site } = this.#options;
+    if (this.#job?.copy.master === master) return;
+    if (contentOf(site) !== 'nothing' && !isUnusable(site)) this.#job?.control.abort();
+    else this.begin(master, 'cloning', null);
+  }
+
+  /** `timeline`: the one that the server has replayed last, if it has WAL that the master lacks. */
+  begin(master: ServerId, way: CopyProgress['way'], timeline: number | null): void {
+    const { site, log, postmaster } = this.#options;
+    const job = { copy: { master, way, percent: 0 }, control: new AbortController() };
+    this.#job?.control.abort();
+    this.#job = job;
+    void this.#inTurn(async () => {
+      await this.#run(job, timeline).catch((error: unknown) =>
+        log.warn({ master, reason: reasonOf(error) }, 'the copy is given up'),
+      );
+      // If this fails, the start does, too, and tells why.
+      if (this.#job === job && isAdopted(site)) await fitSettings(site).catch(() => undefined);
+      if (this.#job !== job) return;
+      this.#job = null;
+      this.failure = null;
+      this.endedAtMs = site.timers.nowMs();
+      if (this.lacksData()) return;
+      this.#placeholder.close();
+      if (isAdopted(site)) postmaster.start();
+      else postmaster.release();
+    });
+  }
+
+  /** The server works, so a clone that was interrupted will not go on. This frees its room. */
+  tidy(): Promise<void> {
+    return this.#job === null ? this.#inTurn(() => removeLeftovers(this.#options.site)) : Promise.resolve();
+  }
+
+  close(): void {
+    this.#job?.control.abort();
+    this.#placeholder.close();
+  }
+
+  async #run(job: Job, timeline: number | null): Promise<void> {
+    const { site, log, postmaster } = this.#options;
+    const { master } = job.copy;
+    const onPercent = (percent: number): void => void (job.copy = { ...job.copy, percent });
+    const transfer = { site, log, master, signal: job.control.signal, onPercent };
+    const hadData = isAdopted(site);
+    await postmaster.stop();
+    await forgetOwnTimeline(site);
+    this.#placeholder.open();
+    if (timeline !== null) {
+      await awaitCheckpoint(transfer);
+      await giveUpData(site);
+      const failure =
+        job.copy.way === 'rewinding'
+          ? await rewindIfSafe(transfer, timeline).then(() => null, reasonOf)
+          : 'both have the same timeline';
+      if (failure === null) return log.info({ master }, 'the server is rewound');
+      log.warn({ master, reason: failure }, 'the server cannot be rewound, so it is cloned');
+    }
+    const cloning = { ...transfer, onPercent: (percent: number) => this.#noteProgress(job, percent) };
+    for (let retryMs = 250; ; retryMs = Math.min(MOST_RETRY_MS, 2 * retryMs)) {
+      job.control.signal.throwIfAborted();
+      demandReplaceable(site, hadData);
+      job.copy = { master, way: 'cloning', percent: 0 };
+      const failure = await clone(cloning, hadData).then(() => null, reasonOf);
+      if (failure === null) return log.info({ master }, 'the server is cloned');
+      log.warn({ master, reason: failure }, 'the clone has failed');
+      // The first failures are normal: the master may not have made the slot yet.
+      if (retryMs >= 2000) this.failure = failure;
+      for (let waitedMs = 0; waitedMs < retryMs && !job.control.signal.aborted; waitedMs += 250)
+        await pause(site.timers, 250);
+    }
+  }
+
+  #noteProgress(job: Job, percent: number): void {
+    job.copy = { ...job.copy, percent };
+    if (percent > 0) this.failure = null;
+  }
+}
+
+/** Rejects when the master does not answer. */
+async function awaitCheckpoint({ site, master, signal }: Transfer): Promise<void> {
+  for (;;) {
+    signal.throwIfAborted();
+    const isWritten = await askServer(site, master, async (session) => {
+      const { line } = await readerOf(session).place();
+      const written = firstValue(
+        await session.query('select timeline_id from pg_control_checkpoint() where not pg_is_in_recovery()'),
+      );
+      return Number(written) === line[0].number;
+    });
+    if (isWritten) return;
+    await pause(site.timers, 500);
+  }
+}
+
+/** Before version 16, `pg_rewind` takes the timeline of the last checkpoint for the present one. */
+async function rewindIfSafe(transfer: Transfer, timeline: number): Promise<void> {
+  const control = await readControl(transfer.site);
+  if (Number(control("Latest checkpoint's TimeLineID")) !== timeline)
+    throw new Error('it has no checkpoint on its last timeline');
+  await rewind(transfer);
+}

@@ -1,0 +1,169 @@
+import * as z from 'zod/mini';
+import { readPidFile } from '../../host/data-directory.js';
+import { isFenceInForce } from '../../host/fence-test.js';
+import { isHbaClosed, rulesOf, writeHba } from '../../host/hba.js';
+import type { Site } from '../../host/site.js';
+import { AGENT_NAME } from '../../sql/facts.js';
+import { firstValue, literal } from '../../sql/session.js';
+import { pause } from '../../../../platform/timers.js';
+import { flush } from './files.js';
+import { SERVER_PROGRAMS, processesIn, signal, titleOf, worksIn } from './processes.js';
+import { readSetting } from './run-program.js';
+import type { Sessions } from './sessions.js';
+
+export interface GateOptions {
+  readonly site: Site;
+  readonly sessions: Sessions;
+  /** The servers and monitors of the group. */
+  readonly members: () => readonly string[];
+}
+
+/** Which sessions are ended at this moment, as a condition of SQL; throws to give up. */
+export type Ending = (waitedMs: number) => string;
+
+const MOST_TRIES = 3;
+
+const processesShape = z.array(z.object({ pid: z.number(), is_client: z.boolean() }));
+
+/**
+ * Keeps clients out through `pg_hba.conf`. That is the only fence which no client can get around, and which ends without
+ * a restart.
+ */
+export class Gate {
+  readonly #options: GateOptions;
+  #file: string | null = null;
+  #isClosed = false;
+
+  constructor(options: GateOptions) {
+    this.#options = options;
+  }
+
+  /** Whether the file refuses clients. The server may not have read it yet. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Must be called before all else. It finds the file, and whether an earlier agent has left it closed. */
+  async find(): Promise<void> {
+    if (this.#file === null) this.#use(firstValue(await this.#options.sessions.quick().query('show hba_file')) ?? '');
+  }
+
+  /** The same without a session. */
+  async findWhileDown(): Promise<void> {
+    if (this.#file === null) this.#use(await readSetting(this.#options.site, 'hba_file'));
+  }
+
+  /** Writes the rules again if the members have changed, or somebody has replaced the file. */
+  async mend(): Promise<void> {
+    if (this.#write(this.#isClosed)) await this.#options.sessions.reload();
+  }
+
+  /** It stays closed if the server does not read the file. */
+  async open(): Promise<void> {
+    this.#write(false);
+    await this.#options.sessions.reload();
+    if (!(await isFenceInForce(this.#options.site))) return;
+    this.#write(true);
+    await this.#refuseMistakes('opened');
+    throw new Error(`cannot be opened, because it does not read ${this.#file}: see its log`);
+  }
+
+  /** Closes it for the next start of the server. The running one is not told. */
+  async closeOnDisk(): Promise<void> {
+    this.#write(true);
+    await flush(this.#file ?? '');
+  }
+
+  /** Resolves when no client is left, and none can come. */
+  async close(ending: Ending): Promise<void> {
+    const { site, sessions } = this.#options;
+    this.#write(true);
+    for (let tries = 1; ; tries += 1) {
+      await sessions.reload();
+      const isInForce = await isFenceInForce(site);
+      if (!isInForce) await this.#refuseMistakes('closed');
+      // The test also fails while clients have taken all connections.
+      await this.dismiss(ending);
+      if (isInForce) return;
+      if (tries === MOST_TRIES)
+        throw new Error(`cannot be closed, because it does not read ${this.#file}: see its log`);
+    }
+  }
+
+  /** Whether the server still uses the rules of the fence, and has no client that these rules would have refused. */
+  async isTight(): Promise<boolean> {
+    const { site, sessions } = this.#options;
+    if (!(await isFenceInForce(site))) return false;
+    const isAdmitted = `datname = 'postgres' and (usename = ${literal(site.login.user)} or usename = ${literal(site.owner)} and client_port = -1)`;
+    const query = `select exists (select from pg_stat_activity
+      where datid is not null and backend_type in ('client backend', 'walsender') and not (${isAdmitted}))`;
+    return firstValue(await sessions.quick().query(query)) === 'f';
+  }
+
+  /** Whether background workers may write, such as those of a subscription. They come again, and pass no gate. */
+  async hasWorkers(): Promise<boolean> {
+    const query = `select exists (select from pg_subscription where subenabled) or exists (select from pg_stat_get_activity(null)
+      where datid is not null and backend_type not in ('client backend', 'autovacuum worker', 'parallel worker', 'walsender'))`;
+    return firstValue(await this.#options.sessions.quick().query(query)) === 't';
+  }
+
+  /** Ends the sessions that exist now. If the gate is open, later ones stay. */
+  async dismiss(ending: Ending): Promise<void> {
+    const { dataDir, timers } = this.#options.site;
+    const beganAtMs = timers.nowMs();
+    let awaited: readonly number[] | null = null;
+    while (awaited === null || awaited.length > 0) {
+      if (awaited !== null) await pause(timers, 1 + (timers.nowMs() - beganAtMs) / 20);
+      const running: readonly number[] =
+        awaited?.filter((pid) => worksIn(pid, dataDir, SERVER_PROGRAMS)) ?? processesIn(dataDir, SERVER_PROGRAMS);
+      const condition = ending(timers.nowMs() - beganAtMs);
+      if (running.length === 0) return;
+      const known = await this.#endSessions(running, condition);
+      const unknown = running.filter((pid) => !known.has(pid) && isLoggingIn(pid, this.#options.site));
+      for (const pid of unknown) signal(pid, 'SIGTERM');
+      awaited = [...unknown, ...running.filter((pid) => known.get(pid) === true)];
+    }
+  }
+
+  /** @returns whether each process that the server knows is a client */
+  async #endSessions(pids: readonly number[], condition: string): Promise<ReadonlyMap<number, boolean>> {
+    const { site, sessions } = this.#options;
+    const isOurs = `(usename = ${literal(site.login.user)} and datname = 'postgres' or usename = ${literal(site.owner)} and starts_with(application_name, '${AGENT_NAME}'))`;
+    const found = await sessions.quick().json(
+      `select coalesce(json_agg(json_build_object('pid', pid, 'is_client', is_client,
+         'ended', case when is_client and (${condition}) then pg_terminate_backend(pid) end)), '[]')
+       from (select *, coalesce(datid is not null and backend_type <> 'autovacuum worker' and not ${isOurs}, false) as is_client
+             from pg_stat_activity where pid = any ('{${pids.join(',')}}')) as each`,
+      processesShape,
+    );
+    return new Map(found.map(({ pid, is_client }) => [pid, is_client]));
+  }
+
+  async #refuseMistakes(wanted: 'opened' | 'closed'): Promise<void> {
+    const query = `select 'line ' || line_number || ': ' || error from pg_hba_file_rules where type is null`;
+    const mistake = firstValue(await this.#options.sessions.quick().query(query));
+    if (mistake !== null)
+      throw new Error(`cannot be ${wanted}, because it ignores ${this.#file} for a mistake in ${mistake}`);
+  }
+
+  #use(file: string): void {
+    if (this.#file === null) this.#isClosed = isHbaClosed(file);
+    this.#file = file;
+  }
+
+  #write(isClosed: boolean): boolean {
+    const { site, members } = this.#options;
+    const isChanged = writeHba(this.#file ?? '', rulesOf(site, members()), isClosed);
+    this.#isClosed = isClosed;
+    return isChanged;
+  }
+}
+
+/** A client that has connected but not logged in is not in `pg_stat_activity`. The old rules would still let it in. */
+function isLoggingIn(pid: number, site: Site): boolean {
+  const ours = [site.login.user, site.owner].map((user) => `${user} postgres `);
+  const title = titleOf(pid).replace(/^postgres: (?:\S+: )?/, '');
+  if (title === '' || /^(?:logger|stats collector|archiver)\b/.test(title) || pid === readPidFile(site)?.pid)
+    return false;
+  return !ours.some((start) => title.startsWith(start));
+}

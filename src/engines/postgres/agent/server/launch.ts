@@ -1,0 +1,101 @@
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { splitAddress } from '../../../../platform/endpoint/host-port.js';
+import { isBeingRestored, readOrEmpty, readPidFile, standbySignal } from '../../host/data-directory.js';
+import type { Site } from '../../host/site.js';
+import { listensWell } from '../../host/wanted-settings.js';
+import { NO_RECOVERY_TARGET } from '../../sql/recovery-targets.js';
+import { reasonOf } from '../../sql/session.js';
+import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
+import { removeUnfinishedSwitch } from './own-wal.js';
+import { isInState } from './processes.js';
+import { settlePromotion } from './promotion.js';
+import { placeOptions, readControl, readSetting, runProgram } from './run-program.js';
+
+/** A standby does not start with less of these than its master has. Setting -> label in the control file. */
+export const MASTERS_LIMITS = {
+  max_connections: 'max_connections setting',
+  max_worker_processes: 'max_worker_processes setting',
+  max_wal_senders: 'max_wal_senders setting',
+  max_prepared_transactions: 'max_prepared_xacts setting',
+  max_locks_per_transaction: 'max_locks_per_xact setting',
+};
+
+/** Removes what would keep the server from starting. No process of it runs. */
+export async function clearTheWay(site: Site): Promise<void> {
+  // PostgreSQL takes a zombie for a running server. Zombies stay where the first process of a container collects none.
+  const found = readPidFile(site);
+  if (found !== null && isInState(found.pid, 'zombie')) {
+    rmSync(join(found.socketDir, `.s.PGSQL.${found.port}.lock`), { force: true });
+    rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
+  }
+  // A start on a full disk leaves this file empty, and then every later start fails.
+  if (found === null) rmSync(join(site.dataDir, 'postmaster.pid'), { force: true });
+  if (existsSync(asFoundMarker(site))) return;
+  await clearRecoveryTargets(site);
+  // A backup may lack the file, and a promotion removes it.
+  await startsAsStandby(site);
+  const control = await readControl(site);
+  const timelines = ["Latest checkpoint's TimeLineID", "Min recovery ending loc's timeline"].map((label) =>
+    Number(control(label)),
+  );
+  const reached = Math.max(...timelines);
+  if (found !== null) await settlePromotion(site, found, reached);
+  // A full disk must not keep the server from starting.
+  await removeUnfinishedSwitch(site, reached).catch(() => undefined);
+  forgetLaterTimelines(site, reached);
+}
+
+/** Rejects for a restore that an operator has begun: as a standby the server would not end it as it was meant. */
+async function clearRecoveryTargets(site: Site): Promise<void> {
+  const values = await recoveryTargetsIn(site);
+  if (values.length > 0 && isBeingRestored(site))
+    throw new Error(
+      `it has recovery.signal and a recovery target. To finish that restore, start the server yourself. To give it up, remove ${join(site.dataDir, 'recovery.signal')}`,
+    );
+  if (values.length === 0) return;
+  // An empty value would spoil a later restore, so it only overrides a line in the operator's own files.
+  await setOffline(site, Object.fromEntries(values.map(([name]) => [name, null])));
+  await setOffline(site, Object.fromEntries(await recoveryTargetsIn(site)));
+}
+
+/** The targets that are set, each with the value that switches it off. */
+async function recoveryTargetsIn(site: Site): Promise<readonly (readonly [string, string])[]> {
+  // If the files cannot be read, the start fails, too, and tells why.
+  const read = Object.entries(NO_RECOVERY_TARGET).map(async ([name, off]) =>
+    (await readSetting(site, name).catch(() => off)) === off ? [] : [[name, off] as const],
+  );
+  return (await Promise.all(read)).flat();
+}
+
+/** Fits the settings of a standby that is down to this host, and to its master. They may have been copied with the data. */
+export async function fitSettings(site: Site): Promise<void> {
+  if (!existsSync(standbySignal(site))) return;
+  const control = await readControl(site);
+  const port = String(splitAddress(site.server).port);
+  const values: Record<string, string> = {};
+  for (const [name, label] of Object.entries(MASTERS_LIMITS)) {
+    if (Number(await readSetting(site, name)) < Number(control(label))) values[name] = control(label);
+  }
+  if (!listensWell(site, await readSetting(site, 'listen_addresses'))) values['listen_addresses'] = '*';
+  if ((await readSetting(site, 'port')) !== port) values['port'] = port;
+  await setOffline(site, values);
+}
+
+/** Resolves when the server is up. Rejects with the reason from its log. */
+export async function startByPgCtl(site: Site): Promise<void> {
+  const logFile = join(site.workDir, 'server.log');
+  const options = placeOptions(site)
+    .slice(2)
+    .map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+  const command = ['pg_ctl', 'start', '--silent', '--timeout=86400', '-D', site.dataDir, '-l', logFile];
+  try {
+    await runProgram(site, [...command, ...options.flatMap((option) => ['-o', option])]);
+  } catch (cause) {
+    const fatal = readOrEmpty(logFile)
+      .slice(-4000)
+      .match(/(?:FATAL|PANIC): .*/g)
+      ?.findLast((line) => !line.includes('the database system is'));
+    throw new Error(`${fatal ?? reasonOf(cause)}; see ${logFile}`, { cause });
+  }
+}

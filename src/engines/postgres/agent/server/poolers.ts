@@ -1,0 +1,46 @@
+import { joinAddress } from '../../../../platform/endpoint/host-port.js';
+import { isOwnAddress, ownInterfaces } from '../../../../platform/endpoint/own-address.js';
+import { using } from '../../host/local-session.js';
+import type { Site } from '../../host/site.js';
+import { AGENT_NAME } from '../../sql/facts.js';
+import { openSession, reasonOf } from '../../sql/session.js';
+import { within } from '../../../../platform/limit.js';
+import type { Log } from '../../../../platform/log.js';
+import { pause } from '../../../../platform/timers.js';
+
+interface Means {
+  readonly site: Site;
+  readonly log: Log;
+}
+
+/** Lets the clients of each PgBouncer wait. It answers when their transactions have ended. Never rejects. */
+export function pausePoolers(means: Means, limitMs: number): Promise<void> {
+  return tellAll(means, 'PAUSE', limitMs);
+}
+
+const RESUME_LIMIT_MS = 3000;
+/** The neighbours need a moment to learn where an address is now, in ms. */
+const ANNOUNCE_MS = 5;
+
+/** Lets them go on. If a PgBouncer found no server at its first attempt, it would wait for many seconds. Never rejects. */
+export async function resumePoolers(means: Means, { awaitsAddresses }: { awaitsAddresses: boolean }): Promise<void> {
+  const { settings, timers, virtualAddresses } = means.site;
+  if (settings.pgbouncer.length === 0) return;
+  const untilMs = timers.nowMs() + (awaitsAddresses ? RESUME_LIMIT_MS : 0);
+  const hasAddresses = (): boolean => virtualAddresses.every((address) => isOwnAddress(address, ownInterfaces()));
+  while (timers.nowMs() < untilMs && !hasAddresses()) await pause(timers, ANNOUNCE_MS);
+  await pause(timers, ANNOUNCE_MS);
+  await tellAll(means, 'RESUME', RESUME_LIMIT_MS);
+}
+
+async function tellAll({ site, log }: Means, command: 'PAUSE' | 'RESUME', limitMs: number): Promise<void> {
+  const { login, settings, timers } = site;
+  const told = settings.pgbouncer.map(async ({ host, port: given }) => {
+    const port = given ?? 6432;
+    const session = openSession({ host, port, ...login, name: AGENT_NAME, database: 'pgbouncer', settings: null });
+    const work = session.query(command).then(() => 'done', reasonOf);
+    const result = await using(session, () => within({ timers, limitMs, work, onLimit: () => 'no answer in time' }));
+    log.info({ pgbouncer: joinAddress(host, port), command, result }, 'pgbouncer');
+  });
+  await Promise.all(told);
+}

@@ -1,0 +1,58 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { programOf, type Site } from '../../host/site.js';
+
+export interface ProgramOptions {
+  /** Kills the program. */
+  readonly signal?: AbortSignal;
+  /** Gets each line of its output, which is not collected then. */
+  readonly onLine?: (line: string) => void;
+  readonly onPercent?: (percent: number) => void;
+}
+
+const COMPLAINT_LINES = 3;
+
+/** Runs a program of PostgreSQL, in English. Resolves with its output; rejects with its last complaints. */
+export async function runProgram(
+  site: Site,
+  [name = '', ...args]: readonly string[],
+  options: ProgramOptions = {},
+): Promise<string> {
+  const { signal, onLine, onPercent } = options;
+  const child = spawn(programOf(site, name), args, {
+    cwd: site.workDir,
+    env: { LC_ALL: 'C' },
+    stdio: ['ignore', 'pipe', 'pipe'],
+    signal,
+  });
+  const lines: string[] = [];
+  let complaints: readonly string[] = [];
+  createInterface({ input: child.stdout }).on('line', onLine ?? ((line) => lines.push(line)));
+  createInterface({ input: child.stderr }).on('line', (line) => {
+    const percent = / kB \((\d+)%\)/.exec(line)?.[1];
+    if (percent === undefined) complaints = [...complaints, line.trim()].slice(-COMPLAINT_LINES);
+    else onPercent?.(Number(percent));
+  });
+  await once(child, 'close');
+  if (child.exitCode !== 0)
+    throw new Error(complaints.join(' ') || `${name} ended with ${child.exitCode ?? child.signalCode}`);
+  return lines.join('\n');
+}
+
+/** The fields of the control file, by the labels of `pg_controldata`. */
+export async function readControl(site: Site): Promise<(label: string) => string> {
+  const text = await runProgram(site, ['pg_controldata', site.dataDir]);
+  const fields = new Map([...text.matchAll(/^([^:\n]+): +(.*)$/gm)].map(([, label, value]) => [label, value]));
+  return (label) => fields.get(label) ?? '';
+}
+
+/** The value that the files of the server give to a setting. It needs no session. */
+export function readSetting(site: Site, name: string): Promise<string> {
+  return runProgram(site, ['postgres', '-C', name, ...placeOptions(site)]);
+}
+
+/** The options with which `postgres` finds its files. */
+export function placeOptions({ dataDir, settings }: Site): readonly string[] {
+  return ['-D', dataDir, ...(settings.config_file === undefined ? [] : [`--config-file=${settings.config_file}`])];
+}

@@ -1,0 +1,63 @@
+import { openLocal } from '../../host/local-session.js';
+import type { Site } from '../../host/site.js';
+import { readerOf, type Facts, type Reader } from '../../sql/facts.js';
+import { firstValue, literal, type Session } from '../../sql/session.js';
+import { pause } from '../../../../platform/timers.js';
+
+/** The two sessions of the agent with its server. Each is opened again when it has ended. */
+export class Sessions {
+  readonly #site: Site;
+  #quick: { readonly session: Session; readonly reader: Reader } | null = null;
+  #slow: Session | null = null;
+
+  constructor(site: Site) {
+    this.#site = site;
+  }
+
+  /** For statements that never wait for the disk, so that a fence is not delayed. */
+  quick(): Session {
+    return this.#quickOne().session;
+  }
+
+  /** For all others. */
+  slow(): Session {
+    if (this.#slow?.isOpen() !== true) this.#slow = openLocal(this.#site);
+    return this.#slow;
+  }
+
+  facts(): Promise<Facts> {
+    return this.#quickOne().reader.facts();
+  }
+
+  /** Changes settings that need no restart, and resolves when they are in force. */
+  async set(values: Readonly<Record<string, string>>): Promise<void> {
+    const session = this.slow();
+    let isChanged = false;
+    for (const [name, value] of Object.entries(values)) {
+      if (firstValue(await session.query(`select current_setting('${name}')`)) === value) continue;
+      await session.query(`alter system set ${name} = ${literal(value)}`);
+      isChanged = true;
+    }
+    if (isChanged) await this.reload();
+  }
+
+  /** Resolves when the postmaster has read its files again. It never does if it hangs. */
+  async reload(): Promise<void> {
+    const session = this.quick();
+    const before = firstValue(await session.query('select pg_conf_load_time(), pg_reload_conf()'));
+    for (let waitMs = 0; firstValue(await session.query('select pg_conf_load_time()')) === before; waitMs += 1) {
+      await pause(this.#site.timers, Math.min(100, waitMs / 4));
+    }
+  }
+
+  close(): void {
+    this.#quick?.session.close();
+    this.#slow?.close();
+  }
+
+  #quickOne(): { readonly session: Session; readonly reader: Reader } {
+    if (this.#quick?.session.isOpen() === true) return this.#quick;
+    const session = openLocal(this.#site);
+    return (this.#quick = { session, reader: readerOf(session) });
+  }
+}

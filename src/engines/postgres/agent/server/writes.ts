@@ -1,0 +1,294 @@
+import { existsSync } from 'node:fs';
+import type { ServerId } from '../../../../../sentinel/index.js';
+import type { PidFile } from '../../host/data-directory.js';
+import type { Site } from '../../host/site.js';
+import { followedBy, type AgentWord, type Facts } from '../../sql/facts.js';
+import { firstValue, literal, reasonOf } from '../../sql/session.js';
+import { within } from '../../../../platform/limit.js';
+import type { Log } from '../../../../platform/log.js';
+import type { Cancel } from '../../../../platform/timers.js';
+import { asFoundMarker, linkTo, setOffline, startsAsStandby, wasStartedAsStandby } from './files.js';
+import type { Gate } from './gate.js';
+import { pausePoolers, resumePoolers } from './poolers.js';
+import type { Postmaster } from './postmaster.js';
+import { checkpoint, promoteStandby, wasPromoted } from './promotion.js';
+import type { Sessions } from './sessions.js';
+
+export interface WritesOptions {
+  readonly site: Site;
+  readonly log: Log;
+  readonly postmaster: Postmaster;
+  readonly sessions: Sessions;
+  readonly gate: Gate;
+  readonly servers: () => readonly ServerId[];
+}
+
+/** How long the monitor still waits for an order, in ms; 0 when it has given up. */
+export type LeftMs = () => number;
+
+/** A transaction that has not written gets this long in a planned move, in ms. Then it counts as a reader, and is ended. */
+const READER_MS = 500;
+
+/** After this time the monitors are told that a promotion is under way. Otherwise they would give the server up, in ms. */
+const SLOW_OPENING_MS = 300;
+
+const CALM_MS = 500;
+
+/** No standby has this name. As `synchronous_standby_names` it keeps every commit from being acknowledged. */
+export const NO_STANDBY = 'quorate_fence';
+
+/** Decides whether the server takes writes. A fence overtakes everything else that is under way. */
+export class Writes {
+  readonly #options: WritesOptions;
+  /** How often a fence, and how often an opening has begun. Each gives up when the other one comes. */
+  #fences = 0;
+  #openings = 0;
+  #openingsUnderway = 0;
+  /** When the first attempt began that has not succeeded yet; null if there is none. */
+  #openingSinceMs: number | null = null;
+  /** The run of a primary that has no client and admits none, and since when. */
+  #fenced: { readonly identity: string; readonly sinceMs: number } | null = null;
+  #cancelHold: Cancel | null = null;
+  /** The run of the server whose clients the present hold has ended; null until it has. */
+  #drained: string | null = null;
+  /** Ends when `NO_STANDBY` is written, or could not be. */
+  #sealing: Promise<void> = Promise.resolve();
+
+  constructor(options: WritesOptions) {
+    this.#options = options;
+  }
+
+  /** Whether the server is a primary, or is about to become one. */
+  isPrimary(facts: Facts): boolean {
+    const running = this.#options.postmaster.running();
+    return !facts.is_standby || (running !== null && wasPromoted(this.#options.site, running));
+  }
+
+  /** For how long this primary has been fenced, in ms; null if it is not. */
+  fencedMs(): number | null {
+    const { postmaster, site } = this.#options;
+    return this.#fenced !== null && this.#fenced.identity === postmaster.running()?.identity
+      ? site.timers.nowMs() - this.#fenced.sinceMs
+      : null;
+  }
+
+  /** Whether the gate is closed although nothing is under way that will open it or prove it closed. */
+  isLeftClosed(): boolean {
+    return (
+      this.#options.gate.isClosed &&
+      this.#cancelHold === null &&
+      this.#openingsUnderway === 0 &&
+      this.fencedMs() === null
+    );
+  }
+
+  /** Whether an earlier agent has made the commits wait for a fence. Only an opening ends that, and it needs a fence before. */
+  isLeftSealed(facts: Facts): boolean {
+    return facts.sync_names === NO_STANDBY && this.#openings === 0 && this.fencedMs() === null;
+  }
+
+  /** What the monitors are told. A hold is no fence: they would end it. */
+  words(): readonly AgentWord[] {
+    const { gate, site } = this.#options;
+    if (this.fencedMs() !== null) return ['closed'];
+    if (this.#openingsUnderway > 0 && site.timers.nowMs() - (this.#openingSinceMs ?? 0) > SLOW_OPENING_MS)
+      return ['opening'];
+    if (gate.isClosed && this.#cancelHold === null) return [];
+    return existsSync(asFoundMarker(site)) ? ['open', 'never-opened'] : ['open'];
+  }
+
+  /** Resolves when no write can be acknowledged any more. */
+  async fence(): Promise<void> {
+    const { site, log, postmaster, sessions, gate } = this.#options;
+    const openings = this.#openings;
+    if (this.#cancelHold !== null && this.#drained !== null)
+      this.#fenced = { identity: this.#drained, sinceMs: site.timers.nowMs() };
+    this.interrupt();
+    const running = postmaster.running();
+    // In this mode the server has no clients, and it does not start with `standby.signal`.
+    if (running?.status === 'single') return;
+    void startsAsStandby(site).catch((err: unknown) => log.warn({ err }, 'standby.signal cannot be written'));
+    if (running === null) return postmaster.kill();
+    // A recovery can take minutes, and the server admits no session until then.
+    const isRecovering = running.status === 'standby' || (running.status === 'starting' && wasStartedAsStandby(site));
+    if (this.fencedMs() !== null || (isRecovering && !wasPromoted(site, running))) return;
+    await gate.find();
+    if (!this.isPrimary(await sessions.facts())) return;
+    const demandWanted = (): string => {
+      if (openings !== this.#openings) throw new Error('was opened meanwhile');
+      return 'true';
+    };
+    const hasWorkers = await gate.hasWorkers();
+    demandWanted();
+    await gate.close(demandWanted);
+    demandWanted();
+    if (hasWorkers) return this.demote(null, { isUrgent: true });
+    this.#fenced = { identity: running.identity, sinceMs: site.timers.nowMs() };
+  }
+
+  /**
+   * Proves a fence or a hold again, and restores it. Other programs replace `pg_hba.conf`, and clients can come in until
+   * the next look. So the commits of a fenced primary are also made to wait.
+   */
+  async verify(facts: Facts): Promise<void> {
+    const { site, log, sessions, gate } = this.#options;
+    const openings = this.#openings;
+    const isWanted = (): boolean => openings === this.#openings && this.#isShut();
+    if (!isWanted()) return;
+    if (this.fencedMs() !== null && facts.sync_names === '') {
+      // On a full disk this fails, and the gate is all that there is.
+      this.#sealing = this.#sealing
+        .then(() => (isWanted() ? sessions.set({ synchronous_standby_names: NO_STANDBY }) : undefined))
+        .catch(() => undefined);
+    }
+    if ((await gate.isTight()) || !isWanted()) return;
+    log.warn({ server: site.server }, 'the fence was undone, so it is made again');
+    const ending = (): string => {
+      if (!isWanted()) throw new Error('was opened meanwhile');
+      return 'true';
+    };
+    await gate.close(ending).catch((error: unknown) => {
+      if (!isWanted()) return undefined;
+      log.warn({ reason: reasonOf(error) }, 'the fence cannot be made again, so the server is restarted as a standby');
+      return this.demote(null, { isUrgent: true });
+    });
+  }
+
+  /** Whether a fence or a hold has ended all sessions, and nothing is about to admit clients again. */
+  #isShut(): boolean {
+    const isHeld = this.#cancelHold !== null && this.#drained !== null;
+    return (
+      (isHeld || this.fencedMs() !== null) && this.#openingsUnderway === 0 && !this.#options.postmaster.isRestarting
+    );
+  }
+
+  /** Gives up an opening that is under way, and forgets a hold without ending it. */
+  interrupt(): void {
+    this.#fences += 1;
+    this.#openingSinceMs = null;
+    this.#cancelHold?.();
+    this.#cancelHold = null;
+  }
+
+  /** Lets a master take writes. A hold goes on. A promotion takes a timeline above `highestTimeline`. */
+  async unfence(leftMs: LeftMs, highestTimeline: number): Promise<void> {
+    if (this.#cancelHold !== null) return;
+    this.#openings += 1;
+    this.#openingsUnderway += 1;
+    this.#openingSinceMs ??= this.#options.site.timers.nowMs();
+    try {
+      await this.#open(this.#demanding(leftMs), highestTimeline);
+      this.#openingSinceMs = null;
+    } finally {
+      this.#openingsUnderway -= 1;
+    }
+  }
+
+  /** Lets the transactions of a primary end, and admits no client for `forMs`. */
+  async hold(forMs: number, leftMs: LeftMs): Promise<void> {
+    const { site, gate, sessions } = this.#options;
+    const demandWanted = this.#demanding(leftMs);
+    await gate.find();
+    if ((await sessions.facts()).is_standby || this.fencedMs() !== null) return;
+    // After this the shutdown has little to write. No client notices if it takes too long.
+    const onLimit = (): Promise<void> =>
+      Promise.reject(new Error('is still writing a checkpoint: try again, or raise action_limit'));
+    await within({
+      timers: site.timers,
+      limitMs: leftMs() / 2,
+      work: checkpoint(site).catch(() => undefined),
+      onLimit,
+    });
+    const { identity } = demandWanted();
+    this.#drained = null;
+    this.#cancelHold?.();
+    this.#cancelHold = site.timers.after(forMs, () => void this.resume().catch(() => undefined));
+    try {
+      await pausePoolers(this.#options, leftMs() / 2);
+      await this.#drain(leftMs);
+      this.#drained = identity;
+    } catch (error) {
+      await this.resume();
+      throw error;
+    }
+  }
+
+  /** Ends a hold. */
+  async resume(): Promise<void> {
+    if (this.#cancelHold === null) return;
+    this.#cancelHold();
+    this.#cancelHold = null;
+    await this.#options.gate.open();
+    void resumePoolers(this.#options, { awaitsAddresses: true });
+  }
+
+  /** Shuts a fenced primary down, and starts it as a standby. `successor` gets its last WAL. Resolves when it is down. */
+  async demote(successor: ServerId | null, { isUrgent = false } = {}): Promise<void> {
+    const { site, postmaster, sessions } = this.#options;
+    this.interrupt();
+    // The shutdown waits for every standby, also for one that has vanished.
+    const others = `select pg_terminate_backend(pid) from pg_stat_replication where state <> 'startup' and application_name <> ${literal(successor ?? '')}`;
+    await postmaster.restart({
+      isUrgent,
+      before: Promise.allSettled([startsAsStandby(site), sessions.quick().query(others)]),
+      // After a promotion by hand it still names its former master. It must follow nobody before their WAL is compared.
+      whileDown: () => setOffline(site, linkTo(site, successor)),
+    });
+  }
+
+  async #open(demandWanted: () => PidFile, highestTimeline: number): Promise<void> {
+    const { site, log, gate, sessions, servers } = this.#options;
+    await gate.find();
+    await this.#sealing;
+    const facts = await sessions.facts();
+    const running = demandWanted();
+    if (followedBy(facts) !== null) throw new Error(`follows ${followedBy(facts)}`);
+    if (facts.sync_names === NO_STANDBY) await sessions.set({ synchronous_standby_names: '' });
+    demandWanted();
+    this.#fenced = null;
+    if (facts.is_standby)
+      await promoteStandby({ site, sessions, gate, running, facts, servers: servers(), highestTimeline, demandWanted });
+    await startsAsStandby(site);
+    demandWanted();
+    if (!gate.isClosed) return;
+    await gate.open();
+    void resumePoolers(this.#options, { awaitsAddresses: true });
+    if (!wasPromoted(site, running)) return;
+    // The clients that have waited come first.
+    site.timers.after(
+      CALM_MS,
+      () => void checkpoint(site).catch((err: unknown) => log.warn({ err }, 'the checkpoint has failed')),
+    );
+  }
+
+  async #drain(leftMs: LeftMs): Promise<void> {
+    const { gate, sessions } = this.#options;
+    const late = new Error('late');
+    const ending = (waitedMs: number): string => {
+      if (this.#cancelHold === null) throw new Error('is not held any more');
+      if (leftMs() < READER_MS / 2) throw late;
+      return waitedMs < READER_MS ? 'xact_start is null' : 'backend_xid is null';
+    };
+    ending(0);
+    await gate.close(ending).catch(async (error: unknown) => {
+      if (error !== late) throw error;
+      const oldest = `select 'process ' || pid || ' of user ' || usename from pg_stat_activity where backend_xid is not null order by xact_start limit 1`;
+      throw new Error(
+        `has a transaction that does not end (${firstValue(await sessions.quick().query(oldest)) ?? 'unknown'}): end it, or try again later`,
+      );
+    });
+  }
+
+  /** A function that throws once the order is not wanted any more. Until then it gives the run of the server. */
+  #demanding(leftMs: LeftMs): () => PidFile {
+    const { postmaster } = this.#options;
+    const fences = this.#fences;
+    return () => {
+      const running = postmaster.running();
+      if (fences !== this.#fences) throw new Error('was fenced meanwhile');
+      if (leftMs() <= 0) throw new Error('was too slow');
+      if (running === null || postmaster.isRestarting) throw new Error('does not run');
+      return running;
+    };
+  }
+}

@@ -1,0 +1,46 @@
+import type { Concern, ServerId } from '../../../../sentinel/index.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import type { GroupNote } from '../../contract/engine.js';
+
+/** The members in root's configuration file. The server runs whatever it copies, so it copies from no other. */
+export type Listed = Pick<GroupNote, 'servers' | 'voters'>;
+
+/** What the monitor has told, without the members that root has not listed. */
+export function trustedPart(told: GroupNote, listed: Listed): GroupNote {
+  const isListed = (server: ServerId | null): boolean => server !== null && listed.servers.includes(server);
+  const hosts = [...listed.servers, ...listed.voters].map(hostIn);
+  return {
+    ...told,
+    servers: told.servers.filter(isListed),
+    voters: told.voters.filter((voter) => hosts.includes(hostIn(voter))),
+    master: isListed(told.master) ? told.master : null,
+  };
+}
+
+/** Throws unless this server may get data from that one. The monitor could listen at the port of its own server. */
+export function demandTrusted(master: ServerId, own: ServerId, listed: Listed): void {
+  if (master === own) throw new Error('cannot follow itself');
+  if (!listed.servers.includes(master)) throw new Error(`does not accept ${master}. ${remedy(own)}`);
+}
+
+/** What root has to do for members that were added; null if all are listed. */
+export function unlistedConcern(told: GroupNote, own: ServerId, listed: Listed): Concern | null {
+  const { servers, voters } = trustedPart(told, listed);
+  const unlisted = [
+    ...told.servers.filter((server) => !servers.includes(server)),
+    ...told.voters.filter((voter) => !voters.includes(voter)),
+  ];
+  if (unlisted.length === 0) return null;
+  const hosts = [...new Set(unlisted.map(hostIn))].slice(0, MOST_NAMED).join(', ');
+  return { word: null, text: `The agent of ${own} does not accept the member ${hosts}. ${remedy(own)}` };
+}
+
+const MOST_NAMED = 5;
+
+function remedy(own: ServerId): string {
+  return `As root on ${hostIn(own)}, add it to quorate.yaml (peers, and servers unless it is an arbiter), and run: systemctl restart quorate-postgres`;
+}
+
+function hostIn(member: string): string {
+  return splitAddress(member).host;
+}

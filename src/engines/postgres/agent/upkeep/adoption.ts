@@ -1,0 +1,50 @@
+import { existsSync, rmSync } from 'node:fs';
+import type { Problem } from '../../agent-link/messages.js';
+import { contentOf, standbySignal, systemIdOf } from '../../host/data-directory.js';
+import { systemIdsOf } from '../../host/other-server.js';
+import type { Site } from '../../host/site.js';
+import { notEmpty, otherCluster } from '../../host/strangers.js';
+import { reasonOf } from '../../sql/session.js';
+import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
+import { asFoundMarker, replaceFile } from '../server/files.js';
+import type { Parts } from './parts.js';
+
+/**
+ * Takes the database for that of the group if another server has the same one, or if it is the first of the group.
+ * @returns why not; null when it is adopted
+ */
+export async function adopt(parts: Parts): Promise<Problem | null> {
+  const { site, log, group, postmaster } = parts;
+  if (contentOf(site) !== 'database') return notEmpty(site);
+  const systemId = systemIdOf(site);
+  const others = await systemIdsOf(site, group().servers);
+  const [other] = others.keys();
+  const isKnown = [...others.values()].includes(systemId);
+  if (!isKnown && other !== undefined) return otherCluster(site, other);
+  const detail = isKnown ? null : await whyNotFirst(parts);
+  if (detail !== null) return { fault: 'not-ready', detail };
+  rmSync(unusableMarker(site), { force: true });
+  if (postmaster.running() === null || existsSync(standbySignal(site))) rmSync(asFoundMarker(site), { force: true });
+  else await replaceFile(asFoundMarker(site), '');
+  await replaceFile(adoptionFile(site), systemId);
+  log.info({ server: site.server, systemId }, 'this is the database of the group');
+  return null;
+}
+
+async function whyNotFirst({ site, postmaster, sessions, group }: Parts): Promise<string | null> {
+  const orClone = `stop it and empty ${site.dataDir}: then it is cloned`;
+  if (postmaster.running() === null)
+    return `it does not run. If it has the data of the group, start it. Otherwise empty ${site.dataDir}: then it is cloned`;
+  const facts = await sessions.facts().catch(reasonOf);
+  if (typeof facts === 'string') return loginAdvice(site, facts);
+  if (facts.is_standby)
+    return `it is a standby, but of no server that Quorate has prepared. Start Quorate beside its primary, or ${orClone}`;
+  const { servers, master } = group();
+  if ((master ?? servers[0]) === site.server || (master === null && facts.standbys.length > 0)) return null;
+  return `it has a database of its own. If that is the data of the group, name this server first in servers. Otherwise ${orClone}`;
+}
+
+/** What to do when the agent cannot log in. */
+export function loginAdvice({ owner }: Site, reason: string): string {
+  return `its agent cannot log in (${reason}). It needs a superuser ${owner}, and this first line in pg_hba.conf: local all ${owner} peer`;
+}

@@ -1,0 +1,204 @@
+import type { Concern } from '../../../../../sentinel/index.js';
+import type { Problem } from '../../agent-link/messages.js';
+import { askServer } from '../../host/other-server.js';
+import { missingRole } from '../../host/role.js';
+import { leftRecoveryTargets, missingSettings } from '../../host/wanted-settings.js';
+import { STANDBY_SILENCE_MS } from '../../settings/keys.js';
+import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
+import { firstValue, literal, reasonOf } from '../../sql/session.js';
+import { isAdopted } from '../rejoin/copy-data.js';
+import { setOffline } from '../server/files.js';
+import { noteOwnTimeline } from '../server/own-wal.js';
+import { adopt } from './adoption.js';
+import { hostsOf, type Parts } from './parts.js';
+import { readinessOf, type Readiness } from './readiness.js';
+import { mendReplication, type Following } from './replication.js';
+import { keepSlots } from './slots.js';
+import { noteWaiting, syncNamesNow } from './standbys.js';
+import type { Watch } from './watch.js';
+
+export interface ChoresOptions extends Parts {
+  readonly watch: Watch;
+  readonly leaseMs: number;
+  /** Makes a function that runs a change, unless the monitor has given an order since this call. */
+  readonly changer: () => Following['change'];
+}
+
+/** The problem of a server from its adoption until it can be reached. */
+export const PREPARING: Problem = { fault: 'not-ready', detail: 'its agent is preparing it' };
+
+/** Time between two checks of what seldom changes, in ms. */
+const SELDOM_MS = 10_000;
+const STALLED_MS = 3000;
+/** For so long after a copy no client relies on the server, and it is restarted without asking, in ms. */
+const FRESH_MS = 60_000;
+
+/** What the agent does once a second: it prepares the server for the group, and keeps it so. */
+export class Chores {
+  /** Why the server is not part of the group yet; null when it is. */
+  problem: Problem | null = null;
+  readiness: Readiness = { isUnfit: false, concerns: [] };
+  readonly #options: ChoresOptions;
+  #verified = { started: '', atMs: 0 };
+  /** The values in force of the settings that wait for a restart. */
+  readonly #former = new Map<string, string>();
+  /** The settings with which the server did not start. */
+  readonly #undone = new Set<string>();
+  /** The run of the server, and the members, for which it was last prepared. */
+  #prepared = { key: '', atMs: 0 };
+  #comparedAtMs = 0;
+  #replay = { lsn: '', sinceMs: 0 };
+  readonly #written = new Set<string>();
+  readonly #restartedFor = new Set<string>();
+
+  constructor(options: ChoresOptions) {
+    this.#options = options;
+  }
+
+  /** What the operator must repair. */
+  concerns(): readonly Concern[] {
+    if (this.#undone.size === 0) return this.readiness.concerns;
+    const text = `${this.#options.site.server} did not start with new values of ${[...this.#undone].join(', ')}, so it has the former ones again. See the log of the server. To try again, restart quorate-postgres.`;
+    return [{ word: null, text }, ...this.readiness.concerns];
+  }
+
+  async run(): Promise<void> {
+    const { site, postmaster, sessions, rejoin, watch, changer } = this.#options;
+    if (rejoin.lacksData()) return void (this.problem = null);
+    if (!isAdopted(site)) {
+      this.problem = (await adopt(this.#options)) ?? PREPARING;
+      return;
+    }
+    if (postmaster.failure !== null) await this.#undoSettings();
+    if (watch.facts === null || postmaster.isRestarting || postmaster.running() === null) return;
+    const change = changer();
+    const facts = await sessions.facts();
+    await this.#verify(facts);
+    const own = facts.is_standby ? null : facts.wal_end;
+    // The first fails on a full disk, the second until the settings are right. The other chores go on then.
+    const noteFailure = own === null ? null : await noteOwnTimeline(site, own.timeline).then(() => null, reasonOf);
+    const failure = (await keepSlots(this.#options, facts).then(() => null, reasonOf)) ?? noteFailure;
+    await this.#prepare(facts, change);
+    if (postmaster.isRestarting) return;
+    // After a crash a master must come back as a standby of nobody.
+    if (!facts.is_standby && facts.conninfo !== '') await change(() => sessions.set({ primary_conninfo: '' }));
+    await this.#keepSync(facts, change);
+    await this.#keepFollowing(facts, change);
+    if (failure !== null) throw new Error(failure);
+  }
+
+  /** What is wrong is looked at each time, so that a repair shows at once. */
+  async #verify({ started }: Facts): Promise<void> {
+    const { site, sessions } = this.#options;
+    const isFresh = started === this.#verified.started && site.timers.nowMs() - this.#verified.atMs < SELDOM_MS;
+    if (isFresh && this.readiness.concerns.length === 0) return;
+    this.readiness = await readinessOf(site, sessions.slow());
+    this.#verified = { started, atMs: site.timers.nowMs() };
+  }
+
+  /** The server has worked before the agent changed it. */
+  async #undoSettings(): Promise<void> {
+    const { site, log } = this.#options;
+    if (this.#former.size === 0) return;
+    const values = Object.fromEntries(this.#former);
+    await setOffline(site, values);
+    for (const name of this.#former.keys()) this.#undone.add(name);
+    this.#former.clear();
+    log.warn({ values }, 'the server does not start with its new settings, so they are undone');
+  }
+
+  async #prepare(facts: Facts, change: Following['change']): Promise<void> {
+    const { site, log, postmaster, sessions, writes, rejoin, group } = this.#options;
+    const key = `${facts.started} ${facts.is_standby} ${hostsOf(group())}`;
+    if (this.problem === null && key === this.#prepared.key && site.timers.nowMs() - this.#prepared.atMs < SELDOM_MS)
+      return;
+    const statements = facts.is_standby ? [] : await missingRole(sessions.slow(), site.login);
+    if (statements.length > 0) {
+      await sessions.slow().query(statements.join(';'));
+      log.info({ role: site.login.user }, 'the role is prepared');
+    }
+    const pending = await this.#writeSettings(facts);
+    const isNew = writes.words().includes('never-opened');
+    // A master with a recovery target cannot be opened.
+    const mayRestart =
+      (facts.recovery_target !== null && followedBy(facts) === null) ||
+      (site.settings.allow_restart && (isNew || followedBy(facts) !== null)) ||
+      (followedBy(facts) !== null && site.timers.nowMs() - rejoin.endedAtMs < FRESH_MS);
+    if (pending !== '' && mayRestart && !this.#restartedFor.has(pending)) {
+      return change(() => {
+        this.#restartedFor.add(pending);
+        log.info({ settings: pending }, 'the server is restarted for its new settings');
+        return postmaster.restart();
+      });
+    }
+    if (!facts.is_standby || isStreaming(facts))
+      void rejoin.tidy().catch((err: unknown) => log.warn({ err }, 'an old clone cannot be removed'));
+    this.problem = isNew ? await this.#whyUnreachable(pending) : null;
+    this.#prepared = { key, atMs: site.timers.nowMs() };
+  }
+
+  /** @returns the names of those that wait for a restart */
+  async #writeSettings(facts: Facts): Promise<string> {
+    const { site, log, sessions, group } = this.#options;
+    const missing = await missingSettings(site, sessions.slow(), hostsOf(group()));
+    const wanted = missing.filter(({ name }) => !this.#undone.has(name));
+    this.#former.clear();
+    for (const { name } of wanted.filter(({ needsRestart }) => needsRestart))
+      this.#former.set(name, firstValue(await sessions.slow().query(`show ${name}`)) ?? '');
+    const changes = [...wanted, ...(await leftRecoveryTargets(site, sessions.slow()))];
+    const fresh = changes.filter(
+      ({ name, value, needsRestart }) => !needsRestart || !this.#written.has(`${facts.started} ${name} ${value}`),
+    );
+    for (const { name, value, needsRestart, why, isReset = false } of fresh) {
+      await sessions
+        .slow()
+        .query(isReset ? `alter system reset ${name}` : `alter system set ${name} = ${literal(value)}`);
+      if (needsRestart) this.#written.add(`${facts.started} ${name} ${value}`);
+      log.info({ name, value, needsRestart, why }, 'a setting is changed');
+    }
+    if (fresh.length > 0) await sessions.reload();
+    return changes
+      .filter(({ needsRestart }) => needsRestart)
+      .map(({ name }) => name)
+      .join(', ');
+  }
+
+  async #whyUnreachable(pending: string): Promise<Problem | null> {
+    const { site } = this.#options;
+    const reason = await askServer(site, site.server, (session) => session.ready).then(() => null, reasonOf);
+    if (reason === null) return null;
+    const advice =
+      pending === ''
+        ? 'Check its port and listen_addresses'
+        : `It needs a restart for ${pending}: restart it, or set postgres.allow_restart`;
+    return { fault: 'not-ready', detail: `it cannot be reached at its address (${reason}). ${advice}` };
+  }
+
+  async #keepSync(facts: Facts, change: Following['change']): Promise<void> {
+    const { site, log, sessions, watch, writes, group, leaseMs } = this.#options;
+    const aloneMs =
+      site.timers.nowMs() - watch.standbys.lastEnoughAtMs(group().servers, site.settings.acknowledgements);
+    // Without its monitor a master cannot know whether its standbys were detached for a failover.
+    const isLongAlone = aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs) && !watch.isMonitorSilent();
+    const names = syncNamesNow(this.#options, facts, { isLongAlone, hasWaited: noteWaiting(this.#options, facts) });
+    if (names === facts.sync_names || (names === '' && writes.fencedMs() !== null)) return;
+    await change(() => sessions.set({ synchronous_standby_names: names }));
+    log.info({ names }, 'synchronous standbys');
+  }
+
+  async #keepFollowing(facts: Facts, change: Following['change']): Promise<void> {
+    const { site, group } = this.#options;
+    const [master, nowMs] = [followedBy(facts), site.timers.nowMs()];
+    if (this.#replay.lsn !== `${master} ${facts.replayed}`)
+      this.#replay = { lsn: `${master} ${facts.replayed}`, sinceMs: nowMs };
+    if (master === null || master !== group().master || (isStreaming(facts) && nowMs - this.#comparedAtMs < SELDOM_MS))
+      return;
+    this.#comparedAtMs = nowMs;
+    await mendReplication(this.#options, {
+      master,
+      facts,
+      change,
+      isStalled: nowMs - this.#replay.sinceMs > STALLED_MS,
+    });
+  }
+}

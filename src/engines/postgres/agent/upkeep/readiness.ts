@@ -1,0 +1,82 @@
+import { accessSync, constants } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod/mini';
+import type { Concern } from '../../../../../sentinel/index.js';
+import { hazardsOf } from '../../host/hazards.js';
+import { programOf, type Site } from '../../host/site.js';
+import { firstValue, type Session } from '../../sql/session.js';
+
+/** What a failover would lack on this host. */
+export interface Readiness {
+  /** Whether a promotion would fail. */
+  readonly isUnfit: boolean;
+  readonly concerns: readonly Concern[];
+}
+
+const PROGRAMS = ['postgres', 'pg_ctl', 'pg_controldata', 'pg_waldump', 'pg_rewind', 'pg_basebackup'];
+
+const shape = z.object({
+  hba_file: z.string(),
+  may_alter: z.boolean(),
+  has_hints: z.boolean(),
+});
+
+const QUERY = `select json_build_object('hba_file', current_setting('hba_file'),
+  'may_alter', coalesce(current_setting('allow_alter_system', true)::bool, true),
+  'has_hints', current_setting('wal_log_hints')::bool or current_setting('data_checksums')::bool)`;
+
+const FIRST_MISTAKE = 'select min(line_number) from pg_hba_file_rules where type is null';
+
+/** Verifies what a promotion, a fence and a rewind need, long before they are due. It changes nothing. */
+export async function readinessOf(site: Site, session: Session): Promise<Readiness> {
+  const { server, owner, dataDir, workDir, settings } = site;
+  const found = await session.json(QUERY, shape);
+  const unwritable = [found.hba_file, dataDir, join(dataDir, 'pg_wal'), workDir].filter((path) =>
+    lacks(path, constants.R_OK | constants.W_OK),
+  );
+  // This fails if the server cannot read the file.
+  const mistake = await session.query(FIRST_MISTAKE).then(firstValue, () => null);
+  const hazards = await hazardsOf(site, session).catch(() => []);
+  const missing = PROGRAMS.filter((name) => lacks(programOf(site, name), constants.X_OK));
+  const rows: readonly (readonly [isFound: boolean, word: string | null, text: string])[] = [
+    [
+      unwritable.length > 0,
+      UNFIT,
+      `cannot be promoted: the user ${owner} cannot write ${unwritable.join(', ')}. Correct the owner and the mode, or mount the file system writable.`,
+    ],
+    [
+      !found.may_alter,
+      UNFIT,
+      'cannot be promoted: it has allow_alter_system = off. Set it to on, and reload the server.',
+    ],
+    [
+      mistake !== null,
+      null,
+      `could be fenced only by force: line ${mistake} of ${found.hba_file} has a mistake. Correct it.`,
+    ],
+    [
+      missing.length > 0,
+      null,
+      `could not rejoin after a failover: ${settings.bin_dir} lacks ${missing.join(', ')}. Install them, or correct postgres.bin_dir.`,
+    ],
+    [
+      !found.has_hints,
+      null,
+      'would have to be cloned after a failover: wal_log_hints is not in force. Restart the server; if it is the master, move the master away first.',
+    ],
+    ...hazards.map(({ problem, hint }) => [true, null, `${problem}: ${hint}.`] as const),
+  ];
+  const concerns = rows.flatMap(([isFound, word, text]) => (isFound ? { word, text: `${server} ${text}` } : []));
+  return { isUnfit: concerns.some(({ word }) => word === UNFIT), concerns };
+}
+
+const UNFIT = 'not promotable';
+
+function lacks(path: string, mode: number): boolean {
+  try {
+    accessSync(path, mode);
+    return false;
+  } catch {
+    return true;
+  }
+}

@@ -1,0 +1,92 @@
+import type { ServerId } from '../../../../../sentinel/index.js';
+import type { PidFile } from '../../host/data-directory.js';
+import { askServer } from '../../host/other-server.js';
+import type { Site } from '../../host/site.js';
+import { followedBy, isDetached } from '../../sql/facts.js';
+import { lsnOf, offsetOf } from '../../sql/timeline.js';
+import { read } from '../rejoin/compare.js';
+import { endCrashedTransactions } from '../server/crash-recovery.js';
+import { linkTo, setOffline, timelinesIn } from '../server/files.js';
+import { endsOnOwnTimeline, isInOwnWal } from '../server/own-wal.js';
+import { SERVER_PROGRAMS, isInState, processesIn, signal, titleOf } from '../server/processes.js';
+import { readControl, readSetting } from '../server/run-program.js';
+import type { Parts } from './parts.js';
+
+/** A replay that has slept for this long waits for more WAL, in ms. With a `restore_command` it may wait for that. */
+const STUCK_MS = { usual: 1500, restoring: 15_000 };
+/** After each recovery that has not helped the wait is twice as long, up to this, in ms. */
+const MOST_STUCK_MS = 60_000;
+
+/** Helps a standby that admits no session before it gets more WAL. No order can do that, because all need a session. */
+export class StuckStart {
+  readonly #parts: Parts;
+  /** Since when the replay has slept at every look; null if it has not. */
+  #sinceMs: number | null = null;
+  /** How many recoveries were tried since the server last admitted sessions. */
+  #recoveries = 0;
+
+  constructor(parts: Parts) {
+    this.#parts = parts;
+  }
+
+  async look(running: PidFile): Promise<void> {
+    const { site, log, group } = this.#parts;
+    const nowMs = site.timers.nowMs();
+    if (running.status === 'ready') this.#recoveries = 0;
+    this.#sinceMs = this.#isWaiting(running) ? (this.#sinceMs ?? nowMs) : null;
+    const sleptMs = nowMs - (this.#sinceMs ?? nowMs);
+    if (sleptMs < Math.min(MOST_STUCK_MS, STUCK_MS.usual * 2 ** this.#recoveries)) return;
+    if (sleptMs < STUCK_MS.restoring && (await readSetting(site, 'restore_command')) !== '') return;
+    this.#sinceMs = null;
+    const conninfo = await readSetting(site, 'primary_conninfo');
+    if (isDetached({ conninfo })) return this.#followMaster(running);
+    const followed = followedBy({ is_standby: true, conninfo });
+    if (followed !== null) {
+      if (followed !== group().master && group().servers.includes(followed)) await this.#followMaster(running);
+      return;
+    }
+    if (!endsOnOwnTimeline(site) || (await isBehindOthers(site, group().servers))) return this.#followMaster(running);
+    if (!this.#isStillWaiting(running)) return;
+    log.warn({ server: site.server }, 'the server waits for transactions that a crash has ended');
+    this.#recoveries += 1;
+    await endCrashedTransactions(this.#parts);
+  }
+
+  #isWaiting({ status }: PidFile): boolean {
+    const { site, postmaster } = this.#parts;
+    if (postmaster.isStopped || !['starting', 'standby'].includes(status)) return false;
+    const pids = processesIn(site.dataDir, SERVER_PROGRAMS);
+    return pids.some((pid) => /^postgres: (?:\S+: )?startup/.test(titleOf(pid)) && isInState(pid, 'sleeping'));
+  }
+
+  #isStillWaiting({ identity }: PidFile): boolean {
+    const running = this.#parts.postmaster.running();
+    return running?.identity === identity && this.#isWaiting(running);
+  }
+
+  /** Its former master may be gone for good. PostgreSQL does not follow a master that lacks some of its WAL. */
+  async #followMaster(running: PidFile): Promise<void> {
+    const { site, log, group } = this.#parts;
+    const { master } = group();
+    if (master === null || master === site.server || !this.#isStillWaiting(running)) return;
+    log.warn({ master }, 'this standby waits for WAL of a former master, so it follows the present one');
+    await setOffline(site, linkTo(site, master));
+    signal(running.pid, 'SIGHUP');
+  }
+}
+
+/** Whether another server has WAL which this one has lost of its last timeline, as after a return to a snapshot of its disk. */
+async function isBehindOthers(site: Site, servers: readonly ServerId[]): Promise<boolean> {
+  const timeline = Math.max(...timelinesIn(site).withWal);
+  const known = offsetOf((await readControl(site))('Minimum recovery ending location'));
+  const isAhead = async (server: ServerId): Promise<boolean> => {
+    const { facts, place } = await askServer(site, server, read);
+    const number = place.line.findIndex((each) => each.number === timeline);
+    const from = Math.max(known, place.line[number]?.begin ?? Number.POSITIVE_INFINITY);
+    const end = place.line[number - 1]?.begin ?? (facts.is_standby ? offsetOf(facts.replayed ?? '0/0') : place.offset);
+    if (end <= from) return false;
+    return !(await isInOwnWal(site, timeline, ['-s', lsnOf(from), '-e', lsnOf(end)]).catch(() => false));
+  };
+  const others = servers.filter((server) => server !== site.server);
+  return (await Promise.all(others.map((server) => isAhead(server).catch(() => false)))).includes(true);
+}

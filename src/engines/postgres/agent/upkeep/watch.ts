@@ -1,0 +1,163 @@
+import { isDiskFull } from '../../host/data-directory.js';
+import { STANDBY_SILENCE_MS } from '../../settings/keys.js';
+import { agentName, followedBy, hasReadOwnWal, type AgentWord, type Facts } from '../../sql/facts.js';
+import { codeOf, literal, reasonOf, type Session } from '../../sql/session.js';
+import { within } from '../../../../platform/limit.js';
+import { isAdopted } from '../rejoin/copy-data.js';
+import { hasWalAfter } from '../server/own-wal.js';
+import type { Parts } from './parts.js';
+import { StandbyWatch } from './standbys.js';
+import { StuckStart } from './stuck-start.js';
+
+export interface WatchOptions extends Parts {
+  /** When the monitor last spoke. */
+  readonly heardAtMs: () => number;
+  /** Whether the monitor has told the present members. */
+  readonly isGroupKnown: () => boolean;
+  /** Whether a promotion would fail. */
+  readonly isUnfit: () => boolean;
+  /** `min_healthy_replicas`; null for the default. */
+  readonly leastStandbys: number | null;
+}
+
+/** A monitor asks at least every two seconds. */
+const MONITOR_SILENCE_MS = 3000;
+/** How long the server may take to answer, or to be fenced without a monitor, in ms. */
+const ANSWER_MS = 400;
+/** A primary that stays fenced is restarted as a standby after this time, so that clients can read again, in ms. */
+const FENCED_MS = 10_000;
+
+/** What the agent does twice a second. It asks no other host, and waits for nothing long. */
+export class Watch {
+  readonly standbys: StandbyWatch;
+  /** The latest answer of the server; null while it does not run. */
+  facts: Facts | null = null;
+  /** Why the agent cannot log in; null when it can. */
+  loginFailure: string | null = null;
+  readonly #options: WatchOptions;
+  readonly #told = new WeakMap<Session, string>();
+  readonly #stuckStart: StuckStart;
+  #isAsking = false;
+  /** The session with the run of the server that has replayed all its own WAL. */
+  #replayed: Session | null = null;
+  /** The session with the run of the server that was detached, and the epoch of that failover. */
+  #detached: { readonly session: Session; readonly epoch: number } | null = null;
+
+  constructor(options: WatchOptions) {
+    this.#options = options;
+    this.standbys = new StandbyWatch(options.site.timers.nowMs());
+    this.#stuckStart = new StuckStart(options);
+  }
+
+  async look(): Promise<void> {
+    const { site, postmaster, rejoin } = this.#options;
+    await rejoin.tend();
+    const isOurs = !rejoin.lacksData() && isAdopted(site);
+    const running = isOurs ? postmaster.running() : null;
+    if (running === null) {
+      this.facts = null;
+      this.loginFailure = null;
+      if (isOurs) await postmaster.revive();
+      return;
+    }
+    await this.#stuckStart.look(running);
+    if (!this.#isAsking && running.status === 'ready')
+      await within({ timers: site.timers, limitMs: ANSWER_MS, work: this.#ask(), onLimit: () => undefined });
+    await this.#guard();
+  }
+
+  /** Tells the monitors whether the server is open, through the name of the agent's session. */
+  async tell(): Promise<void> {
+    const { site, sessions, writes, group } = this.#options;
+    const session = sessions.quick();
+    const words: AgentWord[] = [...writes.words()];
+    const epoch = group().detachment?.epoch;
+    if (this.#detached?.session === session && this.#detached.epoch === epoch) words.push(`detached-${epoch}`);
+    if (this.#options.isUnfit()) words.push('unfit');
+    if (isDiskFull(site)) words.push('disk-full');
+    if (this.#replayed === session) words.push('replayed');
+    const name = agentName(words);
+    if (this.#told.get(session) === name) return;
+    this.#told.set(session, name);
+    await session.query(`set application_name = ${literal(name)}`);
+  }
+
+  /** Tells the successor's monitor that the position of this server is final. */
+  tellDetached(session: Session, epoch: number): Promise<void> {
+    this.#detached = { session, epoch };
+    return this.tell();
+  }
+
+  isMonitorSilent(): boolean {
+    const { site, heardAtMs } = this.#options;
+    return site.timers.nowMs() - heardAtMs() >= MONITOR_SILENCE_MS;
+  }
+
+  async #ask(): Promise<void> {
+    const { site, postmaster, sessions, gate, writes } = this.#options;
+    this.#isAsking = true;
+    try {
+      await gate.find();
+      const facts = await sessions.facts();
+      this.facts = facts;
+      this.loginFailure = null;
+      this.standbys.note(facts, site.timers.nowMs());
+      postmaster.noteAnswer();
+      await writes.verify(facts);
+      if (this.#options.isGroupKnown()) await gate.mend();
+      await this.#tendGate(facts);
+      await this.#noteReplay(facts);
+      await this.tell();
+    } catch (error) {
+      const code = codeOf(error);
+      this.loginFailure = code.startsWith('28') || code === '3D000' ? reasonOf(error) : null;
+    } finally {
+      this.#isAsking = false;
+    }
+  }
+
+  /** With a slow `restore_command` a standby never sleeps between its tries, and so never shows that it has read all. */
+  async #noteReplay(facts: Facts): Promise<void> {
+    const { site, sessions } = this.#options;
+    const session = sessions.quick();
+    if (hasReadOwnWal(facts) || followedBy(facts) !== null || facts.replayed === null) return;
+    if (!(await hasWalAfter(site, facts.replayed).catch(() => true))) this.#replayed = session;
+  }
+
+  async #tendGate(facts: Facts): Promise<void> {
+    const { site, postmaster, gate, writes, group } = this.#options;
+    if (postmaster.isRestarting) return;
+    if (!writes.isPrimary(facts)) return gate.isClosed ? gate.open() : undefined;
+    if (writes.isLeftClosed() || writes.isLeftSealed(facts)) await writes.fence();
+    const fencedMs = writes.fencedMs();
+    const isReplaced = (group().master ?? site.server) !== site.server;
+    if (fencedMs !== null && (isReplaced || fencedMs > FENCED_MS)) await writes.demote(null);
+  }
+
+  /** Without its monitor and without standbys a master may have been replaced. */
+  async #guard(): Promise<void> {
+    const { site, log, postmaster, writes, group, leastStandbys } = this.#options;
+    const { servers } = group();
+    const nowMs = site.timers.nowMs();
+    const least = leastStandbys ?? Math.floor(servers.length / 2);
+    if (!this.isMonitorSilent() || nowMs - this.standbys.lastEnoughAtMs(servers, least) < STANDBY_SILENCE_MS) return;
+    if (this.facts !== null && !writes.isPrimary(this.facts)) return;
+    if (
+      writes.fencedMs() !== null ||
+      writes.words().includes('never-opened') ||
+      postmaster.running()?.status !== 'ready'
+    )
+      return;
+    const work = writes.fence().then(
+      () => true,
+      () => false,
+    );
+    const isFenced = await within({ timers: site.timers, limitMs: ANSWER_MS, work, onLimit: () => false });
+    if (this.facts === null) return;
+    log.warn(
+      { server: site.server, isKilled: !isFenced },
+      'the master has neither its monitor nor enough standbys, so it is fenced',
+    );
+    if (!isFenced) await postmaster.kill();
+  }
+}

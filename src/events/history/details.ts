@@ -1,0 +1,46 @@
+import type { EventDocument } from '../../api/documents/events/event.js';
+import type { ErrorCode } from '../../platform/errors.js';
+
+/** Events that only explain, step by step, how an election or a promotion went. */
+const DETAILS: ReadonlySet<string> = new Set([
+  'epoch-promised',
+  'election-started',
+  'vote-given',
+  'leader-elected',
+  'successor-sought',
+  'promotion-started',
+  'promotion-awaited',
+  'server-promoted',
+  'redirection-started',
+  'replica-redirected',
+  'replica-follows',
+  'table-received',
+  'role-matches',
+  'role-differs',
+  'replica-corrected',
+  'server-restarted',
+  'server-fenced',
+  'server-opened',
+  'lease-taken',
+  'lease-released',
+]);
+
+/** Whether an event matters only to those who want to know every step. */
+export function isDetail(event: string): boolean {
+  return DETAILS.has(event);
+}
+
+/** Outcomes of requests that the operator had to write again: nothing has happened. */
+const MISTAKES: ReadonlySet<string> = new Set<ErrorCode>([
+  'E_USAGE',
+  'E_HOST_NAME',
+  'E_UNKNOWN_SERVER',
+  'E_DOUBLED_SERVER',
+  'E_MISSING_SERVER',
+  'E_NO_HISTORY',
+]);
+
+/** Whether people want to hear of the event: it is no detail, and no typing mistake. */
+export function isNotable({ event, data }: EventDocument): boolean {
+  return !isDetail(event) && !MISTAKES.has(String(data['outcome']));
+}

@@ -1,0 +1,114 @@
+import { appendFile } from 'node:fs/promises';
+import { createDurableFile } from '../../platform/files/durable-file.js';
+import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
+import type { Log } from '../../platform/log.js';
+import { oneByOne } from '../../platform/one-by-one.js';
+import { createQuietLog } from '../../platform/quiet-log.js';
+import type { Timers } from '../../platform/timers.js';
+import { entryShape, type Entry } from './entry.js';
+
+/** The events of all groups on disk: one line of JSON each, oldest first. */
+export interface EventFile {
+  /** As read when the file was opened. */
+  readonly entries: readonly Entry[];
+  /**
+   * Adds lines soon. Without the disk the events stay in memory, and on the other hosts. `all` returns every entry that
+   * is still wanted: the file is written anew from them when it has twice as many lines.
+   */
+  append(entries: readonly Entry[], all: () => readonly Entry[]): void;
+  /** Waits for the last lines. */
+  close(): Promise<void>;
+}
+
+export interface EventFileOptions {
+  readonly file: string;
+  readonly log: Pick<Log, 'warn'>;
+  readonly timers: Timers;
+  readonly fs?: FileSystem;
+}
+
+/** Largest file that is read, in bytes. */
+const READ_LIMIT_BYTES = 256 * 1024 * 1024;
+/** The file is not written anew before it has so many lines. */
+const LEAST_LINES = 2000;
+
+/**
+ * Reads the file. Nothing here is needed to vote, so no failure stops the start. If a line cannot be read, the file is
+ * kept under another name, and a new one begins with the other lines.
+ */
+export async function openEventFile(options: EventFileOptions): Promise<EventFile> {
+  const { file, log, timers, fs = nodeFileSystem } = options;
+  const { entries, isWhole } = await readEntries(fs, file, log);
+  const durable = createDurableFile({ fs, file });
+  const quietLog = createQuietLog({ log, timers });
+  const inTurn = oneByOne();
+  let lines = isWhole ? entries.length : Number.POSITIVE_INFINITY;
+
+  const write = async (added: readonly Entry[], all: readonly Entry[]): Promise<void> => {
+    try {
+      if (lines + added.length > Math.max(LEAST_LINES, 2 * all.length)) {
+        await durable.prepare();
+        await durable.replace(textOf(all));
+        lines = all.length;
+      } else {
+        await appendFile(file, textOf(added), { mode: 0o600 });
+        lines += added.length;
+      }
+    } catch (err) {
+      // What is missing in the file now is written with the next events.
+      lines = Number.POSITIVE_INFINITY;
+      quietLog.warnOnceAMinute('write', { file, err }, 'the history of events cannot be written');
+    }
+  };
+  return {
+    entries,
+    append: (added, all) => void inTurn(() => write(added, all())),
+    close: () => inTurn(() => Promise.resolve()),
+  };
+}
+
+function textOf(entries: readonly Entry[]): string {
+  return entries.map((entry) => `${JSON.stringify(entry)}\n`).join('');
+}
+
+interface ReadFile {
+  readonly entries: readonly Entry[];
+  /** False if the file must be written anew before lines can be added. */
+  readonly isWhole: boolean;
+}
+
+async function readEntries(fs: FileSystem, file: string, log: Pick<Log, 'warn'>): Promise<ReadFile> {
+  let text: string;
+  try {
+    text = await fs.readText(file, READ_LIMIT_BYTES);
+  } catch (err) {
+    const isMissing = fs.codeOf(err) === 'ENOENT';
+    if (!isMissing) await putAside(fs, file, log, err);
+    return { entries: [], isWhole: false };
+  }
+  // A crash can cut the last line off in the middle.
+  const lines = text.split('\n');
+  const rest = lines.pop();
+  const entries = lines.map(parseEntry).filter((entry) => entry !== null);
+  const isReadable = entries.length === lines.length;
+  if (!isReadable) await putAside(fs, file, log, new Error(`${lines.length - entries.length} lines are damaged`));
+  return { entries, isWhole: isReadable && rest === '' };
+}
+
+async function putAside(fs: FileSystem, file: string, log: Pick<Log, 'warn'>, err: unknown): Promise<void> {
+  const kept = `${file}.damaged`;
+  const moved = await fs.rename(file, kept).then(
+    () => kept,
+    () => null,
+  );
+  log.warn({ file, kept: moved, err }, 'the history of events cannot be read');
+}
+
+function parseEntry(line: string): Entry | null {
+  try {
+    const parsed = entryShape.safeParse(JSON.parse(line));
+    return parsed.success ? parsed.data : null;
+  } catch {
+    return null;
+  }
+}

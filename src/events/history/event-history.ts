@@ -1,0 +1,181 @@
+import * as z from 'zod/mini';
+import type { MonitorId } from '../../../sentinel/index.js';
+import type { EventDocument } from '../../api/documents/events/event.js';
+import type { Log } from '../../platform/log.js';
+import { createQuietLog } from '../../platform/quiet-log.js';
+import type { Cancel, Timers } from '../../platform/timers.js';
+import { countShape } from '../../store/core-values.js';
+import { entryShape, type Entry } from './entry.js';
+import type { EventFile } from './event-file.js';
+import { createEventList, type EventList, type Known } from './event-list.js';
+
+/**
+ * What happened to the groups of this monitor, as all their monitors report it. Each monitor keeps all events, and gets
+ * those that it missed from the others.
+ */
+export interface EventHistory {
+  /** Adds an event of this monitor. */
+  add(event: EventDocument): void;
+  /** The events of a group, oldest first. */
+  events(group: string): readonly EventDocument[];
+  /** The same as they came: a change of the table is there once for each monitor. In the order of their numbers. */
+  entries(group: string): readonly Entry[];
+  /** To be called when there is a new link to this monitor: asks it for the events that are missing here. */
+  greet(peer: MonitorId): void;
+  /** Takes a message of the history of another monitor. */
+  receive(from: MonitorId, group: string, body: unknown): void;
+  /** Calls back for every new event, also for those of other monitors. Returns a function that stops listening. */
+  listen(listener: (event: EventDocument) => void): () => void;
+  close(): Promise<void>;
+}
+
+export interface EventHistoryOptions {
+  readonly file: EventFile;
+  readonly monitor: MonitorId;
+  readonly groups: readonly string[];
+  readonly timers: Timers;
+  readonly nowUnixMs: () => number;
+  readonly log: Pick<Log, 'warn'>;
+  /** Sends to one monitor, or to all that are linked. */
+  readonly send: (to: MonitorId | 'all', group: string, body: Message) => void;
+}
+
+/** Begins with the events that are on disk. */
+export function createEventHistory(options: EventHistoryOptions): EventHistory {
+  return new SharedHistory(options);
+}
+
+/** What two histories tell each other. */
+export type Message =
+  /**
+   * What the sender knows. A monitor that knows more answers with the next entries. One that knows less sends this
+   * message back.
+   */
+  | { readonly kind: 'known'; readonly known: Known }
+  /** In the order of their numbers. */
+  | { readonly kind: 'entries'; readonly entries: readonly unknown[] };
+
+const messageShape: z.ZodMiniType<Message> = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('known'), known: z.record(z.string(), countShape) }),
+  z.object({ kind: z.literal('entries'), entries: z.array(z.unknown()) }),
+]);
+
+/**
+ * Disk and other monitors get new events only after this time, in ms. Then a failover is over, which must not wait for
+ * its own history.
+ */
+const DELAY_MS = 250;
+/** Characters of the entries in one message. More would delay the heartbeats on a slow line. */
+const PART_CHARACTERS = 16_384;
+
+class SharedHistory implements EventHistory {
+  readonly #options: EventHistoryOptions;
+  readonly #lists: ReadonlyMap<string, EventList>;
+  readonly #listeners = new Set<(event: EventDocument) => void>();
+  readonly #quietLog;
+  /** Entries that are not on disk yet, and of which the others have not heard. */
+  #fresh: Entry[] = [];
+  #cancelSpread: Cancel = () => undefined;
+
+  constructor(options: EventHistoryOptions) {
+    this.#options = options;
+    this.#quietLog = createQuietLog(options);
+    this.#lists = new Map(options.groups.map((group) => [group, createEventList()]));
+    for (const entry of options.file.entries) this.#lists.get(entry.event.group)?.add(entry);
+  }
+
+  add(event: EventDocument): void {
+    const { monitor, nowUnixMs } = this.#options;
+    const last = this.#lists.get(event.group)?.known()[monitor] ?? 0;
+    this.#take({ number: Math.max(last + 1, nowUnixMs()), event });
+  }
+
+  events(group: string): readonly EventDocument[] {
+    return this.#lists.get(group)?.events() ?? [];
+  }
+
+  entries(group: string): readonly Entry[] {
+    return this.#lists.get(group)?.entries() ?? [];
+  }
+
+  greet(peer: MonitorId): void {
+    for (const group of this.#lists.keys()) this.#tellKnown(peer, group);
+  }
+
+  receive(from: MonitorId, group: string, body: unknown): void {
+    const list = this.#lists.get(group);
+    // The other monitor may have more groups.
+    if (list === undefined) return;
+    const message = messageShape.safeParse(body);
+    if (!message.success) return this.#refuse(from);
+    if (message.data.kind === 'entries') return this.#receiveEntries(from, group, message.data.entries);
+    const { known } = message.data;
+    const entries = partAfter(list, known);
+    if (entries.length > 0) this.#options.send(from, group, { kind: 'entries', entries });
+    if (lacks(list.known(), known)) this.#tellKnown(from, group);
+  }
+
+  listen(listener: (event: EventDocument) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  async close(): Promise<void> {
+    this.#cancelSpread();
+    this.#spread();
+    await this.#options.file.close();
+  }
+
+  #receiveEntries(from: MonitorId, group: string, entries: readonly unknown[]): void {
+    let isNew = false;
+    for (const each of entries) {
+      const entry = entryShape.safeParse(each);
+      if (!entry.success || entry.data.event.group !== group) this.#refuse(from);
+      else if (this.#take(entry.data)) isNew = true;
+    }
+    // There may be more.
+    if (isNew) this.#tellKnown(from, group);
+  }
+
+  #refuse(peer: MonitorId): void {
+    this.#quietLog.warnOnceAMinute(peer, { peer }, 'events of a peer not understood');
+  }
+
+  /** False if the event is known. */
+  #take(entry: Entry): boolean {
+    if (this.#lists.get(entry.event.group)?.add(entry) !== true) return false;
+    if (this.#fresh.length === 0) this.#cancelSpread = this.#options.timers.after(DELAY_MS, () => this.#spread());
+    this.#fresh.push(entry);
+    for (const listener of this.#listeners) listener(entry.event);
+    return true;
+  }
+
+  #spread(): void {
+    if (this.#fresh.length === 0) return;
+    const all = () => [...this.#lists.values()].flatMap((list) => list.entries());
+    this.#options.file.append(this.#fresh, all);
+    const groups = new Set(this.#fresh.map(({ event }) => event.group));
+    this.#fresh = [];
+    for (const group of groups) this.#tellKnown('all', group);
+  }
+
+  #tellKnown(to: MonitorId | 'all', group: string): void {
+    this.#options.send(to, group, { kind: 'known', known: this.#lists.get(group)?.known() ?? {} });
+  }
+}
+
+/** The first entries that the other monitor does not know, as many as one message may have. */
+function partAfter(list: EventList, known: Known): readonly Entry[] {
+  const missing = list.entries().filter(({ number, event }) => number > (known[event.told_by] ?? 0));
+  let characters = 0;
+  const end = missing.findIndex((entry, place) => {
+    characters += JSON.stringify(entry).length;
+    return place > 0 && characters > PART_CHARACTERS;
+  });
+  return end === -1 ? missing : missing.slice(0, end);
+}
+
+/** Whether `others` has later events of any monitor. */
+function lacks(own: Known, others: Known): boolean {
+  return Object.entries(others).some(([monitor, number]) => number > (own[monitor] ?? 0));
+}

@@ -1,0 +1,58 @@
+import type { EventDocument } from '../../api/documents/events/event.js';
+import { isDetail } from './details.js';
+import type { Entry } from './entry.js';
+
+/** The number of the latest known event of each monitor. */
+export type Known = Readonly<Record<string, number>>;
+
+/** The latest events of one group, reported by all its monitors. */
+export interface EventList {
+  /** False if the event is known. The events of one monitor must come in their order. */
+  add(entry: Entry): boolean;
+  /** All events, oldest first. Several monitors may report the same change of the table: it is listed once. */
+  events(): readonly EventDocument[];
+  /** All entries in the order of their numbers. */
+  entries(): readonly Entry[];
+  known(): Known;
+}
+
+/** Most events of one group. */
+const MOST_EVENTS = 4000;
+/** More monitors than this never report events of one group, not even one after the other. */
+const MOST_MONITORS = 256;
+
+/** Starts empty. If it is full, details go first. */
+export function createEventList(most = MOST_EVENTS): EventList {
+  const entries: Entry[] = [];
+  const latest = new Map<string, number>();
+  /** Kept until there is a new event, because the live page asks again and again. */
+  let listed: readonly EventDocument[] | null = null;
+  let details = 0;
+  const makeRoom = (): void => {
+    const place = details > most / 2 ? entries.findIndex(({ event }) => isDetail(event.event)) : 0;
+    const [lost] = entries.splice(place, 1);
+    if (lost !== undefined && isDetail(lost.event.event)) details -= 1;
+  };
+  return {
+    add: (entry) => {
+      const { number, event } = entry;
+      const last = latest.get(event.told_by);
+      if (last === undefined ? latest.size >= MOST_MONITORS : number <= last) return false;
+      latest.set(event.told_by, number);
+      listed = null;
+      entries.splice(entries.findLastIndex((other) => other.number <= number) + 1, 0, entry);
+      if (isDetail(event.event)) details += 1;
+      if (entries.length > most) makeRoom();
+      return true;
+    },
+    events: () => (listed ??= withoutDoubles(entries)),
+    entries: () => entries,
+    known: () => Object.fromEntries(latest),
+  };
+}
+
+function withoutDoubles(entries: readonly Entry[]): readonly EventDocument[] {
+  const first = new Map<string, EventDocument>();
+  for (const { event } of entries) if (!first.has(event.id)) first.set(event.id, event);
+  return [...first.values()].toSorted((a, b) => Number(a.at > b.at) - Number(a.at < b.at));
+}

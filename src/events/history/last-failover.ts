@@ -1,0 +1,64 @@
+import * as z from 'zod/mini';
+import type { EventDocument } from '../../api/documents/events/event.js';
+import type { FailoverTimes } from '../../api/documents/forecast/budget.js';
+import { isRequestFor } from './timeline.js';
+
+/** The last failover after a loss of the master; null if none is known. The events are given oldest first. */
+export function lastFailover(events: readonly EventDocument[]): FailoverTimes | null {
+  const place = events.findLastIndex((event) => phasesOf(event) !== null);
+  const ended = events[place];
+  const phases = ended === undefined ? null : phasesOf(ended);
+  if (ended === undefined || phases === null) return null;
+  const sum = (isPart: (phase: string) => boolean): number =>
+    phases.reduce((total, { phase, duration_ms: ms }) => total + (isPart(phase) ? ms : 0), 0);
+  const beganAtMs = Date.parse(ended.at) - sum(() => true);
+  const last = events.slice(0, place).findLast((event) => LOSS.some((name) => isFrom(ended, event, name)));
+  // An operator may have waited for a long time before the request.
+  const isAsked = events.slice(place).some((event) => isRequestFor(ended, event));
+  const down = last?.event === 'master-down' ? last : undefined;
+  const silentMs = down?.data['silent_ms'];
+  const hasWaited = isAsked || down?.data['is_paused'] === true;
+  return {
+    noticeMs: typeof silentMs === 'number' ? silentMs : null,
+    fenceMs: down === undefined || hasWaited ? null : Math.max(0, Math.round(beganAtMs - Date.parse(down.at))),
+    voteMs: Math.round(sum((phase) => VOTE.has(phase))),
+    promoteMs: Math.round(sum((phase) => !VOTE.has(phase))),
+    addressMs: addressMs(events, ended),
+  };
+}
+
+/** The last of these says whether the leader itself found the master down. */
+const LOSS = ['master-down', 'master-up', 'failover-ended'] as const;
+
+/** The states of a leader before the promotion (docs/internals/failover.md). */
+const VOTE: ReadonlySet<string> = new Set(['election', 'recording']);
+
+const summaryShape = z.object({
+  failover: z.object({
+    cause: z.literal('master-down'),
+    outcome: z.literal('done'),
+    phases: z.array(z.object({ phase: z.string(), duration_ms: z.number() })),
+  }),
+});
+
+type Phases = z.output<typeof summaryShape>['failover']['phases'];
+
+/** The parts of a complete failover; null for every other event. */
+function phasesOf({ event, data }: EventDocument): Phases | null {
+  if (event !== 'failover-ended') return null;
+  const reading = summaryShape.safeParse(data);
+  return reading.success ? reading.data.failover.phases : null;
+}
+
+/** The clocks of two hosts differ, so only events of one monitor are compared by their time. */
+function isFrom(other: EventDocument, { event, told_by: by }: EventDocument, name: string): boolean {
+  return event === name && by === other.told_by;
+}
+
+/** The monitor beside the new master opens the server, and then takes the addresses. */
+function addressMs(events: readonly EventDocument[], { epoch, version, master }: EventDocument): number | null {
+  const later = events.filter((event) => event.epoch === epoch && event.version === version);
+  const opened = later.find(({ event, data }) => event === 'server-opened' && data['server'] === master);
+  const taken = opened && later.find((event) => isFrom(opened, event, 'address-taken'));
+  return opened === undefined || taken === undefined ? null : Date.parse(taken.at) - Date.parse(opened.at);
+}

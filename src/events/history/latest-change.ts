@@ -1,0 +1,66 @@
+import type { EventDocument } from '../../api/documents/events/event.js';
+import { oldNews } from './old-news.js';
+import { withoutRepetitions } from './timeline.js';
+
+/** With these a change begins; they can come several times before a leader is elected. */
+const BEGINNINGS: ReadonlySet<string> = new Set([
+  'master-down',
+  'election-started',
+  'election-lost',
+  'leadership-lost',
+]);
+
+/** With these it goes on. */
+const STEPS: ReadonlySet<string> = new Set([
+  'leader-elected',
+  'successor-chosen',
+  'no-successor',
+  'power-fence-started',
+  'power-fence-done',
+  'power-fence-failed',
+  'promotion-started',
+  'promotion-failed',
+  'server-promoted',
+  'server-opened',
+  'master-changed',
+  'handover-undone',
+  'return-failed',
+  'failover-ended',
+]);
+
+/** After these, another change begins with the choice or the promotion of a server: the leader needs no new election. */
+const ENDS: ReadonlySet<string> = new Set(['master-changed', 'server-opened', 'failover-ended']);
+const CHOICES: ReadonlySet<string> = new Set(['successor-chosen', 'promotion-started']);
+
+/** A pause or a change of members needs an election, too, and has none of these. */
+const MOVES: ReadonlySet<string> = new Set([...STEPS].filter((event) => event !== 'leader-elected'));
+
+/** Steps of one change follow each other within this time, in ms. */
+const MOST_PAUSE_MS = 30_000;
+
+/** The steps of the latest failover or planned move, oldest first; empty before the first one. Pure. */
+export function latestChange(events: readonly EventDocument[]): readonly EventDocument[] {
+  const old = oldNews(events);
+  const isStep = (each: EventDocument): boolean =>
+    (BEGINNINGS.has(each.event) || STEPS.has(each.event)) && !old.has(each);
+  const changes: EventDocument[][] = [];
+  for (const step of withoutRepetitions(events.filter(isStep))) {
+    const change = changes.at(-1);
+    if (change !== undefined && belongsTo(step, change.at(-1))) change.push(step);
+    else changes.push([step]);
+  }
+  return changes.findLast(isMove) ?? [];
+}
+
+/** Whether a step belongs to the same change as the one before it. */
+function belongsTo(step: EventDocument, earlier: EventDocument | undefined): boolean {
+  if (earlier === undefined || (BEGINNINGS.has(step.event) && !BEGINNINGS.has(earlier.event))) return false;
+  if (CHOICES.has(step.event) && ENDS.has(earlier.event)) return false;
+  return Date.parse(step.at) - Date.parse(earlier.at) <= MOST_PAUSE_MS;
+}
+
+/** Also an election after the loss of the master, of which nothing more is known yet. */
+function isMove(steps: readonly EventDocument[]): boolean {
+  const names = new Set(steps.map(({ event }) => event));
+  return steps.some(({ event }) => MOVES.has(event)) || (names.has('master-down') && names.has('election-started'));
+}

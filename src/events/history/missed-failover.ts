@@ -1,0 +1,64 @@
+import type { Evidence } from '../../../sentinel/index.js';
+import type { EventDocument } from '../../api/documents/events/event.js';
+import type { TimelineEntry } from '../../api/documents/events/timeline.js';
+import { duration } from '../../platform/values/quantity.js';
+import { SAME_MS, isOlder, msBetween } from './timeline.js';
+
+/**
+ * The last time that the present master was down and kept its role, with the reason; null if that is not known. The
+ * events are given oldest first.
+ */
+export function missedFailover(events: readonly EventDocument[]): TimelineEntry | null {
+  const change = events.findLast(({ event }) => event === 'master-changed');
+  const since = change === undefined ? events : events.filter((event) => !isOlder(event, change));
+  const last = since.findLast(isLossOfMaster);
+  if (last === undefined) return null;
+  const around = since.filter((event) => event.at >= last.at || msBetween(event, last) < SAME_MS);
+  const first = around.find(isLossOfMaster) ?? last;
+  const { id, at, event } = first;
+  const what = isKeptClosed(around) ? 'took no writes' : 'was down';
+  const reason = reasonIn(around, pauseAt(events, first));
+  return { id, at, event, text: `${last.master} ${what}, and stayed the master`, details: [reason] };
+}
+
+function isLossOfMaster({ event, data, master }: EventDocument): boolean {
+  return event === 'server-down' && master !== null && data['server'] === master;
+}
+
+/** Whether the master ran all the time, and only its own monitor kept it from taking writes. */
+function isKeptClosed(events: readonly EventDocument[]): boolean {
+  return events.filter(isLossOfMaster).every(({ data }) => CLOSED.has(String(data['evidence'])));
+}
+
+const CLOSED: ReadonlySet<string> = new Set<Evidence>(['fenced', 'not-opened']);
+
+/** Why nobody took the place of the master. The strongest reason comes first. */
+function reasonIn(events: readonly EventDocument[], pause: EventDocument | undefined): string {
+  const hindrance = HINDRANCES.map((name) => events.findLast(({ event }) => event === name)).find(
+    (event) => event !== undefined,
+  );
+  if (hindrance !== undefined) return hindrance.text;
+  const isAgreed = events.some(({ event }) => event === 'master-down');
+  if (isAgreed && pause !== undefined) return pause.text;
+  if (events.some(({ event }) => event === 'master-up')) return 'it was up again before a monitor was elected';
+  if (isAgreed) return 'no other server has taken its place yet';
+  if (isKeptClosed(events)) return 'the monitor on its host had no lease, because it heard too few other monitors';
+  const finders = new Set(events.filter(isLossOfMaster).map((event) => event.told_by));
+  return `only ${[...finders].join(' and ')} found it down, fewer than the quorum`;
+}
+
+const HINDRANCES = ['no-successor', 'power-fence-failed', 'promotion-failed', 'election-lost'] as const;
+
+/** The request for the pause in which the master was lost. */
+function pauseAt(events: readonly EventDocument[], loss: EventDocument): EventDocument | undefined {
+  const request = events.findLast(
+    (each) => each.at <= loss.at && each.data['outcome'] === 'done' && PAUSES.test(String(each.data['request'])),
+  );
+  const length = pauseLength.read(/"for":"([^"]+)"/.exec(String(request?.data['given']))?.[1]);
+  const isOn = request !== undefined && 'value' in length && msBetween(request, loss) < length.value;
+  return isOn ? request : undefined;
+}
+
+/** Of two such requests the later one counts. */
+const PAUSES = /\/(?:pause|resume)$/;
+const pauseLength = duration('1m', '7d');

@@ -1,0 +1,154 @@
+import * as z from 'zod/mini';
+import type { EventDocument } from '../../api/documents/events/event.js';
+import type { TimelineEntry } from '../../api/documents/events/timeline.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { durationText } from '../../platform/values/measure-text.js';
+import { isNotable } from './details.js';
+import { oldNews } from './old-news.js';
+
+/** If several monitors report the same within this time, in ms, it is shown once. */
+export const SAME_MS = 10_000;
+
+/** Events that are shown only where they explain another one. */
+const EXPLANATIONS: ReadonlySet<string> = new Set(['master-down', 'master-up', 'failover-ended', 'successor-chosen']);
+
+/** Makes a history for people from the events of a group, which are given oldest first; pure. */
+export function timelineOf(events: readonly EventDocument[]): readonly TimelineEntry[] {
+  const changes = events.filter(isMasterChange).toSorted(byTable);
+  const eras = erasOf(events, changes);
+  const explanations = new Map(
+    changes.map((change, place) => [change, explanationOf(change, eras[place] ?? [], eras[place + 1] ?? [])]),
+  );
+  const used = new Set([...explanations.values()].flat());
+  const old = oldNews(events);
+  const shown = events.filter(
+    (event) => isNotable(event) && !EXPLANATIONS.has(event.event) && !used.has(event) && !old.has(event),
+  );
+  return withoutRepetitions(shown, used).map((event) => ({
+    id: event.id,
+    at: event.at,
+    event: event.event,
+    text: event.text,
+    details: (explanations.get(event) ?? []).flatMap((each) => [each.text, ...waitBefore(each, events)]),
+  }));
+}
+
+/** The phases of a failover begin with the election. A longer time without a master is told, too, in ms. */
+const NOTABLE_MS = 1000;
+
+function waitBefore(ended: EventDocument, events: readonly EventDocument[]): readonly string[] {
+  if (causeOf(ended) !== 'master-down') return [];
+  const down = events.findLast(
+    (each) => each.event === 'master-down' && each.told_by === ended.told_by && isOlder(each, ended),
+  );
+  const downMs = down === undefined ? 0 : msBetween(down, ended);
+  return downMs < NOTABLE_MS ? [] : [`the master had been found down ${durationText(downMs)} before`];
+}
+
+function isMasterChange({ event }: EventDocument): boolean {
+  return event === 'master-changed';
+}
+
+/** Leaves out what another monitor has reported already, in the list or in an explanation. */
+export function withoutRepetitions(
+  events: readonly EventDocument[],
+  explanations: ReadonlySet<EventDocument> = new Set(),
+): readonly EventDocument[] {
+  const told = new Map<string, { readonly first: EventDocument; readonly by: Set<string> }[]>();
+  const isNew = (event: EventDocument): boolean => {
+    const times = told.get(reportOf(event)) ?? [];
+    told.set(reportOf(event), times);
+    // If a monitor reports the same again, it has happened again.
+    const same = times.findLast(({ first, by }) => !by.has(event.told_by) && msBetween(first, event) < SAME_MS);
+    if (same === undefined) times.push({ first: event, by: new Set([event.told_by]) });
+    else same.by.add(event.told_by);
+    return same === undefined;
+  };
+  for (const event of explanations) isNew(event);
+  return events.filter(isNew);
+}
+
+/** Time between two events, by the clocks of the monitors that report them. */
+export function msBetween(a: EventDocument, b: EventDocument): number {
+  return Math.abs(Date.parse(a.at) - Date.parse(b.at));
+}
+
+/** The same for all monitors that report the same. */
+export function reportOf({ id, event, data }: EventDocument): string {
+  const subject = data['server'] ?? data['monitor'];
+  return typeof subject === 'string' ? `${event} ${subject}` : id;
+}
+
+/**
+ * The events before the first change of the master, between each two changes, and after the last one. They are compared
+ * by the version of the table, because the clocks of two hosts differ.
+ */
+function erasOf(
+  events: readonly EventDocument[],
+  changes: readonly EventDocument[],
+): readonly (readonly EventDocument[])[] {
+  const sorted = events.toSorted(byTable);
+  const begins = [0, ...changes.map((change) => sorted.findIndex((event) => !isOlder(event, change)))];
+  return begins.map((begin, place) => sorted.slice(begin, begins[place + 1]));
+}
+
+function byTable(a: EventDocument, b: EventDocument): number {
+  return a.epoch - b.epoch || a.version - b.version;
+}
+
+/** Why there is a new master, who asked for it, how long it took, and what was lost. */
+function explanationOf(
+  change: EventDocument,
+  before: readonly EventDocument[],
+  after: readonly EventDocument[],
+): readonly EventDocument[] {
+  const { former } = change.data;
+  const isAboutFormer = ({ data }: EventDocument): boolean => data['server'] === former;
+  const ended = after.find(({ event }) => event === 'failover-ended');
+  // In a watched group the request may end before the monitors have seen its effect.
+  const asked = [...after, ...(change.epoch === 0 ? before : [])].find((each) => isRequestFor(change, each));
+  const cause = causeOf(ended);
+  const relief = cause === 'relief' ? before.findLast(({ event }) => event === 'relief-started') : undefined;
+  const isPlanned = cause === 'handover' || cause === 'relief' || (cause !== 'master-down' && asked !== undefined);
+  const losses = ['server', 'master'].map((subject) => {
+    const last = (end: string) => before.findLast((each) => each.event === `${subject}-${end}` && isAboutFormer(each));
+    return cause !== 'master-down' && isLongOver(last('down'), last('up'), change) ? undefined : last('down');
+  });
+  const promoted = before.findLast(({ event }) => event === 'promotion-started');
+  const cost = promoted?.data['missing_bytes'] === undefined ? undefined : promoted;
+  const lost = after.filter((each) => each.event === 'history-kept' && isAboutFormer(each));
+  return [...(isPlanned ? [] : losses), relief, asked, cost, ended, ...lost].filter((event) => event !== undefined);
+}
+
+/** A master that has just been restarted may still lose its role for that. An older failure is no reason. */
+function isLongOver(down: EventDocument | undefined, up: EventDocument | undefined, change: EventDocument): boolean {
+  return down !== undefined && up !== undefined && up.at >= down.at && msBetween(up, change) > SAME_MS;
+}
+
+const summaryShape = z.object({ failover: z.object({ cause: z.string() }) });
+
+/** What led to a failover, if its end was reported: `master-down`, `handover`, `relief` or `resumed`. */
+function causeOf(ended: EventDocument | undefined): string | undefined {
+  return summaryShape.safeParse(ended?.data).data?.failover.cause;
+}
+
+/** Requests that give the master's role to another server. */
+const MOVES = /failover|order$/i;
+/** The clocks of two hosts may differ by this, in ms. */
+const CLOCKS_MS = 1000;
+
+/** Whether the request was being carried out when the master changed. It is reported when it has ended. */
+export function isRequestFor(change: EventDocument, { event, at, data, told_by }: EventDocument): boolean {
+  if (event !== 'request' || data['outcome'] !== 'done') return false;
+  const request = String(data['request']);
+  const isDrainOfFormer =
+    request.endsWith('/drain') && splitAddress(told_by).host === splitAddress(String(change.data['former'])).host;
+  if (!MOVES.test(request) && !isDrainOfFormer) return false;
+  const sinceChangeMs = Date.parse(at) - Date.parse(change.at);
+  return sinceChangeMs >= -CLOCKS_MS && sinceChangeMs <= Number(data['duration_ms']) + CLOCKS_MS;
+}
+
+/** Whether the first event belongs to an earlier table. */
+export function isOlder(a: EventDocument, b: EventDocument): boolean {
+  return a.epoch < b.epoch || (a.epoch === b.epoch && a.version < b.version);
+}

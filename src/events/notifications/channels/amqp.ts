@@ -1,0 +1,70 @@
+import { within } from '../../../platform/limit.js';
+import type { Timers } from '../../../platform/timers.js';
+import type { Batch, Carrier } from './channel.js';
+import { targetOf } from './target.js';
+
+export interface AmqpOptions {
+  /** `amqp://` or `amqps://`, with the virtual host as its path. */
+  readonly url: string;
+  /** Read for each connection. */
+  readonly password: () => string | null;
+  readonly exchange: string;
+  readonly timers: Timers;
+}
+
+/** How long the broker may take for all, in ms. */
+const LIMIT_MS = 10_000;
+const MOST_TOGETHER = 500;
+
+/**
+ * Publishes events to a durable topic exchange, with the routing key `GROUP.EVENT`. An event is sent when the broker has
+ * confirmed it. Events are rare, so each batch gets a connection of its own.
+ */
+export function createAmqp(options: AmqpOptions): Carrier {
+  const { url, exchange, timers } = options;
+  return {
+    name: `amqp ${new URL(url).host} ${exchange}`,
+    isLocal: false,
+    collectMs: 0,
+    mostTogether: MOST_TOGETHER,
+    send: (events) => {
+      const onLimit = (): Promise<never> => Promise.reject(new Error(`the broker took longer than ${LIMIT_MS} ms`));
+      return within({ timers, limitMs: LIMIT_MS, work: publish(events, options), onLimit });
+    },
+  };
+}
+
+async function publish(events: Batch, { url, password, exchange }: AmqpOptions): Promise<void> {
+  const isSecure = url.startsWith('amqps:');
+  const { host, port, user } = targetOf(url, isSecure ? 5671 : 5672);
+  // Loaded when the first event is sent: most monitors never need it.
+  const { connect } = await import('amqplib');
+  const connection = await connect(
+    {
+      protocol: isSecure ? 'amqps' : 'amqp',
+      hostname: host,
+      port,
+      vhost: new URL(url).pathname.slice(1),
+      heartbeat: LIMIT_MS / 1000,
+      ...(user === null ? {} : { username: user, password: password() ?? '' }),
+    },
+    { timeout: LIMIT_MS, clientProperties: { connection_name: 'quorate' } },
+  );
+  // Without listeners an error would end the process. The promises below report it.
+  connection.on('error', () => undefined);
+  try {
+    const channel = await connection.createConfirmChannel();
+    channel.on('error', () => undefined);
+    await channel.assertExchange(exchange, 'topic', { durable: true });
+    for (const event of events) {
+      channel.publish(exchange, `${event.group}.${event.event}`, Buffer.from(JSON.stringify(event)), {
+        persistent: true,
+        contentType: 'application/json',
+      });
+    }
+    await channel.waitForConfirms();
+  } finally {
+    // Nothing depends on how it ends.
+    connection.close().catch(() => undefined);
+  }
+}

@@ -1,0 +1,39 @@
+import type { NotificationConfig } from '../../config/notifications.js';
+import { isNotable } from '../history/details.js';
+import type { RunCommand } from '../../platform/processes/run-command.js';
+import type { Timers } from '../../platform/timers.js';
+import type { Carrier, Channel } from './channels/channel.js';
+import { createAmqp } from './channels/amqp.js';
+import { createMail } from './channels/mail.js';
+import { createProgram } from './channels/program.js';
+import { createSyslog } from './channels/syslog.js';
+import { createWebhook } from './channels/webhook.js';
+
+export interface ChannelsOptions {
+  /** The present one. Its passwords may change, everything else stays as it was at the start. */
+  readonly config: () => NotificationConfig;
+  readonly hostName: string;
+  readonly run: RunCommand;
+  readonly timers: Timers;
+  readonly nowUnixMs: () => number;
+}
+
+/** Makes the channels that are configured. */
+export function createChannels({ config, ...options }: ChannelsOptions): readonly Channel[] {
+  const { amqp, webhook, mail, program, syslog } = config();
+  return [
+    amqp && filtered(createAmqp({ ...options, ...amqp, password: () => config().amqp?.password ?? null }), amqp.events),
+    webhook &&
+      filtered(
+        createWebhook({ ...options, ...webhook, secret: () => config().webhook?.secret ?? null }),
+        webhook.events,
+      ),
+    mail && filtered(createMail({ ...mail, password: () => config().mail?.password ?? null }), mail.events),
+    program && filtered(createProgram({ ...options, ...program }), program.events),
+    syslog && filtered(createSyslog({ ...options, ...syslog }), syslog.events),
+  ].filter((channel) => channel !== null);
+}
+
+function filtered(carrier: Carrier, names: readonly string[]): Channel {
+  return { ...carrier, wants: (event) => (names.length === 0 ? isNotable(event) : names.includes(event.event)) };
+}

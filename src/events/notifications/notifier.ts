@@ -1,0 +1,120 @@
+import * as z from 'zod/mini';
+import type { MonitorId, Note } from '../../../sentinel/index.js';
+import type { EventDocument } from '../../api/documents/events/event.js';
+import type { ChannelDocument, ChannelTest } from '../../api/documents/events/notifications.js';
+import type { EventHistory } from '../history/event-history.js';
+import { within } from '../../platform/limit.js';
+import type { Log } from '../../platform/log.js';
+import { createQuietLog } from '../../platform/quiet-log.js';
+import type { Timers } from '../../platform/timers.js';
+import { textShape, timeMsShape } from '../../store/core-values.js';
+import type { Channel } from './channels/channel.js';
+import { messageOf } from './channels/message.js';
+import { createDelivery, type Delivery, type Report } from './delivery.js';
+import { problemText } from './problem-text.js';
+import { doneShape, type ProgressFile } from './progress-file.js';
+
+/** Sends the events of all groups on all channels that are configured. */
+export interface Notifier {
+  /** The state of each channel for a group. */
+  states(group: string): readonly ChannelDocument[];
+  /** A note for each channel on which a monitor cannot send the events of a group. */
+  notes(group: string): readonly Note[];
+  /** Sends a sample on each channel at once. */
+  test(sample: EventDocument): Promise<readonly ChannelTest[]>;
+  /** To be called when there is a new link to this monitor. */
+  greet(peer: MonitorId): void;
+  /** Takes a message of the notifier of another monitor. */
+  receive(from: MonitorId, group: string, body: unknown): void;
+  close(): Promise<void>;
+}
+
+export interface NotifierOptions {
+  readonly channels: readonly Channel[];
+  readonly groups: readonly string[];
+  readonly self: MonitorId;
+  readonly history: Pick<EventHistory, 'entries' | 'events' | 'listen'>;
+  readonly file: ProgressFile;
+  readonly isLive: (group: string, monitor: MonitorId) => boolean;
+  readonly send: (to: MonitorId | 'all', group: string, body: Message) => void;
+  readonly timers: Timers;
+  readonly nowUnixMs: () => number;
+  readonly log: Pick<Log, 'warn'>;
+}
+
+/** What two notifiers tell each other. */
+export interface Message extends Report {
+  readonly channel: string;
+}
+
+const messageShape: z.ZodMiniType<Message> = z.object({
+  channel: z.string(),
+  done: doneShape,
+  lastSentUnixMs: z.nullable(timeMsShape),
+  problem: z.nullable(textShape),
+  isFailing: z.boolean(),
+});
+
+/** How long the test of a channel may take, in ms. */
+const TEST_LIMIT_MS = 30_000;
+
+/** Begins to send some seconds later. */
+export function createNotifier(options: NotifierOptions): Notifier {
+  const { channels, groups, history, file, log, send, timers } = options;
+  const quietLog = createQuietLog({ log, timers });
+  const start = (group: string, channel: Channel): Delivery => {
+    const delivery = createDelivery({
+      ...options,
+      group,
+      channel,
+      done: file.done[group]?.[channel.name] ?? null,
+      onAttempt: () => {
+        const report = delivery.report();
+        send('all', group, { channel: channel.name, ...report });
+        file.save(allDone);
+        const fields = { group, channel: channel.name, reason: report.problem };
+        if (report.problem !== null) quietLog.warnOnceAMinute(channel.name, fields, 'events cannot be sent');
+      },
+    });
+    return delivery;
+  };
+  /** By group, then by the name of the channel. */
+  const deliveries = new Map(
+    groups.map((group) => [group, new Map(channels.map((channel) => [channel.name, start(group, channel)]))]),
+  );
+  const deliveriesOf = (group: string): readonly Delivery[] => [...(deliveries.get(group)?.values() ?? [])];
+  const allDone = () => objectOf(deliveries, (ofGroup) => objectOf(ofGroup, (delivery) => delivery.report().done));
+  const stopListening = history.listen(({ group }) => deliveries.get(group)?.forEach((delivery) => delivery.wake()));
+  const testChannel = async (channel: Channel, sample: EventDocument): Promise<ChannelTest> => {
+    const work = channel.send([messageOf(sample, () => [])]).then(() => null, problemText);
+    const onLimit = (): string => `it takes longer than ${TEST_LIMIT_MS} ms`;
+    return { channel: channel.name, problem: await within({ timers, limitMs: TEST_LIMIT_MS, work, onLimit }) };
+  };
+  return {
+    states: (group) => deliveriesOf(group).map((delivery) => delivery.state()),
+    notes: (group) => deliveriesOf(group).flatMap((delivery) => delivery.notes()),
+    test: (sample) => Promise.all(channels.map((channel) => testChannel(channel, sample))),
+    greet: (peer) => {
+      for (const [group, ofGroup] of deliveries) {
+        for (const [channel, delivery] of ofGroup) {
+          delivery.forget(peer);
+          send(peer, group, { channel, ...delivery.report() });
+        }
+      }
+    },
+    receive: (from, group, body) => {
+      const message = messageShape.safeParse(body);
+      if (message.success) deliveries.get(group)?.get(message.data.channel)?.learn(from, message.data);
+    },
+    close: async () => {
+      stopListening();
+      for (const ofGroup of deliveries.values()) for (const delivery of ofGroup.values()) delivery.close();
+      if (channels.length > 0) file.save(allDone);
+      await file.close();
+    },
+  };
+}
+
+function objectOf<T, U>(map: ReadonlyMap<string, T>, valueOf: (item: T) => U): Readonly<Record<string, U>> {
+  return Object.fromEntries([...map].map(([key, item]) => [key, valueOf(item)]));
+}

@@ -1,0 +1,81 @@
+import * as z from 'zod/mini';
+import { createDurableFile } from '../../platform/files/durable-file.js';
+import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
+import { createLatestWriter } from '../../platform/files/latest-writer.js';
+import type { Log } from '../../platform/log.js';
+import { createQuietLog } from '../../platform/quiet-log.js';
+import type { Cancel, Timers } from '../../platform/timers.js';
+import { countShape } from '../../store/core-values.js';
+import type { Done } from './pending.js';
+
+/** The events that each channel need not send any more, by group and by name of the channel. */
+export type AllDone = Readonly<Record<string, Readonly<Record<string, Done>>>>;
+
+/** Remembers over a restart which events were sent. */
+export interface ProgressFile {
+  /** As read when the file was opened. */
+  readonly done: AllDone;
+  /** Writes within some seconds. */
+  save(done: () => AllDone): void;
+  /** Writes what was not written yet. */
+  close(): Promise<void>;
+}
+
+export interface ProgressFileOptions {
+  readonly file: string;
+  readonly log: Pick<Log, 'warn'>;
+  readonly timers: Timers;
+  readonly fs?: FileSystem;
+}
+
+/** The disk is needed for votes, so it is used rarely here. A crash may repeat the events of this time, in ms. */
+const DELAY_MS = 5000;
+const READ_LIMIT_BYTES = 16 * 1024 * 1024;
+
+/** The form on disk and between monitors. */
+export const doneShape: z.ZodMiniType<Done> = z.object({ upTo: z.record(z.string(), countShape), since: countShape });
+const fileShape: z.ZodMiniType<AllDone> = z.record(z.string(), z.record(z.string(), doneShape));
+
+/** Reads the file. If it is damaged, only new events are sent. */
+export async function openProgressFile(options: ProgressFileOptions): Promise<ProgressFile> {
+  const { file, log, timers, fs = nodeFileSystem } = options;
+  const quietLog = createQuietLog({ log, timers });
+  const durable = createDurableFile({ fs, file });
+  const writer = createLatestWriter(async (done: AllDone) => {
+    await durable.prepare();
+    await durable.replace(`${JSON.stringify(done)}\n`);
+  });
+  let unsaved: (() => AllDone) | null = null;
+  let cancel: Cancel = () => undefined;
+  const write = async (): Promise<void> => {
+    if (unsaved === null) return;
+    const done = unsaved();
+    unsaved = null;
+    await writer
+      .write(done)
+      .catch((err: unknown) =>
+        quietLog.warnOnceAMinute('write', { file, err }, 'the progress of notifications cannot be saved'),
+      );
+  };
+  return {
+    done: await readDone(fs, file, log),
+    save: (done) => {
+      if (unsaved === null) cancel = timers.after(DELAY_MS, () => void write());
+      unsaved = done;
+    },
+    close: async () => {
+      cancel();
+      await write();
+      await writer.close();
+    },
+  };
+}
+
+async function readDone(fs: FileSystem, file: string, log: Pick<Log, 'warn'>): Promise<AllDone> {
+  try {
+    return fileShape.parse(JSON.parse(await fs.readText(file, READ_LIMIT_BYTES)));
+  } catch (err) {
+    if (fs.codeOf(err) !== 'ENOENT') log.warn({ file, err }, 'the progress of notifications cannot be read');
+    return {};
+  }
+}

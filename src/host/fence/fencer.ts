@@ -1,0 +1,226 @@
+import {
+  MOST_CONCERNS,
+  type ActionResult,
+  type ProbeResult,
+  type ServerId,
+  type ServerReport,
+} from '../../../sentinel/index.js';
+import type { EngineServer, KeepLimits, WriteLimits } from '../../engines/contract/engine.js';
+import type { AskedProgram } from '../../platform/processes/asked-program.js';
+import { createLadder, type Ladder } from './ladder.js';
+import { createMasterLimits, type MasterLimits, type MasterLimitsOptions } from './master-limits.js';
+import type { PortBlock } from './port-block.js';
+import type { RungReport } from './rung.js';
+import { createServerProcess } from './server-process.js';
+import type { Watchdog } from './watchdog.js';
+import { createActionQueue, type ActionQueue } from './action-queue.js';
+
+export interface FencerOptions extends MasterLimitsOptions {
+  readonly portBlock: PortBlock;
+  /** Absent where the group has none. */
+  readonly watchdogs?: readonly Watchdog[];
+  readonly onRung: (report: RungReport) => void;
+  /** Opens the program `quorate-process`. */
+  readonly openProcesses: () => AskedProgram;
+}
+
+/**
+ * The limits of a fence after the watchdog has stopped the server, in ms. No promise is left to keep, and a monitor that
+ * has just started or woken up is slow: it must not kill a server for its own lateness.
+ */
+const UNHURRIED = { askMs: 800, limitMs: 1600 };
+
+/** Fences and unfences the servers of a group. Each server gets one action at a time, and the latest request wins. */
+export interface Fencer {
+  /** Must be called before connecting to a server: its process can only be stopped if the PID was learnt in time. */
+  watch(engineServer: EngineServer): void;
+  /** Sets how many healthy replicas a master needs at present. Must be called before a server is opened or fenced. */
+  require(leastReplicas: number): void;
+  /** Stops writes to the server, by stronger means if weaker ones fail. Ends within the limit. */
+  fence(server: ServerId, options: FenceOptions): Promise<ActionResult>;
+  /** Lets the server take writes, under the operator's own limits and those of the group. Waits for a running fence. */
+  unfence(server: ServerId, limitMs: number, token?: number): Promise<ActionResult>;
+  /** The limits under which the server takes writes, for a promotion that opens it. */
+  limitsOf(server: ServerId): WriteLimits;
+  /** For a promotion that fences: the function that saves the limits found on the server. */
+  keepLimits(server: ServerId, limitMs: number): KeepLimits;
+  /**
+   * Adds to the answer of a server what only this host knows: while nftables block it, it is fenced, whatever its
+   * settings say. The block is removed when the server refuses writes by itself: others must see it, too.
+   */
+  completeProbe(server: ServerId, result: ProbeResult): ProbeResult;
+  /** Whether nobody but this monitor can reach the server. */
+  isBlocked(server: ServerId): boolean;
+  /** Waits for running actions. Fenced servers stay fenced. */
+  close(): Promise<void>;
+}
+
+/** How a server is to be fenced. */
+export interface FenceOptions {
+  /** Limit for asking the server to refuse writes, and limit for all means together, in ms. */
+  readonly askMs: number;
+  readonly limitMs: number;
+  /** For a planned move. Default: false. */
+  readonly keepsClients?: boolean;
+}
+
+/** Does nothing by itself. */
+export function createFencer(given: FencerOptions): Fencer {
+  const limits = createMasterLimits(given);
+  const options = { ...given, limits };
+  const fences = new Map<ServerId, ServerFence>();
+  return {
+    watch: (engineServer) => void fences.set(engineServer.server, fenceFor(options, engineServer)),
+    require: (leastReplicas) => limits.require(leastReplicas),
+    fence: async (server, request) => {
+      const expired = options.watchdogs?.find((watchdog) => watchdog.hasExpired());
+      // Behind a closed port the server would seem to hang, and be killed.
+      if (expired !== undefined) await expired.settled();
+      const found = fences.get(server);
+      const patient =
+        expired === undefined || request.limitMs >= UNHURRIED.limitMs ? request : { ...request, ...UNHURRIED };
+      return found === undefined ? unknown(server) : askToFence(options, found, patient);
+    },
+    unfence: (server, limitMs, token) => {
+      const found = fences.get(server);
+      return found === undefined ? unknown(server) : askToOpen(options, found, limitMs, token);
+    },
+    limitsOf: (server) => limits.of(server),
+    keepLimits: (server, limitMs) => limits.keeperFor(server, limitMs),
+    completeProbe: (server, result) => {
+      const isBlocked = options.portBlock.isBlocked(server);
+      const found = fences.get(server);
+      if (found !== undefined) void maybeRenewBlock(options, found);
+      if (result.kind !== 'answered') return result;
+      if (found !== undefined) maybeReadmit(options, found, result);
+      return isBlocked ? blockedReport(server, result) : result;
+    },
+    isBlocked: (server) => options.portBlock.isBlocked(server),
+    close: async () => {
+      await Promise.all([...fences.values()].map(({ queue }) => queue.close()));
+      await options.limitsFile.close();
+    },
+  };
+}
+
+/** What all servers have in common. */
+type Means = FencerOptions & { readonly limits: MasterLimits };
+
+/** The means to act on one server. */
+interface ServerFence {
+  readonly engineServer: EngineServer;
+  readonly ladder: Ladder;
+  readonly queue: ActionQueue;
+  /** When its block is set again, or looked for; null while it certainly has none. */
+  renewAtMs: number | null;
+}
+
+function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFence {
+  const { log, onRung, openProcesses, portBlock, timers } = options;
+  const { server } = engineServer;
+  const serverProcess = createServerProcess(server, engineServer.stop === undefined ? openProcesses : null);
+  engineServer.onProcess((processId) => serverProcess.learn(processId));
+  const ladder = createLadder({ engineServer, serverProcess, portBlock, timers, log, onRung });
+  return { engineServer, ladder, queue: createActionQueue(), renewAtMs: null };
+}
+
+function unknown(server: ServerId): Promise<ActionResult> {
+  return Promise.resolve({ isDone: false, reason: `${server} is not among the servers to fence` });
+}
+
+/** The part of its limit that a fence waits for a running unfence. */
+const PATIENCE_PART = 0.25;
+
+function askToFence(options: Means, { engineServer, ladder, queue }: ServerFence, request: FenceOptions) {
+  const { limits, timers } = options;
+  const { askMs, limitMs, keepsClients = false } = request;
+  const untilMs = timers.nowMs() + limitMs;
+  const keepLimits = limits.keeperFor(engineServer.server, limitMs);
+  return queue.ask({
+    name: keepsClients ? 'fence, keep clients' : 'fence',
+    yields: false,
+    begin: () => ladder.climb({ askMs, limitMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, keepLimits }),
+    patience: () => new Promise((resolve) => void timers.after(PATIENCE_PART * limitMs, resolve)),
+  });
+}
+
+function askToOpen(options: Means, { engineServer, queue }: ServerFence, limitMs: number, token?: number) {
+  const begin = (isWanted: () => boolean): Promise<ActionResult> =>
+    open({ options, engineServer, limitMs, token, isWanted });
+  // With other limits it is another request: the one that is under way does not fulfil it.
+  const name = `unfence within ${JSON.stringify(options.limits.of(engineServer.server))}`;
+  return queue.ask({ name, yields: true, begin, patience: null });
+}
+
+/** Other monitors only see a silent server, so this one says why. */
+function blockedReport(server: ServerId, report: ServerReport): ServerReport {
+  const text =
+    `Quorate has blocked ${server} with nftables (table inet quorate), because the server could not be made to refuse writes. ` +
+    'The block is lifted when its monitor has the lease again, or the server is a replica';
+  const concerns = [{ word: null, text }, ...(report.concerns ?? [])].slice(0, MOST_CONCERNS);
+  return { ...report, isFenced: true, concerns };
+}
+
+/** Time between two renewals of a block, in ms. A reload of the firewall removes all rules. */
+const RENEW_MS = 1000;
+
+async function maybeRenewBlock({ log, portBlock, timers }: Means, fence: ServerFence): Promise<void> {
+  const { server } = fence.engineServer;
+  fence.renewAtMs = portBlock.mayBeBlocked(server) ? (fence.renewAtMs ?? timers.nowMs() + RENEW_MS) : null;
+  if (fence.renewAtMs === null || timers.nowMs() < fence.renewAtMs) return;
+  fence.renewAtMs = Number.POSITIVE_INFINITY;
+  const { result, detail } = await portBlock.renew(server, RENEW_MS);
+  fence.renewAtMs = null;
+  if (result !== 'done') log.warn({ server, port: detail }, 'the block cannot be renewed');
+}
+
+/** Limit for asking a blocked server to refuse writes, and for removing its block, in ms. */
+const READMIT_LIMIT_MS = 1000;
+
+/** A replica refuses writes by itself. A master is asked again to do so: the script that kept it busy may have ended. */
+function maybeReadmit(options: Means, { engineServer, queue }: ServerFence, { role }: ServerReport): void {
+  const { limits, log, portBlock } = options;
+  const { server } = engineServer;
+  if (!portBlock.isBlocked(server) || !queue.isIdle()) return;
+  const limitMs = READMIT_LIMIT_MS;
+  const begin = async (isWanted: () => boolean): Promise<ActionResult> => {
+    if (role === 'master') {
+      const refused = await engineServer.fence({ limitMs, keepLimits: limits.keeperFor(server, limitMs) });
+      if (!refused.isDone || !isWanted()) return refused;
+    }
+    const { detail } = await portBlock.unblock(server, limitMs);
+    log.info({ server, port: detail }, 'unblock');
+    return { isDone: true, position: null };
+  };
+  void queue.ask({ name: 'readmit', yields: true, begin, patience: null });
+}
+
+interface Opening {
+  readonly options: Means;
+  readonly engineServer: EngineServer;
+  readonly limitMs: number;
+  readonly token: number | undefined;
+  readonly isWanted: () => boolean;
+}
+
+/** Changes the settings before it removes the port block: no client is served under the old settings. */
+async function open({ options, engineServer, limitMs, token, isWanted }: Opening): Promise<ActionResult> {
+  const { log, portBlock, timers } = options;
+  const { server } = engineServer;
+  const beganAtMs = timers.nowMs();
+  let limits = options.limits.of(server);
+  // Limits found on an open server are the operator's own, also when a restarted monitor finds its master open.
+  const limitsOver = async (found: WriteLimits): Promise<WriteLimits> => {
+    await options.limits.keeperFor(server, limitMs)(found);
+    limits = options.limits.of(server);
+    return limits;
+  };
+  // The watchdog is armed first: this monitor may die at any moment after it has opened the server.
+  for (const watchdog of options.watchdogs ?? []) await watchdog.settled();
+  const result = await engineServer.unfence({ limitMs, limits, limitsOver, token, isWanted });
+  if (result.isDone) options.limits.noteGiven(server, limits);
+  if (!result.isDone || !isWanted()) return result;
+  const freed = await portBlock.unblock(server, Math.max(1, limitMs - (timers.nowMs() - beganAtMs)));
+  log.info({ server, limits, port: freed.detail, durationMs: Math.round(timers.nowMs() - beganAtMs) }, 'unfence');
+  return freed.result === 'done' ? result : { isDone: false, reason: `${server} ${freed.detail}` };
+}

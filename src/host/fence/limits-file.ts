@@ -1,0 +1,74 @@
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { ServerId } from '../../../sentinel/index.js';
+import type { WriteLimits } from '../../engines/contract/engine.js';
+import type { Log } from '../../platform/log.js';
+import { createDurableFile } from '../../platform/files/durable-file.js';
+import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
+import { createLatestWriter } from '../../platform/files/latest-writer.js';
+import { formatLimits, parseLimits, type AllLimits } from './limits-format.js';
+
+export interface LimitsFileOptions {
+  readonly directory: string;
+  readonly group: string;
+  readonly log: Log;
+  readonly fs?: FileSystem;
+}
+
+/** What is known of the limits of each server, kept over a restart of the monitor. */
+export interface LimitsFile {
+  /** The operator's own, which a fence or the rule of the group has overwritten. */
+  readonly own: KeptLimits;
+  /** The limits that Quorate set last on the server: they must not be taken for the operator's own. */
+  readonly given: KeptLimits;
+  close(): Promise<void>;
+}
+
+/** One kind of limits in the file. */
+export interface KeptLimits {
+  /** Null where none are known. */
+  of(server: ServerId): WriteLimits | null;
+  /** Resolves when the limits are on disk. Rejects with E_STATE_WRITE; `of` returns the new limits even then. */
+  keep(server: ServerId, limits: WriteLimits): Promise<void>;
+}
+
+/**
+ * Reads `limits-GROUP.json`, which is created when the first server is opened or fenced. An unreadable file is logged,
+ * and replaced at that moment. Until then the configured limits apply.
+ */
+export async function createLimitsFile(options: LimitsFileOptions): Promise<LimitsFile> {
+  const { directory, group, log, fs = nodeFileSystem } = options;
+  const file = join(directory, `limits-${encodeURIComponent(group)}.json`);
+  const known = await readLimits(fs, file, log);
+  let written = copyOf(known);
+  const durable = createDurableFile({ fs, file });
+  const writer = createLatestWriter(async (all: AllLimits) => {
+    await durable.prepare();
+    await durable.replace(formatLimits(all));
+    written = all;
+  });
+  const kept = (kind: keyof AllLimits): KeptLimits => ({
+    of: (server) => known[kind].get(server) ?? null,
+    keep: async (server, limits) => {
+      known[kind].set(server, limits);
+      if (!isDeepStrictEqual(written[kind].get(server), limits)) await writer.write(copyOf(known));
+    },
+  });
+  return { own: kept('own'), given: kept('given'), close: () => writer.close() };
+}
+
+function copyOf({ own, given }: AllLimits): AllLimits {
+  return { own: new Map(own), given: new Map(given) };
+}
+
+/** Largest file that is read, in bytes. */
+const READ_LIMIT_BYTES = 1024 * 1024;
+
+async function readLimits(fs: FileSystem, file: string, log: Log): Promise<AllLimits> {
+  try {
+    return parseLimits(await fs.readText(file, READ_LIMIT_BYTES));
+  } catch (error) {
+    if (fs.codeOf(error) !== 'ENOENT') log.warn({ file, err: error }, 'the limits of the operator cannot be read');
+    return { own: new Map(), given: new Map() };
+  }
+}

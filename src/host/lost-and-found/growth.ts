@@ -1,0 +1,60 @@
+import { forkOf, type Position, type ServerId } from '../../../sentinel/index.js';
+
+/** How far a server went past a fork, as far as probes have seen it. */
+export interface PastFork {
+  readonly bytes: number;
+  /** From the first byte after the fork to the last, in seconds; to about one second. */
+  readonly seconds: number;
+}
+
+/** Remembers when the histories of servers grew. A server does not know this, nor its position before a restart. */
+export interface Growth {
+  note(server: ServerId, position: Position): void;
+  /** Null if no probe saw the server grow past its fork from `reference`. */
+  pastFork(server: ServerId, reference: Position): PastFork | null;
+}
+
+/** Probes closer together than this count as one, in ms. */
+const STEP_MS = 500;
+/** Number of steps that are kept for each server: some minutes of growth. */
+const MOST_STEPS = 600;
+
+interface Step {
+  /** Time of the first probe in this step. `toMs` is the time of the last one. */
+  readonly fromMs: number;
+  position: Position;
+  toMs: number;
+}
+
+/** Keeps a limited number of steps for each server, also when its process restarts. */
+export function createGrowth(nowUnixMs: () => number): Growth {
+  const known = new Map<ServerId, Step[]>();
+  return {
+    note: (server, position) => {
+      const steps = known.get(server) ?? [];
+      known.set(server, steps);
+      const last = steps.at(-1);
+      const isSame = last?.position.history === position.history;
+      if (isSame && last.position.offset >= position.offset) return;
+      const now = nowUnixMs();
+      if (isSame && now - last.fromMs < STEP_MS) {
+        last.position = position;
+        last.toMs = now;
+        return;
+      }
+      steps.push({ fromMs: now, toMs: now, position });
+      if (steps.length > MOST_STEPS) steps.shift();
+    },
+    pastFork: (server, reference) => {
+      const behind = (known.get(server) ?? []).flatMap((step) => {
+        const fork = forkOf(reference, step.position);
+        return fork !== null && fork.bytes > 0 ? [{ step, ...fork }] : [];
+      });
+      const last = behind.at(-1);
+      // The server may have passed other forks before.
+      const first = behind.find(({ history }) => history === last?.history);
+      if (first === undefined || last === undefined) return null;
+      return { bytes: last.bytes, seconds: Math.max(0, Math.round((last.step.toMs - first.step.fromMs) / 1000)) };
+    },
+  };
+}

@@ -1,0 +1,174 @@
+import { mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Log } from '../../platform/log.js';
+import { createDurableFile } from '../../platform/files/durable-file.js';
+import { nodeFileSystem } from '../../platform/files/file-system.js';
+import { createDraft, type HistoryDraft } from './draft.js';
+import { formatManifest, parseManifest, type Manifest } from './manifest.js';
+import { MOST_ENTRIES, planRoom } from './room.js';
+
+export interface LostStoreOptions {
+  /** The monitor's own `lost-and-found`; made with the first history. */
+  readonly directory: string;
+  /** Limit for all histories of all groups together. */
+  readonly maxBytes: number;
+  readonly nowUnixMs: () => number;
+  /** Monotonic time: nobody can set it. */
+  readonly nowMs: () => number;
+  readonly log: Pick<Log, 'info' | 'warn'>;
+  /** Bytes that a program may still write below a directory. */
+  readonly freeBytes?: (directory: string) => Promise<number>;
+}
+
+/** The histories that this monitor has kept. Directories: GROUP/ID/ with `manifest.json` and the files named there. */
+export interface LostStore {
+  /** Newest first. */
+  list(group: string): Promise<readonly Manifest[]>;
+  /** False when there is no such history. */
+  drop(group: string, id: string): Promise<boolean>;
+  /**
+   * Makes room for `bytes` more; `writtenBytes` of the current history are on disk already. Resolves with null, or with
+   * the reason why there is no room. If necessary, removes precautionary copies, the oldest first, and logs that.
+   */
+  makeRoom(bytes: number, writtenBytes?: number): Promise<string | null>;
+  /** Rejects with an error of the operating system, or with NoRoom in a write. */
+  begin(group: string, server: string): Promise<{ readonly id: string; readonly draft: HistoryDraft }>;
+  /** Removes expired histories; when `isStart`, also those that an earlier run left unfinished. */
+  sweep(options: { readonly isStart: boolean }): Promise<void>;
+}
+
+/** A write was refused so that the disk stays usable for the monitor's own state. */
+export class NoRoom extends Error {}
+
+/** If the clock was set forward by more than this between two sweeps, the expiry times move with it. */
+const LEAP_MS = 60_000;
+const MAX_MANIFEST_BYTES = 1024 * 1024;
+const UNFINISHED = '.unfinished-';
+/** Free space is checked again after this many bytes. */
+const LOOK_EVERY_BYTES = 8 * 1024 * 1024;
+
+/** Reads and writes nothing before the first call. */
+export function createLostStore(options: LostStoreOptions): LostStore {
+  const { directory, maxBytes, nowUnixMs, nowMs, log, freeBytes = freeBytesOf } = options;
+  const aheadMs = (): number => nowUnixMs() - nowMs();
+  let sweptAheadMs = aheadMs();
+  const placeOf = (group: string): string => join(directory, encodeURIComponent(group));
+
+  const makeRoom = async (wanted: number, written = 0): Promise<string | null> => {
+    const entries = await listAll(directory);
+    const free = await freeBytes(directory);
+    const { reason, removable } = planRoom({ entries, wanted, written, free, directory, maxBytes });
+    for (const { group, id, server } of removable) {
+      await remove(placeOf(group), id);
+      log.warn({ group, id, server }, 'kept history removed to make room for another');
+    }
+    return reason;
+  };
+  const list = async (group: string): Promise<readonly Manifest[]> => {
+    const entries = await listIn(placeOf(group));
+    return entries.toSorted((a, b) => (a.taken_at < b.taken_at ? 1 : -1));
+  };
+  const drop = async (group: string, id: string): Promise<boolean> => {
+    if ((await list(group)).every((entry) => entry.id !== id)) return false;
+    await remove(placeOf(group), id);
+    return true;
+  };
+
+  return {
+    list,
+    drop,
+    makeRoom,
+    begin: async (group, server) => {
+      const place = placeOf(group);
+      await mkdir(place, { recursive: true, mode: 0o700 });
+      const id = idOf(server, nowUnixMs());
+      const temporary = join(place, `${UNFINISHED}${id}`);
+      await rm(temporary, { recursive: true, force: true });
+      await mkdir(temporary, { mode: 0o700 });
+      let unlooked = LOOK_EVERY_BYTES;
+      const demandRoom = async (bytes: number): Promise<void> => {
+        unlooked += bytes;
+        if (unlooked < LOOK_EVERY_BYTES) return;
+        unlooked = 0;
+        const reason = await makeRoom(bytes, draft.bytes());
+        if (reason !== null) throw new NoRoom(reason);
+      };
+      const draft = createDraft({ directory: temporary, destination: join(place, id), demandRoom });
+      return { id, draft };
+    },
+    sweep: async ({ isStart }) => {
+      const leapMs = aheadMs() - sweptAheadMs;
+      sweptAheadMs += leapMs;
+      if (leapMs > LEAP_MS)
+        for (const entry of await listAll(directory)) await postpone(placeOf(entry.group), entry, leapMs);
+      for (const name of await namesIn(directory)) {
+        const place = join(directory, name);
+        const stale = (await namesIn(place)).filter((each) => isStart && each.startsWith(UNFINISHED));
+        for (const each of stale) await remove(place, each);
+        for (const entry of await listIn(place)) {
+          if (Date.parse(entry.expires_at) > nowUnixMs()) continue;
+          await remove(place, entry.id);
+          log.info({ group: entry.group, id: entry.id, server: entry.server }, 'kept history expired');
+        }
+      }
+    },
+  };
+}
+
+/** Moves the expiry: otherwise a host that booted with an old clock loses new histories when the clock is corrected. */
+async function postpone(place: string, entry: Manifest, byMs: number): Promise<void> {
+  const expiresAt = new Date(Date.parse(entry.expires_at) + byMs).toISOString();
+  const file = createDurableFile({ fs: nodeFileSystem, file: join(place, entry.id, 'manifest.json') });
+  await file.replace(formatManifest({ ...entry, expires_at: expiresAt }));
+}
+
+/** Renames the directory first: a half-removed one must not look like a history. */
+async function remove(place: string, name: string): Promise<void> {
+  const doomed = name.startsWith(UNFINISHED) ? name : `${UNFINISHED}${name}`;
+  if (doomed !== name) await rename(join(place, name), join(place, doomed));
+  await rm(join(place, doomed), { recursive: true, force: true });
+}
+
+async function listAll(directory: string): Promise<readonly Manifest[]> {
+  const groups = await namesIn(directory);
+  const lists = await Promise.all(groups.map((name) => listIn(join(directory, name))));
+  return lists.flat();
+}
+
+async function listIn(place: string): Promise<readonly Manifest[]> {
+  const names = (await namesIn(place)).filter((name) => !name.startsWith('.')).slice(0, 2 * MOST_ENTRIES);
+  const read = await Promise.all(names.map((name) => readManifest(place, name)));
+  return read.filter((entry) => entry !== null);
+}
+
+/** Null for a directory that is no history, or is being removed at this moment. */
+async function readManifest(place: string, name: string): Promise<Manifest | null> {
+  try {
+    const found = parseManifest(await nodeFileSystem.readText(join(place, name, 'manifest.json'), MAX_MANIFEST_BYTES));
+    return found?.id === name ? found : null;
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes(nodeFileSystem.codeOf(error))) return null;
+    throw error;
+  }
+}
+
+async function namesIn(directory: string): Promise<readonly string[]> {
+  try {
+    return await readdir(directory);
+  } catch (error) {
+    if (nodeFileSystem.codeOf(error) === 'ENOENT') return [];
+    throw error;
+  }
+}
+
+/** Sorts by time, and is easy to type. */
+function idOf(server: string, unixMs: number): string {
+  const time = new Date(unixMs).toISOString().replace(/[-:.]/g, '');
+  return `${time}-${server.replace(/[^\w.]+/g, '-').replace(/^-/, '')}`;
+}
+
+async function freeBytesOf(directory: string): Promise<number> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const { bavail, bsize } = await statfs(directory);
+  return bavail * bsize;
+}

@@ -1,0 +1,97 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { isAbsolute } from 'node:path';
+import type { ServerId } from '../../../sentinel/index.js';
+import type { GroupConfig } from '../../config/config.js';
+import type { Advice } from '../../engines/contract/engine.js';
+import { engineOf } from '../../engines/registry.js';
+import { kindOf, whyNotRun } from '../../platform/processes/executable.js';
+import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
+import { openAskedProgram, type ProgramAnswer } from '../../platform/processes/asked-program.js';
+import { socketOf, wayTo } from '../../platform/processes/program-way.js';
+import { isAlive } from '../../platform/processes/process-identity.js';
+import { parseHolder } from '../../store/lock.js';
+import type { Timers } from '../../platform/timers.js';
+import { readCapabilities, viewProcess } from './capabilities.js';
+import type { HostView, ProcessView } from './host-view.js';
+import { inspectInterface } from './inspect-interface.js';
+
+export interface SystemHostOptions {
+  readonly timers: Timers;
+  /** The search path for programs that are named without a path; default: that of systemd. */
+  readonly searchPath?: string | undefined;
+  readonly findKeepalived: () => string | null;
+}
+
+const SYSTEMD_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
+/** The host on which this process runs. */
+export function createSystemHost(options: SystemHostOptions): HostView {
+  const { timers, searchPath = SYSTEMD_PATH, findKeepalived } = options;
+  return {
+    isOwnAddress: (host) => isOwnAddress(host, ownInterfaces()),
+    interfaceNames,
+    inspectInterface: (interfaceName, addresses) => inspectInterface({ interfaceName, addresses, timers }),
+    monitorBy,
+    offers: (program) => existsSync(socketOf(program)),
+    findProcess: (server) => findProcess(server, timers),
+    serverProcess: (server) => serverProcess(server, timers),
+    adviseOn: (server, group) => adviseOn(server, group, timers),
+    capabilities: () => readCapabilities('self'),
+    whyNotRun: (program) =>
+      program.includes('/') && !isAbsolute(program)
+        ? 'is not an absolute path, so it depends on where the monitor was started'
+        : whyNotRun(program, searchPath),
+    isDirectory: (path) => kindOf(path) === 'directory',
+    keepalived: findKeepalived,
+  };
+}
+
+const ANSWER_LIMIT_MS = 2000;
+
+async function findProcess(server: ServerId, timers: Timers): Promise<ProgramAnswer | null> {
+  const socket = socketOf('quorate-process');
+  return existsSync(socket) ? askToFind(server, socket, timers) : null;
+}
+
+/** Finds the process with the rights of this user alone. */
+async function serverProcess(server: ServerId, timers: Timers): Promise<ProcessView | null> {
+  const answer = await askToFind(server, null, timers);
+  const pid = answer.isAnswered ? /^done (\d+)$/.exec(answer.line)?.[1] : undefined;
+  return pid === undefined ? null : viewProcess(Number(pid));
+}
+
+async function askToFind(server: ServerId, socket: string | null, timers: Timers): Promise<ProgramAnswer> {
+  const program = openAskedProgram({ way: { ...wayTo('quorate-process'), socket }, timers });
+  try {
+    return await program.ask(`find ${server}`, ANSWER_LIMIT_MS);
+  } finally {
+    await program.close();
+  }
+}
+
+async function adviseOn(server: ServerId, group: GroupConfig, timers: Timers): Promise<readonly Advice[]> {
+  const kind = engineOf(group.engine);
+  // The advice of such an engine is for servers whose master the monitors elect.
+  if (group.isWatched && kind.elects === 'monitors') return [];
+  const attached = kind.open(group, { clientName: 'quorate-check', timers }).attach(server);
+  try {
+    return (await attached.advise?.(ANSWER_LIMIT_MS)) ?? [];
+  } finally {
+    await attached.close();
+  }
+}
+
+function interfaceNames(): readonly string[] {
+  try {
+    return readdirSync('/sys/class/net').filter((name) => name !== 'lo');
+  } catch {
+    return [];
+  }
+}
+
+async function monitorBy(lockFile: string): Promise<ProcessView | null> {
+  const holder = parseHolder(await readFile(lockFile, 'utf8').catch(() => ''));
+  if (holder === null || !(await isAlive(holder))) return null;
+  return viewProcess(holder.pid);
+}

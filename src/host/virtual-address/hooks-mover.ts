@@ -1,0 +1,192 @@
+import type { VirtualAddressResult } from '../../../sentinel/index.js';
+import { within } from '../../platform/limit.js';
+import { pause, type Cancel, type Timers } from '../../platform/timers.js';
+import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from './mover.js';
+import { oneByOne } from '../../platform/one-by-one.js';
+import type { RunCommand } from '../../platform/processes/run-command.js';
+import { virtualAddressText, type VirtualAddress } from '../../config/virtual-address.js';
+
+export interface HooksMoverOptions {
+  readonly addresses: readonly VirtualAddress[];
+  /** Quorate appends two arguments to each command: the address with its prefix, and the interface. */
+  readonly hooks: { readonly [K in Hook]: readonly string[] };
+  readonly run: RunCommand;
+  readonly timers: Timers;
+  readonly onFinding: (finding: VirtualAddressFinding) => void;
+}
+
+type Hook = 'claim' | 'release' | 'verify';
+
+/** Limit for one hook. The API of a cloud is slower than a kernel. */
+const HOOK_LIMIT_MS = 10_000;
+/** Wait before a failed command is run again: cloud APIs block callers that ask too often. */
+const RETRY_MS = 1000;
+/** Longest wait between two attempts to release. */
+const MOST_RETRY_MS = 30_000;
+/** Interval at which held addresses are verified. */
+const VERIFY_EVERY_MS = 10_000;
+/** Shorter than the time that the monitor has to stop. */
+const CLOSE_LIMIT_MS = 3000;
+const DONE = { isDone: true } as const;
+
+/**
+ * Moves addresses with the operator's commands, for networks that do not learn addresses from a host. The order of
+ * steps is that of the other movers. But nothing releases the addresses of a host whose monitor is dead, so the command
+ * `claim` must take an address from any host that has it, as a cloud API does. For the same reason a release is awaited
+ * no longer than the right to the addresses lasts.
+ */
+export function createHooksMover(options: HooksMoverOptions): VirtualAddressMover {
+  return new HooksMover(options);
+}
+
+class HooksMover implements VirtualAddressMover {
+  readonly #options: HooksMoverOptions;
+  /** Commands that change something run one after the other. */
+  readonly #inOrder = oneByOne();
+  /** The latest request: hold the addresses, or release them. A new request aborts the commands of the older one. */
+  #request = new AbortController();
+  #untilMs = Number.NEGATIVE_INFINITY;
+  #endOfRight: Cancel = () => undefined;
+  #heldSinceMs: number | null = null;
+  #verifiedAtMs = Number.NEGATIVE_INFINITY;
+  /** No claim is tried before this time. */
+  #nextClaimMs = Number.NEGATIVE_INFINITY;
+  #claiming: Promise<VirtualAddressResult> | null = null;
+  #releasing: Promise<VirtualAddressResult> | null = null;
+  #problem: string | null = null;
+  #isClosed = false;
+
+  constructor(options: HooksMoverOptions) {
+    this.#options = options;
+  }
+
+  start(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  prepare(): void {
+    // A command cannot begin before there is a right to the addresses.
+  }
+
+  claim(untilMs: number): Promise<VirtualAddressResult> {
+    const { timers } = this.#options;
+    const nowMs = timers.nowMs();
+    if (untilMs <= nowMs) return Promise.resolve(failed('the right to them is over'));
+    if (this.#releasing !== null) this.#begin();
+    this.#endOfRight();
+    this.#untilMs = untilMs;
+    this.#endOfRight = timers.after(untilMs - nowMs, () => void this.#letGo());
+    if (this.#claiming !== null) return this.#claiming;
+    if (this.#heldSinceMs !== null && nowMs - this.#verifiedAtMs < VERIFY_EVERY_MS) return Promise.resolve(DONE);
+    if (nowMs < this.#nextClaimMs) return Promise.resolve(failed(this.#problem ?? 'it is tried again in a moment'));
+    const signal = this.#request.signal;
+    const work = this.#inOrder(() => (this.#heldSinceMs === null ? this.#takeOver(signal) : this.#confirm(signal)));
+    this.#claiming = work;
+    void work.finally(() => {
+      if (this.#claiming === work) this.#claiming = null;
+    });
+    return work;
+  }
+
+  /** Does not wait beyond the end of the right: after it the next holder may take the addresses from this host. */
+  release(limitMs: number): Promise<VirtualAddressResult> {
+    const { timers } = this.#options;
+    const work = this.#releasing ?? this.#letGo();
+    const restMs = Math.max(limitMs, this.#untilMs - timers.nowMs());
+    return within<VirtualAddressResult>({ timers, limitMs: restMs, work, onLimit: () => DONE });
+  }
+
+  report(): Promise<readonly VirtualAddressReport[]> {
+    return Promise.all(this.#options.addresses.map((wanted) => this.#reportOf(wanted)));
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    const isIdle = this.#heldSinceMs === null && this.#claiming === null;
+    const work = this.#releasing ?? (isIdle ? Promise.resolve(DONE) : this.#letGo());
+    this.#endOfRight();
+    const { timers } = this.#options;
+    await within<VirtualAddressResult>({ timers, limitMs: CLOSE_LIMIT_MS, work, onLimit: () => DONE });
+  }
+
+  #begin(): AbortSignal {
+    this.#request.abort();
+    this.#request = new AbortController();
+    this.#claiming = null;
+    this.#releasing = null;
+    return this.#request.signal;
+  }
+
+  async #takeOver(signal: AbortSignal): Promise<VirtualAddressResult> {
+    const { timers } = this.#options;
+    const claimed = await this.#runAll('claim', signal);
+    const result = claimed.isDone ? await this.#runAll('verify', signal) : claimed;
+    if (signal.aborted) return failed('they are to be released');
+    if (result.isDone) this.#heldSinceMs = this.#verifiedAtMs = timers.nowMs();
+    else this.#nextClaimMs = timers.nowMs() + RETRY_MS;
+    return result;
+  }
+
+  /** Checks held addresses: another program, or a late command of another host, may have moved them. */
+  async #confirm(signal: AbortSignal): Promise<VirtualAddressResult> {
+    const { timers, onFinding } = this.#options;
+    const found = await this.#runAll('verify', signal);
+    if (found.isDone) this.#verifiedAtMs = timers.nowMs();
+    if (found.isDone || signal.aborted) return found;
+    this.#heldSinceMs = null;
+    const result = await this.#takeOver(signal);
+    if (result.isDone) onFinding({ kind: 'mended', text: `${found.reason}; claimed again` });
+    return result;
+  }
+
+  /** @returns the result of the first attempt. A failed release is repeated until it succeeds or a claim comes. */
+  #letGo(): Promise<VirtualAddressResult> {
+    const signal = this.#begin();
+    this.#endOfRight();
+    this.#heldSinceMs = null;
+    this.#nextClaimMs = Number.NEGATIVE_INFINITY;
+    const first = this.#inOrder(() => this.#runAll('release', signal));
+    const work = this.#repeat(first, signal);
+    this.#releasing = work;
+    void work.finally(() => {
+      if (this.#releasing === work) this.#releasing = null;
+    });
+    return first;
+  }
+
+  async #repeat(first: Promise<VirtualAddressResult>, signal: AbortSignal): Promise<VirtualAddressResult> {
+    let result = await first;
+    for (let waitMs = RETRY_MS; !result.isDone && !signal.aborted && !this.#isClosed; waitMs *= 2) {
+      await pause(this.#options.timers, Math.min(waitMs, MOST_RETRY_MS));
+      if (!signal.aborted) result = await this.#inOrder(() => this.#runAll('release', signal));
+    }
+    return result;
+  }
+
+  async #runAll(hook: Hook, signal: AbortSignal): Promise<VirtualAddressResult> {
+    const reasons = await Promise.all(this.#options.addresses.map((wanted) => this.#run(hook, wanted, signal)));
+    const wrong = reasons.filter((reason) => reason !== null);
+    const problem = wrong.length === 0 ? null : `${hook}: ${wrong.join('; ')}`;
+    if (!signal.aborted) this.#problem = problem;
+    return problem === null ? DONE : failed(problem);
+  }
+
+  #run(hook: Hook, wanted: VirtualAddress, signal?: AbortSignal): Promise<string | null> {
+    const { hooks, run } = this.#options;
+    return run([...hooks[hook], virtualAddressText(wanted), wanted.interfaceName], HOOK_LIMIT_MS, signal);
+  }
+
+  async #reportOf(wanted: VirtualAddress): Promise<VirtualAddressReport> {
+    const { timers } = this.#options;
+    const away = await this.#run('verify', wanted);
+    return {
+      address: virtualAddressText(wanted),
+      interfaceName: wanted.interfaceName,
+      isHere: away === null,
+      heldForMs: this.#heldSinceMs === null ? null : Math.round(timers.nowMs() - this.#heldSinceMs),
+      kernelSeconds: null,
+      seenAt: null,
+      problem: this.#problem,
+    };
+  }
+}

@@ -1,0 +1,52 @@
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
+import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
+import type { Log } from '../../../platform/log.js';
+import { nodeFileSystem } from '../../../platform/files/file-system.js';
+import type { Timers } from '../../../platform/timers.js';
+import { openHoldGuard } from './hold-guard.js';
+import { keepalivedFiles } from './keepalived-files.js';
+import { createKeepalivedMover } from './keepalived-mover.js';
+import { runningKeepalived } from './keepalived-process.js';
+import { createKeepalivedWatch } from './keepalived-watch.js';
+import type { VirtualAddressFinding, VirtualAddressMover } from '../mover.js';
+import { createTrackFile } from './track-file.js';
+
+interface BuildMoverOptions {
+  readonly config: MonitorConfig;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
+  readonly onVirtualAddressDoubt: (group: string, text: string | null) => void;
+}
+
+/** The mover that lets keepalived move the addresses of a group; null on a host without a server of the group. */
+export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig): VirtualAddressMover | null {
+  const { config, timers, log, onVirtualAddress, onVirtualAddressDoubt } = options;
+  const { name, keepalived, servers, virtualAddresses: addresses } = group;
+  if (keepalived === null || config.keepalived === null) return null;
+  if (!servers.some((server) => splitAddress(server).host === config.address)) return null;
+  const { configFile, pidFile } = config.keepalived;
+  const own = keepalivedFiles(config).find(({ host }) => host === config.address);
+  const watch = createKeepalivedWatch({
+    wanted: own === undefined ? null : { file: configFile, text: own.text },
+    pidFile,
+    isRunning: async (file) => (await runningKeepalived(file)) !== null,
+    readText: (file, limitBytes) => nodeFileSystem.readText(file, limitBytes),
+    timers,
+    onChange: (problem) => onVirtualAddressDoubt(name, problem),
+  });
+  return createKeepalivedMover({
+    addresses,
+    trackFile: createTrackFile({ fs: nodeFileSystem, file: keepalived.trackFile }),
+    guard: openHoldGuard({ trackFile: keepalived.trackFile, timers, log }),
+    advertMs: keepalived.advertMs,
+    isHere: (address) => {
+      const interfaces = ownInterfaces();
+      return interfaces === null ? null : isOwnAddress(address, interfaces);
+    },
+    watch,
+    timers,
+    onFinding: (finding) => onVirtualAddress(name, finding),
+  });
+}

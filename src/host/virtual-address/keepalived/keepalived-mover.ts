@@ -1,0 +1,193 @@
+import type { VirtualAddressResult } from '../../../../sentinel/index.js';
+import { within } from '../../../platform/limit.js';
+import { pause, type Cancel, type Timers } from '../../../platform/timers.js';
+import type { HoldGuard } from './hold-guard.js';
+import type { KeepalivedWatch } from './keepalived-watch.js';
+import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from '../mover.js';
+import type { TrackFile } from './track-file.js';
+import { virtualAddressText, type VirtualAddress } from '../../../config/virtual-address.js';
+
+export interface KeepalivedMoverOptions {
+  readonly addresses: readonly VirtualAddress[];
+  readonly trackFile: TrackFile;
+  /** Withdraws the permission when this process cannot. */
+  readonly guard: HoldGuard;
+  /** Interval of VRRP adverts, in ms. keepalived reacts after a number of them. */
+  readonly advertMs: number;
+  /** Whether the kernel of this host has an address now; null where it may not be asked. */
+  readonly isHere: (address: string) => boolean | null;
+  /** Checks keepalived and its configuration file. */
+  readonly watch: KeepalivedWatch;
+  readonly timers: Timers;
+  readonly onFinding: (finding: VirtualAddressFinding) => void;
+}
+
+/** Interval at which the kernel is asked while waiting, in ms. */
+const LOOK_MS = 10;
+/** Extra time for keepalived, beyond the adverts that it waits for. */
+const GRACE_MS = 1500;
+const CLOSE_LIMIT_MS = 1000;
+/** The guard acts this much later than this process, in ms, so that keepalived sees only one change. */
+const GUARD_LAG_MS = 40;
+
+/**
+ * Lets keepalived move the addresses, by one number in its track file. keepalived takes them after a little more than
+ * three missed adverts, and gives them up at once. The permission lasts only as long as the right to the addresses. If
+ * this process cannot withdraw it, a guard does.
+ */
+export function createKeepalivedMover(options: KeepalivedMoverOptions): VirtualAddressMover {
+  return new TrackFileMover(options);
+}
+
+class TrackFileMover implements VirtualAddressMover {
+  readonly #options: KeepalivedMoverOptions;
+  #heldSinceMs: number | null = null;
+  #problem: string | null = null;
+  #endOfRight: Cancel = () => undefined;
+  #claiming: Promise<VirtualAddressResult> | null = null;
+  /** Number of the latest request. Code that waits for an older one stops. */
+  #request = 0;
+  /** Whether this run has written the file. A file of an earlier run is replaced, so that its guard leaves it alone. */
+  #isOwn = false;
+  /** Numbers are written one after the other, the latest request last. */
+  #written: Promise<string | null> = Promise.resolve(null);
+
+  constructor(options: KeepalivedMoverOptions) {
+    this.#options = options;
+  }
+
+  /** Keeps the permission of an earlier run until the core has decided: this host may still have the right. */
+  async start(): Promise<void> {
+    const { trackFile, onFinding, watch } = this.#options;
+    const failure = (await trackFile.read()) === null ? await trackFile.write(false) : null;
+    if (failure !== null) onFinding({ kind: 'problem', text: failure });
+    await watch.start();
+  }
+
+  prepare(): void {
+    // Nothing can begin earlier: only keepalived uses the network here.
+  }
+
+  claim(untilMs: number): Promise<VirtualAddressResult> {
+    const { timers } = this.#options;
+    const leftMs = untilMs - timers.nowMs();
+    if (leftMs <= 0) return Promise.resolve(failed('the right to them is over'));
+    this.#endOfRight();
+    this.#endOfRight = timers.after(leftMs, () => void this.#letGo());
+    const guarded = this.#options.guard.order(leftMs + GUARD_LAG_MS);
+    if (this.#claiming !== null) return this.#claiming;
+    const work = this.#takeOver(guarded);
+    this.#claiming = work;
+    void work.finally(() => {
+      if (this.#claiming === work) this.#claiming = null;
+    });
+    return work;
+  }
+
+  async release(limitMs: number): Promise<VirtualAddressResult> {
+    const { request, written } = this.#letGo();
+    const failure = await this.#within(limitMs, written);
+    // If the file is not written, keepalived may still take the addresses later, so nobody may rely on this release.
+    if (failure !== null) return this.#end(failure);
+    const areGone = await this.#await(limitMs, request, () => this.#here().length === 0);
+    if (areGone) return this.#end(null);
+    const left = this.#here().map(virtualAddressText).join(', ');
+    return this.#end(`keepalived does not remove ${left}: check whether it runs on this host`);
+  }
+
+  report(): Promise<readonly VirtualAddressReport[]> {
+    const { addresses, isHere, timers, watch } = this.#options;
+    const heldForMs = this.#heldSinceMs === null ? null : Math.round(timers.nowMs() - this.#heldSinceMs);
+    const reports = addresses.map((wanted) => ({
+      address: virtualAddressText(wanted),
+      interfaceName: wanted.interfaceName,
+      isHere: isHere(wanted.address) === true,
+      heldForMs,
+      kernelSeconds: null,
+      seenAt: null,
+      problem: this.#problem ?? watch.problem(),
+    }));
+    return Promise.resolve(reports);
+  }
+
+  async close(): Promise<void> {
+    const { guard, watch } = this.#options;
+    watch.close();
+    await this.#within(CLOSE_LIMIT_MS, this.#letGo().written);
+    await guard.close();
+  }
+
+  /**
+   * Gives permission only if the guard can withdraw it. Renewals write the file again if another program changed it.
+   */
+  async #takeOver(guarded: Promise<string | null>): Promise<VirtualAddressResult> {
+    const { advertMs, timers } = this.#options;
+    const request = ++this.#request;
+    const unguarded = await guarded;
+    if (request !== this.#request) return failed('they are to be released');
+    if (unguarded !== null) return this.#end(unguarded);
+    const failure = await this.#within(GRACE_MS, this.#write(true));
+    if (request !== this.#request) return failed('they are to be released');
+    if (failure !== null) return this.#end(failure);
+    const areHere = await this.#await(5 * advertMs + GRACE_MS, request, () => this.#missing().length === 0);
+    if (request !== this.#request) return failed('they are to be released');
+    if (areHere) {
+      this.#heldSinceMs ??= timers.nowMs();
+      return this.#end(null);
+    }
+    this.#heldSinceMs = null;
+    const text = this.#missing().map(virtualAddressText).join(', ');
+    return this.#end(`keepalived does not take ${text}: check whether it runs on this host, and its log`);
+  }
+
+  #letGo(): { readonly request: number; readonly written: Promise<string | null> } {
+    this.#endOfRight();
+    this.#claiming = null;
+    this.#heldSinceMs = null;
+    const request = ++this.#request;
+    return { request, written: this.#write(false) };
+  }
+
+  #write(mayHold: boolean): Promise<string | null> {
+    this.#written = this.#written.then(() => this.#put(mayHold));
+    return this.#written;
+  }
+
+  async #put(mayHold: boolean): Promise<string | null> {
+    const { trackFile } = this.#options;
+    if ((await trackFile.read()) === mayHold && (this.#isOwn || !mayHold)) return null;
+    const failure = await trackFile.write(mayHold);
+    this.#isOwn ||= failure === null;
+    return failure;
+  }
+
+  /** A disk may hang for ever. */
+  #within(limitMs: number, written: Promise<string | null>): Promise<string | null> {
+    const onLimit = (): string => 'the track file is not written yet: check its disk';
+    return within({ timers: this.#options.timers, limitMs, work: written, onLimit });
+  }
+
+  /** If the kernel cannot be asked, an address counts as present here, and as absent in `#missing`. */
+  #here(): readonly VirtualAddress[] {
+    return this.#options.addresses.filter(({ address }) => this.#options.isHere(address) !== false);
+  }
+
+  #missing(): readonly VirtualAddress[] {
+    return this.#options.addresses.filter(({ address }) => this.#options.isHere(address) !== true);
+  }
+
+  /** Polls until the condition holds, another request comes, or the time is over. */
+  async #await(limitMs: number, request: number, isSo: () => boolean): Promise<boolean> {
+    const { timers } = this.#options;
+    const endMs = timers.nowMs() + limitMs;
+    while (request === this.#request && !isSo() && timers.nowMs() < endMs) {
+      await pause(timers, LOOK_MS);
+    }
+    return isSo();
+  }
+
+  #end(reason: string | null): VirtualAddressResult {
+    this.#problem = reason;
+    return reason === null ? { isDone: true } : failed(reason);
+  }
+}

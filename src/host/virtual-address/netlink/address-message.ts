@@ -1,0 +1,88 @@
+import { addressOf, bytesOf } from '../../../platform/endpoint/ip-bytes.js';
+import { FLAG, attribute, attributesOf, netlinkRequest, readU32, u32, type NetlinkMessage } from './netlink.js';
+
+/** One copy of an address in the kernel. The same address can have several prefixes and be on several interfaces. */
+export interface Copy {
+  readonly address: string;
+  readonly prefix: number;
+  readonly interfaceIndex: number;
+}
+
+/** A copy as the kernel reports it. */
+export interface KernelAddress extends Copy {
+  /** Remaining lifetime in whole seconds; null: no end. */
+  readonly validSeconds: number | null;
+}
+
+/** An address was added, changed or removed, or its lifetime ended. */
+export interface AddressChange extends KernelAddress {
+  readonly isRemoved: boolean;
+}
+
+/** Types of messages (rtnetlink(7)). */
+const ADDRESS = { added: 20, removed: 21, get: 22 } as const;
+
+const ATTRIBUTE = { address: 1, local: 2, cacheInfo: 6, flags: 8 } as const;
+const FOR_EVER = 0xffff_ffff;
+/** No duplicate detection by the kernel: it would delay the address by a second, and Quorate probes beforehand. */
+const NODAD = 0x02;
+/** The kernel adds no route for the prefix. */
+const NOPREFIXROUTE = 0x200;
+
+/** Adds the address, or extends its lifetime. */
+export function addRequest(copy: Copy, validSeconds: number, sequence: number): Buffer {
+  const bytes = bytesOf(copy.address);
+  // This host does not use an address that is not preferred for its own new connections. IPv4 has no such rule.
+  const preferredSeconds = bytes.length === 16 ? 0 : validSeconds;
+  const lives = [u32(preferredSeconds), u32(validSeconds), u32(0), u32(0)];
+  const body = [
+    head(copy, bytes.length),
+    attribute(ATTRIBUTE.local, bytes),
+    attribute(ATTRIBUTE.address, bytes),
+    attribute(ATTRIBUTE.cacheInfo, Buffer.concat(lives)),
+    attribute(ATTRIBUTE.flags, u32(bytes.length === 16 ? NODAD | NOPREFIXROUTE : 0)),
+  ];
+  const flags = FLAG.ack | FLAG.create | FLAG.replace;
+  return netlinkRequest({ type: ADDRESS.added, flags, sequence }, Buffer.concat(body));
+}
+
+/** Removes exactly this copy. */
+export function removeRequest(copy: Copy, sequence: number): Buffer {
+  const bytes = bytesOf(copy.address);
+  // With IFA_LOCAL alone the kernel would remove any copy of an IPv4 address, whatever its prefix.
+  const local = bytes.length === 4 ? [attribute(ATTRIBUTE.local, bytes)] : [];
+  const body = Buffer.concat([head(copy, bytes.length), ...local, attribute(ATTRIBUTE.address, bytes)]);
+  return netlinkRequest({ type: ADDRESS.removed, flags: FLAG.ack, sequence }, body);
+}
+
+/** Asks for every address of this host. */
+export function listRequest(sequence: number): Buffer {
+  return netlinkRequest({ type: ADDRESS.get, flags: FLAG.dump, sequence }, Buffer.alloc(8));
+}
+
+/** The address in a message; null when the message is about something else. */
+export function readAddressMessage({ type, body }: NetlinkMessage): KernelAddress | null {
+  if ((type !== ADDRESS.added && type !== ADDRESS.removed) || body.length < 8) return null;
+  const attributes = attributesOf(body.subarray(8));
+  const bytes = attributes.get(ATTRIBUTE.local) ?? attributes.get(ATTRIBUTE.address);
+  if (bytes === undefined || (bytes.length !== 4 && bytes.length !== 16)) return null;
+  const info = attributes.get(ATTRIBUTE.cacheInfo);
+  const validSeconds = info === undefined || info.length < 8 ? FOR_EVER : readU32(info, 4);
+  return {
+    address: addressOf(bytes),
+    prefix: body.readUInt8(1),
+    interfaceIndex: readU32(body, 4),
+    validSeconds: validSeconds === FOR_EVER ? null : validSeconds,
+  };
+}
+
+/** A change that the kernel reports by itself; null for answers and for other messages. */
+export function readChange(message: NetlinkMessage): AddressChange | null {
+  const address = message.isPart ? null : readAddressMessage(message);
+  return address === null ? null : { ...address, isRemoved: message.type === ADDRESS.removed };
+}
+
+function head({ prefix, interfaceIndex }: Copy, length: number): Buffer {
+  const family = length === 4 ? 2 : 10;
+  return Buffer.concat([Buffer.from([family, prefix, 0, 0]), u32(interfaceIndex)]);
+}

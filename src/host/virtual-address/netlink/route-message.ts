@@ -1,0 +1,53 @@
+import { addressOf, bytesOf } from '../../../platform/endpoint/ip-bytes.js';
+import { FLAG, attribute, attributesOf, netlinkRequest, u32, type NetlinkMessage } from './netlink.js';
+
+/** How the kernel routes packets to an address. */
+export interface Route {
+  /** The kernel delivers packets for the address on this host. */
+  readonly isLocal: boolean;
+  /** Null when the address is on the link or on this host. */
+  readonly gateway: string | null;
+}
+
+/** Types of messages (rtnetlink(7)). */
+const ROUTE = { removed: 25, get: 26 } as const;
+/** Type of the message that answers. The kernel sends no routes here without a request. */
+export const ROUTE_TOLD = 24;
+const ATTRIBUTE = { destination: 1, outInterface: 4, gateway: 5 } as const;
+/** The kernel's table of local addresses, and the type of its routes. */
+const LOCAL_TABLE = 255;
+const LOCAL = 2;
+const ANY_SCOPE = 255;
+const HEAD_BYTES = 12;
+const TYPE_AT = 7;
+
+/**
+ * Closes an address that this host still has: packets to it are not accepted and ARP requests are not answered, but its
+ * connections can still be reset. Only adding the address again opens it.
+ */
+export function closeRequest(address: string, sequence: number): Buffer {
+  const bytes = bytesOf(address);
+  const body = Buffer.concat([head(bytes, LOCAL_TABLE, LOCAL), attribute(ATTRIBUTE.destination, bytes)]);
+  return netlinkRequest({ type: ROUTE.removed, flags: FLAG.ack, sequence }, body);
+}
+
+/** Asks for the route to an address, through one interface if its index is given. */
+export function routeRequest(address: string, interfaceIndex: number | null, sequence: number): Buffer {
+  const bytes = bytesOf(address);
+  const body = [head(bytes, 0, 0), attribute(ATTRIBUTE.destination, bytes)];
+  if (interfaceIndex !== null) body.push(attribute(ATTRIBUTE.outInterface, u32(interfaceIndex)));
+  return netlinkRequest({ type: ROUTE.get, flags: FLAG.ack, sequence }, Buffer.concat(body));
+}
+
+/** The route in a message; null when the message is about something else. */
+export function readRoute({ type, body }: NetlinkMessage): Route | null {
+  if (type !== ROUTE_TOLD || body.length < HEAD_BYTES) return null;
+  const gateway = attributesOf(body.subarray(HEAD_BYTES)).get(ATTRIBUTE.gateway);
+  const isAddress = gateway?.length === 4 || gateway?.length === 16;
+  return { isLocal: body.readUInt8(TYPE_AT) === LOCAL, gateway: isAddress ? addressOf(gateway) : null };
+}
+
+function head(bytes: Buffer, table: number, type: number): Buffer {
+  const family = bytes.length === 4 ? 2 : 10;
+  return Buffer.concat([Buffer.from([family, 8 * bytes.length, 0, 0, table, 0, ANY_SCOPE, type]), u32(0)]);
+}

@@ -1,0 +1,42 @@
+import type { KernelAddress } from '../netlink/address-message.js';
+import { isInSubnet } from '../../../platform/endpoint/ip-bytes.js';
+import type { LinkState, NetworkLink } from './network-interface.js';
+import type { VirtualAddress } from '../../../config/virtual-address.js';
+
+/** Why an address cannot be on its interface now, with what to do; null when it can. */
+export function obstacleOf({ interfaceName }: VirtualAddress, state: LinkState | null): string | null {
+  if (state === null) return `there is no interface ${interfaceName} on this host: correct virtual_addresses`;
+  if (!state.isUp) return `the interface ${interfaceName} is down: ip link set ${interfaceName} up`;
+  return state.hasCarrier ? null : `the interface ${interfaceName} has no carrier: check its cable or switch`;
+}
+
+/** Why the address can neither be probed nor announced on the link; null when it can. */
+export function linkProblemOf(link: NetworkLink): string | null {
+  const problem = link.problem();
+  const isForbidden = problem?.includes('not permitted') === true;
+  return isForbidden
+    ? 'this process lacks the capability CAP_NET_RAW (CAP_NET_ADMIN is needed, too): see docs/guides/virtual-address.md'
+    : problem;
+}
+
+/**
+ * Every reason against the address on this host, including a mismatch with the networks of the interface. `all`: the
+ * addresses of this host.
+ */
+export function problemOf(wanted: VirtualAddress, link: NetworkLink, all: readonly KernelAddress[]): string | null {
+  const state = link.readState();
+  const obstacle = obstacleOf(wanted, state) ?? linkProblemOf(link);
+  if (obstacle !== null) return obstacle;
+  const own = all.filter((each) => each.interfaceIndex === state?.index);
+  const networks = networksBeside(wanted, own);
+  if (networks === null) return null;
+  return `it is outside the networks of ${wanted.interfaceName} (${networks}), where nobody asks for it: correct the address, or route it to these hosts`;
+}
+
+/** The networks of the interface, if the address is in none of them; null if it is in one. */
+export function networksBeside(wanted: VirtualAddress, own: readonly KernelAddress[]): string | null {
+  const isIpv6 = wanted.address.includes(':');
+  const others = own.filter(({ address }) => address !== wanted.address && address.includes(':') === isIpv6);
+  if (others.some((each) => isInSubnet(wanted.address, each))) return null;
+  return others.map(({ address, prefix }) => `${address}/${prefix}`).join(', ') || 'none';
+}

@@ -1,0 +1,141 @@
+import { pause } from '../../../platform/timers.js';
+import { linkProblemOf } from './address-problems.js';
+import { macText } from '../../../platform/endpoint/ip-bytes.js';
+import { holderIn, probeOf, type Holder } from './listener.js';
+import type { AssignmentOptions } from './assignment-options.js';
+import { virtualAddressText } from '../../../config/virtual-address.js';
+
+export interface ConflictDetectorOptions extends AssignmentOptions {
+  /** Whether this host holds the address. Only then another holder is a conflict. */
+  readonly isHeld: () => boolean;
+  /** A host of the group announced an address that is held here. */
+  readonly onPeer: () => void;
+}
+
+/** How long to wait for an answer to a probe, in ms. On one link it takes less than 1 ms. */
+const PROBE_MS = 15;
+/** Number of probes in that time. */
+const PROBES = 3;
+/** How long a report waits for the answer, in ms. No failover depends on it, and a busy host reads it late. */
+const REPORT_WAIT_MS = 150;
+/** A probe older than this is repeated. */
+const FRESH_MS = 500;
+/** Shortest time between two findings about the same stranger. */
+const QUIET_MS = 10_000;
+/** How long a conflict is shown. */
+const RECENT_MS = 60_000;
+const WHO_LIMIT_MS = 1000;
+
+/** Finds other machines that have an address, by listening and probing on the link. */
+export class ConflictDetector {
+  readonly #options: ConflictDetectorOptions;
+  readonly #stopListening: () => void;
+  #probedAtMs = Number.NEGATIVE_INFINITY;
+  #holder: Holder | null = null;
+  /** The MAC address that was last found to belong to a host of the group. */
+  #peer = { mac: '', atMs: Number.NEGATIVE_INFINITY };
+  #told: { readonly text: string; readonly atMs: number } = { text: '', atMs: Number.NEGATIVE_INFINITY };
+
+  constructor(options: ConflictDetectorOptions) {
+    this.#options = options;
+    this.#stopListening = options.link.listen((frame) => this.#hear(frame));
+  }
+
+  /** Probes on the link whether another machine has the address. */
+  probe(): void {
+    const { link, timers, wanted } = this.#options;
+    const state = link.readState();
+    if (state === null || timers.nowMs() - this.#probedAtMs < FRESH_MS) return;
+    this.#probedAtMs = timers.nowMs();
+    this.#holder = null;
+    const frame = probeOf(wanted.address, state.mac);
+    for (let n = 0; n < PROBES; n++) timers.after((n * PROBE_MS) / PROBES, () => void link.sendFrame(frame));
+    // The owner of the MAC address that answered is looked up while there is time.
+    timers.after(PROBE_MS, () => void this.#lookUp());
+  }
+
+  /**
+   * Waits for the rest of the probe. A host of the group is no obstacle: the epoch has decided against it.
+   * @returns why the address cannot be claimed; null when no stranger has it
+   */
+  async findConflict(limitMs: number): Promise<string | null> {
+    const { link, overridesStrangers } = this.#options;
+    const silence = linkProblemOf(link);
+    if (silence !== null) return silence;
+    await this.#probed();
+    const seen = this.#holder;
+    if (seen === null || overridesStrangers || (await this.#isOurs(seen.mac, limitMs))) return null;
+    return `another machine has it: ${seen.mac} on ${link.interfaceName} sent ${seen.evidence}; find it by its MAC address and remove the address there (or see address_conflict)`;
+  }
+
+  /** The MAC address that answers for the address now, or the one in the neighbour table; null when none is known. */
+  async findHolder(limitMs: number): Promise<string | null> {
+    const { link, timers, wanted } = this.#options;
+    const untilMs = timers.nowMs() + REPORT_WAIT_MS;
+    await this.#probed();
+    while (this.#holder === null && timers.nowMs() < untilMs) await pause(timers, PROBE_MS);
+    if (this.#holder !== null) return this.#holder.mac;
+    const entries = await link.kernel.neighbours(limitMs);
+    const known = entries.isDone ? entries.value : [];
+    return known.find(({ address }) => address === wanted.address)?.mac ?? null;
+  }
+
+  /** The latest conflict about the address held here; null when there was none recently. */
+  conflict(): string | null {
+    const { text, atMs } = this.#told;
+    return text !== '' && this.#options.timers.nowMs() - atMs < RECENT_MS ? text : null;
+  }
+
+  close(): void {
+    this.#stopListening();
+  }
+
+  /** Probes, unless that was done a moment ago, and waits for the answers. */
+  async #probed(): Promise<void> {
+    const { timers } = this.#options;
+    this.probe();
+    const restMs = this.#probedAtMs + PROBE_MS - timers.nowMs();
+    if (restMs > 0) await pause(timers, restMs);
+  }
+
+  async #lookUp(): Promise<void> {
+    if (this.#holder !== null) await this.#isOurs(this.#holder.mac, WHO_LIMIT_MS);
+  }
+
+  async #isOurs(mac: string, limitMs: number): Promise<boolean> {
+    const { link, hosts, timers } = this.#options;
+    if (mac === this.#peer.mac && timers.nowMs() - this.#peer.atMs < FRESH_MS) return true;
+    const entries = await link.kernel.neighbours(limitMs);
+    const isOurs = entries.isDone && entries.value.some((each) => each.mac === mac && hosts.includes(each.address));
+    if (isOurs) this.#peer = { mac, atMs: timers.nowMs() };
+    return isOurs;
+  }
+
+  #hear(frame: Buffer): void {
+    const { link, timers, wanted, isHeld } = this.#options;
+    const seen = holderIn(frame, wanted.address);
+    if (seen === null) return;
+    const own = link.readState()?.mac;
+    if (own === undefined || seen.mac === macText(own)) return;
+    this.#holder = seen;
+    if (!isHeld() || timers.nowMs() - this.#told.atMs < QUIET_MS) return;
+    this.#told = { text: '', atMs: timers.nowMs() };
+    void this.#tell(seen);
+  }
+
+  /**
+   * If a host of the group claims the address, it is announced again. A stranger is reported, and the address is
+   * announced against it only if the operator allows that.
+   */
+  async #tell({ mac, evidence }: Holder): Promise<void> {
+    const { link, wanted, onFinding, isHeld, onPeer, overridesStrangers } = this.#options;
+    const isOurs = await this.#isOurs(mac, WHO_LIMIT_MS);
+    const who = isOurs ? `a host of this group (${mac})` : `another machine (${mac})`;
+    const isAnswered = isOurs || overridesStrangers;
+    const then = isAnswered ? 'it is announced again from here' : 'remove it there: this host does nothing against it';
+    const text = `is claimed by ${who} on ${link.interfaceName}, which sent ${evidence}; ${then}`;
+    this.#told = { ...this.#told, text: `it ${text}` };
+    onFinding({ kind: 'conflict', text: `${virtualAddressText(wanted)} ${text}` });
+    if (isAnswered && isHeld()) onPeer();
+  }
+}

@@ -1,0 +1,108 @@
+import { readFileSync } from 'node:fs';
+import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-address.js';
+import type { Log } from '../../../platform/log.js';
+import type { Timers } from '../../../platform/timers.js';
+import { createKernel, type Kernel } from '../netlink/kernel.js';
+import { removeRequest, type AddressChange, type Copy } from '../netlink/address-message.js';
+import { macBytes } from '../../../platform/endpoint/ip-bytes.js';
+import { uptimeAfter } from '../../../platform/processes/uptime.js';
+import { openWireProgram } from '../netlink/wire-program.js';
+
+export interface NetworkLinkOptions {
+  readonly interfaceName: string;
+  readonly timers: Timers;
+  readonly log: Log;
+}
+
+/** An interface as the system shows it at this moment. */
+export interface LinkState {
+  readonly index: number;
+  readonly mac: Buffer;
+  readonly isUp: boolean;
+  readonly hasCarrier: boolean;
+}
+
+/** An interface of this host that can have virtual addresses. */
+export interface NetworkLink {
+  readonly interfaceName: string;
+  readonly kernel: Kernel;
+  /** Null when there is no such interface. */
+  readState(): LinkState | null;
+  /** False when it could not be sent. */
+  sendFrame(frame: Buffer): boolean;
+  /** Calls back for every change of an address of this host. Returns a function that ends this. */
+  watch(listener: (change: AddressChange) => void): () => void;
+  /** Calls back for ARP and neighbour messages of the link. Returns a function that ends this. */
+  listen(listener: (frame: Buffer) => void): () => void;
+  /**
+   * Removes these copies after `afterMs`, even if this process is dead or stopped by then. A new order replaces the old
+   * one; without copies nothing is removed.
+   */
+  arm(copies: readonly Copy[], afterMs: number): void;
+  /** Why frames cannot be sent or heard; null when they can. */
+  problem(): string | null;
+  /** Whether the address is certainly not here although the kernel cannot be asked. No earlier request can add it. */
+  isWithout(address: string): boolean;
+  close(): Promise<void>;
+}
+
+/** Starts the program `quorate-wire`. The interface itself may appear later. */
+export function openNetworkLink({ interfaceName, timers, log }: NetworkLinkOptions): NetworkLink {
+  const listeners = new Set<(frame: Buffer) => void>();
+  const watchers = new Set<(change: AddressChange) => void>();
+  const wire = openWireProgram({
+    interfaceName,
+    timers,
+    log,
+    onMessage: ({ channel, bytes }) => {
+      if (channel === 'R' || channel === 'D') kernel.receive(bytes);
+      else for (const listener of listeners) listener(bytes);
+    },
+  });
+  const kernel = createKernel({
+    timers,
+    send: (channel, bytes) => wire.send(channel, bytes),
+    onChange: (change) => watchers.forEach((watcher) => watcher(change)),
+  });
+  return {
+    interfaceName,
+    kernel,
+    readState: () => readLinkState(interfaceName),
+    sendFrame: (frame) => wire.send('F', frame),
+    watch: (listener) => {
+      watchers.add(listener);
+      return () => watchers.delete(listener);
+    },
+    listen: (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    arm: (copies, afterMs) => void wire.send('G', guardOrder(copies, afterMs)),
+    problem: () => wire.problem(),
+    isWithout: (address) => {
+      const interfaces = wire.isRunning() ? null : ownInterfaces();
+      return interfaces !== null && !isOwnAddress(address, interfaces);
+    },
+    close: () => wire.close(),
+  };
+}
+
+function guardOrder(copies: readonly Copy[], afterMs: number): Buffer {
+  if (copies.length === 0) return Buffer.alloc(0);
+  return Buffer.concat([Buffer.from(`${uptimeAfter(afterMs)}\n`), ...copies.map((copy) => removeRequest(copy, 0))]);
+}
+
+const UP = 1;
+
+function readLinkState(interfaceName: string): LinkState | null {
+  const read = (file: string): string => readFileSync(`/sys/class/net/${interfaceName}/${file}`, 'latin1').trim();
+  try {
+    const mac = macBytes(read('address'));
+    if (mac === null) return null;
+    const isUp = (Number(read('flags')) & UP) !== 0;
+    // The carrier of an interface that is down cannot be read.
+    return { index: Number(read('ifindex')), mac, isUp, hasCarrier: isUp && read('carrier') === '1' };
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,166 @@
+import type { VirtualAddressResult } from '../../../../sentinel/index.js';
+import type { Log } from '../../../platform/log.js';
+import type { Cancel, Timers } from '../../../platform/timers.js';
+import { openNetworkLink, type NetworkLink } from './network-interface.js';
+import { failed, type VirtualAddressFinding, type VirtualAddressMover } from '../mover.js';
+import { AddressAssignment, type FailureReason } from './address-assignment.js';
+import { virtualAddressText, type VirtualAddress } from '../../../config/virtual-address.js';
+
+export interface QuorateMoverOptions {
+  readonly addresses: readonly VirtualAddress[];
+  /** The hosts of the group's servers and monitors, without ports. */
+  readonly hosts: readonly string[];
+  /** Whether the operator wants the addresses taken from machines that are not of the group. */
+  readonly overridesStrangers: boolean;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly onFinding: (finding: VirtualAddressFinding) => void;
+  /** What is wrong on this host, even if the addresses are elsewhere; null when all is well again. */
+  readonly onDoubt: (text: string | null) => void;
+  /** Only tests bring links of their own. */
+  readonly open?: (interfaceName: string) => NetworkLink;
+}
+
+/** Limit for reading the present state, at the start and for reports. */
+const READ_LIMIT_MS = 500;
+const CLOSE_LIMIT_MS = 1000;
+/** Interval of inspections. */
+const INSPECT_MS = 5000;
+/**
+ * The guard acts this much later than a release would begin, in ms, because a release also resets connections. The
+ * fence has more time than that.
+ */
+const GRACE_MS = 40;
+
+/**
+ * Moves addresses without keepalived or hooks. The kernel holds them for a limited time, and they are announced on the
+ * link.
+ */
+export function createQuorateMover(options: QuorateMoverOptions): VirtualAddressMover {
+  return new OwnMover(options);
+}
+
+class OwnMover implements VirtualAddressMover {
+  readonly #options: QuorateMoverOptions;
+  readonly #links: readonly NetworkLink[];
+  readonly #assignments: readonly AddressAssignment[];
+  /** Number of the latest request. A claim with an older number adds no address any more. */
+  #request = 0;
+  #claiming: Promise<VirtualAddressResult> | null = null;
+  #untilMs = Number.NEGATIVE_INFINITY;
+  #doubt: string | null = null;
+  #cancelInspection: Cancel = () => undefined;
+
+  constructor(options: QuorateMoverOptions) {
+    this.#options = options;
+    const { addresses, timers, log } = options;
+    const open = options.open ?? ((interfaceName) => openNetworkLink({ interfaceName, timers, log }));
+    this.#links = [...new Set(addresses.map(({ interfaceName }) => interfaceName))].map(open);
+    this.#assignments = addresses.flatMap((wanted) => {
+      const link = this.#links.find(({ interfaceName }) => interfaceName === wanted.interfaceName);
+      const onTurn = () => void this.#inspect();
+      return link === undefined ? [] : [new AddressAssignment({ ...options, wanted, link, onTurn })];
+    });
+  }
+
+  async start(): Promise<void> {
+    const { timers } = this.#options;
+    await this.#inspect();
+    const again = (): void => {
+      void this.#inspect();
+      this.#cancelInspection = timers.after(INSPECT_MS, again);
+    };
+    this.#cancelInspection = timers.after(INSPECT_MS, again);
+  }
+
+  prepare(): void {
+    for (const assignment of this.#assignments) assignment.probe();
+  }
+
+  claim(untilMs: number, limitMs: number): Promise<VirtualAddressResult> {
+    if (untilMs <= this.#options.timers.nowMs()) return Promise.resolve(failed('the right to them is over'));
+    this.#untilMs = untilMs;
+    if (this.#claiming !== null) return this.#claiming;
+    const work = this.#claimAll(limitMs);
+    this.#claiming = work;
+    void work.finally(() => {
+      if (this.#claiming === work) this.#claiming = null;
+    });
+    return work;
+  }
+
+  async release(limitMs: number): Promise<VirtualAddressResult> {
+    this.#request += 1;
+    this.#claiming = null;
+    for (const assignment of this.#assignments) assignment.letGo();
+    const refusals = await Promise.all(this.#assignments.map((assignment) => assignment.remove(limitMs)));
+    const result = this.#resultOf(refusals);
+    // If the release failed, the guard stays armed: it may succeed later.
+    if (result.isDone) this.#arm();
+    return result;
+  }
+
+  report() {
+    return Promise.all(this.#assignments.map((assignment) => assignment.report(READ_LIMIT_MS)));
+  }
+
+  async close(): Promise<void> {
+    const { log } = this.#options;
+    this.#cancelInspection();
+    const result = await this.release(CLOSE_LIMIT_MS);
+    if (!result.isDone) log.warn({ reason: result.reason }, 'the virtual addresses stay until the kernel ends them');
+    for (const assignment of this.#assignments) assignment.close();
+    await Promise.all(this.#links.map((link) => link.close()));
+  }
+
+  async #claimAll(limitMs: number): Promise<VirtualAddressResult> {
+    const request = ++this.#request;
+    const isWanted = () => request === this.#request;
+    const untilMs = this.#untilMs;
+    const onHolding = (): void => this.#arm();
+    const claims = this.#assignments.map((assignment) =>
+      assignment.held === null
+        ? assignment.claim({ untilMs, limitMs, isWanted, onHolding })
+        : assignment.renew(untilMs, limitMs),
+    );
+    this.#arm();
+    const refusals = await Promise.all(claims);
+    if (!isWanted()) return failed('they are to be released');
+    this.#arm();
+    return this.#resultOf(refusals);
+  }
+
+  async #inspect(): Promise<void> {
+    const text = textOf(
+      this.#assignments,
+      await Promise.all(this.#assignments.map((assignment) => assignment.inspect(READ_LIMIT_MS))),
+    );
+    if (text === this.#doubt) return;
+    this.#doubt = text;
+    this.#options.onDoubt(text);
+  }
+
+  /** Tells the guard to remove the addresses when the right to them ends, whatever happens to this process. */
+  #arm(): void {
+    const afterMs = this.#untilMs - this.#options.timers.nowMs() + GRACE_MS;
+    for (const link of this.#links) {
+      const assignments = this.#assignments.filter(({ wanted }) => wanted.interfaceName === link.interfaceName);
+      const copies = assignments.map(({ held }) => held).filter((copy) => copy !== null);
+      link.arm(copies, afterMs);
+    }
+  }
+
+  #resultOf(refusals: readonly FailureReason[]): VirtualAddressResult {
+    const text = textOf(this.#assignments, refusals);
+    return text === null ? { isDone: true } : failed(text);
+  }
+}
+
+/** The problems of all assignments in one text; null when there are none. */
+function textOf(assignments: readonly AddressAssignment[], refusals: readonly FailureReason[]): string | null {
+  const texts = refusals.flatMap((refusal, place) => {
+    const wanted = assignments[place]?.wanted;
+    return refusal === null || wanted === undefined ? [] : [`${virtualAddressText(wanted)}: ${refusal}`];
+  });
+  return texts.length === 0 ? null : texts.join('; ');
+}

@@ -1,0 +1,149 @@
+import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { dirname } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { readConfig } from '../config/read.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
+import { agentSocket } from '../engines/postgres/agent-link/messages.js';
+import { asUser, ownerOf, type Owner } from '../engines/postgres/host/owner.js';
+import { siteOf, type Site } from '../engines/postgres/host/site.js';
+import { isPostgresGroup } from '../engines/postgres/settings/keys.js';
+import { reasonOf } from '../engines/postgres/sql/session.js';
+import { AppError, EXIT } from '../platform/errors.js';
+import { createLog } from '../platform/log.js';
+import { pause, systemTimers as timers } from '../platform/timers.js';
+import { Agent } from '../engines/postgres/agent/agent.js';
+import { isListenedAt, orderServer } from '../engines/postgres/agent/listen.js';
+import { prepareCommand } from '../engines/postgres/agent/own-command.js';
+import { writeLogin } from '../engines/postgres/agent/server/files.js';
+
+const HELP = `Usage: quorate-postgres --config FILE
+
+The agent of the monitor for the PostgreSQL servers on this host. It prepares, starts, fences, promotes, rewinds and
+clones them. Start it as root, beside quorated and with the same FILE: it becomes the owner of the data directory.
+Without a group of PostgreSQL that has a server here, it ends at once.
+
+Exit codes: 0 stopped, or nothing to do; 1 could not start; 64 something is wrong in FILE; 70 a defect of Quorate.
+`;
+
+/** Then `postgres.stop` is killed: later it could stop a server that is in use again. The signal has as long again. */
+const STOP_LIMIT_SECONDS = 30;
+
+/** The program `quorate-postgres`. */
+export async function runAgents(args: readonly string[]): Promise<void> {
+  try {
+    const file = configFileIn(args);
+    if (file === null) return void process.stdout.write(HELP);
+    await serve(readConfig(file, { hostName: hostname() }));
+  } catch (error) {
+    const known = error instanceof AppError ? error : null;
+    const hint = known === null || known.hint === '' ? '' : `quorate-postgres: ${known.hint}\n`;
+    process.stderr.write(`quorate-postgres: ${reasonOf(error)}${known === null ? '' : ` [${known.code}]`}\n${hint}`);
+    process.exit(['E_CONFIG', 'E_CONFIG_FILE', 'E_USAGE'].includes(known?.code ?? '') ? EXIT.usage : EXIT.failed);
+  }
+}
+
+/** Null: the user wants help. */
+function configFileIn(args: readonly string[]): string | null {
+  const hint = 'Run: quorate-postgres --config /etc/quorate/quorate.yaml';
+  try {
+    const { values } = parseArgs({
+      args: [...args],
+      options: { config: { type: 'string' }, help: { type: 'boolean' } },
+    });
+    if (values.help === true || values.config !== undefined)
+      return values.help === true ? null : (values.config ?? null);
+  } catch (cause) {
+    throw new AppError('E_USAGE', reasonOf(cause), { cause, hint });
+  }
+  throw new AppError('E_USAGE', 'no configuration is named', { hint });
+}
+
+interface Ward {
+  readonly group: GroupConfig;
+  readonly site: Site;
+  readonly owner: Owner;
+}
+
+async function serve(config: MonitorConfig): Promise<void> {
+  const wards = wardsOf(config);
+  const [first] = wards;
+  if (first === undefined)
+    return void process.stdout.write('quorate-postgres: this host has no server of a group of PostgreSQL\n');
+  if (wards.some(({ owner }) => owner.uid !== first.owner.uid)) {
+    throw new AppError('E_CONFIG', 'the data directories of PostgreSQL belong to different users', {
+      hint: 'Give them to one user.',
+    });
+  }
+  const { log, close } = createLog({
+    level: config.logLevel,
+    destination: 'stdout',
+    name: config.name,
+    onFault: () => undefined,
+  });
+  const directory = dirname(config.stateFile);
+  if (!existsSync(directory)) log.info({ directory }, 'waiting for the monitor to make its directory');
+  while (!existsSync(directory)) await pause(timers, 100);
+  // The owner of the data may not be able to read the files of this program later.
+  await import('pg');
+  process.umask(0o077);
+  const sockets = wards.map(({ group }) => agentSocket({ directory, group: group.name }));
+  for (const socket of sockets)
+    if (await isListenedAt(socket)) throw new AppError('E_STATE_LOCKED', `another agent listens at ${socket}`);
+  const agents: Agent[] = [];
+  for (const [place, socket] of sockets.entries()) listen(socket, () => agents[place]);
+  const prepared = wards.map(({ group, site }) => ({
+    site,
+    config: group,
+    startCommand: prepareCommand(site.settings.start),
+    stopCommand: prepareCommand(site.settings.stop, STOP_LIMIT_SECONDS),
+  }));
+  become(first.owner);
+  for (const options of prepared) {
+    mkdirSync(options.site.workDir, { recursive: true });
+    agents.push(new Agent({ ...options, log }));
+  }
+  await Promise.all(wards.map(({ site }) => writeLogin(site)));
+  for (const signal of ['SIGTERM', 'SIGINT'] as const) {
+    process.on(signal, () => {
+      for (const agent of agents) agent.close();
+      timers.after(1000, () => process.exit(EXIT.ok));
+      void close().then(() => process.exit(EXIT.ok));
+    });
+  }
+  log.info({ user: first.owner.name, servers: wards.map(({ site }) => site.server) }, 'started');
+}
+
+function wardsOf({ address, groups }: MonitorConfig): readonly Ward[] {
+  return groups.flatMap((group) => {
+    const server = group.servers.find((each) => splitAddress(each).host === address);
+    if (!isPostgresGroup(group) || group.isWatched || server === undefined || group.engineKeys.postgres === undefined)
+      return [];
+    const owner = ownerOf(group.engineKeys.postgres);
+    return [{ group, owner, site: siteOf(group, group.engineKeys.postgres, { server, owner: owner.name, timers }) }];
+  });
+}
+
+/** The socket is made with the rights of the monitor's user, so only that user and root can connect. */
+function listen(path: string, agent: () => Agent | undefined): void {
+  const MOST_PATH_BYTES = 107;
+  if (Buffer.byteLength(path) > MOST_PATH_BYTES)
+    throw new AppError('E_CONFIG', `${path} is too long for a socket`, {
+      hint: 'Shorten monitor.data_dir or the name of the group.',
+    });
+  const server = orderServer(agent);
+  asUser(statSync(dirname(path)).uid, () => {
+    rmSync(path, { force: true });
+    server.listen(path);
+  });
+}
+
+function become({ name, uid, gid }: Owner): void {
+  process.chdir('/');
+  if (process.getuid?.() === uid) return;
+  if (process.getuid?.() !== 0) throw new AppError('E_USAGE', `it must run as root or as ${name}`);
+  (process as { initgroups?: (user: string, group: number) => void }).initgroups?.(name, gid);
+  process.setgid?.(gid);
+  process.setuid?.(uid);
+}

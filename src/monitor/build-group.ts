@@ -1,0 +1,192 @@
+import { dirname } from 'node:path';
+import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
+import { createHooksMover } from '../host/virtual-address/hooks-mover.js';
+import type { VirtualAddressFinding, VirtualAddressMover } from '../host/virtual-address/mover.js';
+import { createQuorateMover } from '../host/virtual-address/own/quorate-mover.js';
+import { createRunCommand } from '../platform/processes/run-command.js';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import type { Engine, WatchedEngine } from '../engines/contract/engine.js';
+import { engineOf } from '../engines/registry.js';
+import { createFencer, type Fencer } from '../host/fence/fencer.js';
+import { createLimitsFile } from '../host/fence/limits-file.js';
+import { createPortBlock, type PortBlock } from '../host/fence/port-block.js';
+import { PowerFence } from '../host/fence/power-fence.js';
+import type { RungReport } from '../host/fence/rung.js';
+import { prepareWatchdogs, Watchdog, type WatchdogOptions } from '../host/fence/watchdog.js';
+import type { Log } from '../platform/log.js';
+import { createLostStore, type LostStore } from '../host/lost-and-found/lost-store.js';
+import { createLostAndFound, type LostAndFound } from '../host/lost-and-found/lost-and-found.js';
+import { createAskedPrograms, type AskedPrograms } from '../platform/processes/asked-programs.js';
+import type { Timers } from '../platform/timers.js';
+import type { Caller, Identity, Relay } from '../engines/contract/engine-kind.js';
+import type { ServerId } from '../../sentinel/index.js';
+import { behindWay } from './actions/behind-way.js';
+
+/** The parts with which a group acts on its servers. */
+export interface GroupParts {
+  readonly engine: Engine;
+  /** Null where leases are off. */
+  readonly fencer: Fencer | null;
+  readonly watchdogs: readonly Watchdog[];
+  readonly powerFence: PowerFence | undefined;
+  /** Null where lost histories are not kept. */
+  readonly lostAndFound: LostAndFound | null;
+  /** Null where the group has no virtual addresses. */
+  readonly mover: VirtualAddressMover | null;
+}
+
+/** What probes the servers of a group that Quorate only watches. */
+export interface WatchedParts {
+  readonly watched: WatchedEngine;
+}
+
+export interface GroupPartsOptions {
+  readonly config: MonitorConfig;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly nowUnixMs: () => number;
+  readonly relayOf: (group: string) => Relay;
+  readonly onRung: (group: string, report: RungReport) => void;
+  readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
+  /** Called with a problem of a group's virtual addresses on this host; null when there is none any more. */
+  readonly onVirtualAddressDoubt: (group: string, text: string | null) => void;
+}
+
+/** Time limit for finding the ports that an earlier run has left blocked, in ms. */
+const RETAIN_LIMIT_MS = 1000;
+
+/** Makes everything with which the groups act on their servers; finds ports that an earlier run has left blocked. */
+export async function buildGroupParts(
+  options: GroupPartsOptions,
+): Promise<ReadonlyMap<string, GroupParts | WatchedParts>> {
+  const { config, log, timers } = options;
+  const programs = createAskedPrograms(options);
+  const portBlock = createPortBlock(() => programs('quorate-block'));
+  const guarded = config.groups.filter(({ lease }) => lease !== null);
+  const preparing = watchdogOptionsOf(options, guarded);
+  if (guarded.length > 0) {
+    const left = await portBlock.retain(
+      guarded.flatMap(({ servers }) => servers),
+      RETAIN_LIMIT_MS,
+    );
+    log.debug({ ...left }, 'port block');
+  }
+  const store = await openLostStore(options);
+  const forWatchdogs = await preparing;
+  const parts = new Map<string, GroupParts | WatchedParts>();
+  const caller = { clientName: `quorate-${config.name}`, timers, address: config.address };
+  const identities = new Map<ServerId, Identity>();
+  for (const group of config.groups) {
+    const kind = engineOf(group.engine);
+    if (group.isWatched || kind.elects === 'servers') {
+      parts.set(group.name, { watched: watchedEngineOf(config, group, caller) });
+      continue;
+    }
+    const mover = await moverOf(options, group);
+    await mover?.start();
+    const home = { address: config.address, directory: dirname(config.stateFile), group: group.name };
+    const engine = kind.open(group, { ...caller, home: { ...home, relay: options.relayOf(group.name), identities } });
+    await engine.start?.();
+    const { hasWatchdog, watchdogDevice: device } = group;
+    const watchdogs = [
+      ...(hasWatchdog === true && forWatchdogs !== null ? [new Watchdog(forWatchdogs)] : []),
+      ...(device === undefined ? [] : [new Watchdog({ program: programs('quorate-watchdog'), device, timers, log })]),
+    ];
+    const powerFence =
+      group.powerFence &&
+      new PowerFence({ ...group.powerFence, address: config.address, run: createRunCommand({ timers }), timers, log });
+    const fencer = await fencerOf(options, group, { engine, portBlock, programs, watchdogs });
+    const lostAndFound = kind.hasData ? lostAndFoundOf(options, group, store) : null;
+    parts.set(group.name, { engine, fencer, watchdogs, powerFence, mover, lostAndFound });
+  }
+  return parts;
+}
+
+/** Null where this host can have no watchdog. A cluster on loopback addresses needs none: no host of it can be cut off. */
+async function watchdogOptionsOf(
+  options: GroupPartsOptions,
+  guarded: readonly GroupConfig[],
+): Promise<WatchdogOptions | null> {
+  const { config, log, timers } = options;
+  if (guarded.length === 0 || isLoopback(config.address)) return null;
+  const found = { program: createAskedPrograms(options)('quorate-block'), timers, log };
+  const own = guarded
+    .flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []))
+    .filter((server) => splitAddress(server).host === config.address);
+  return (await prepareWatchdogs(found, own)) ? found : null;
+}
+
+function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {
+  const open = (each: GroupConfig): WatchedEngine => engineOf(each.engine).open(each, caller);
+  const way = groups.find(({ name }) => name === group.dependsOn);
+  return way === undefined ? open(group) : behindWay(open(group), { ...way, engine: open(way) });
+}
+
+/**
+ * Removes what an earlier run left unfinished. A directory that cannot be read is logged now, and again when needed.
+ */
+async function openLostStore({ config, log, nowUnixMs, timers }: GroupPartsOptions): Promise<LostStore | null> {
+  if (config.lostAndFound === null) return null;
+  const store = createLostStore({ ...config.lostAndFound, nowUnixMs, nowMs: () => timers.nowMs(), log });
+  await store
+    .sweep({ isStart: true })
+    .catch((err: unknown) => log.warn({ err }, 'expired histories cannot be removed'));
+  return store;
+}
+
+function lostAndFoundOf(options: GroupPartsOptions, group: GroupConfig, store: LostStore | null): LostAndFound | null {
+  const { config, log, nowUnixMs, timers } = options;
+  if (store === null || config.lostAndFound === null || group.lease === null) return null;
+  const { keepMs } = config.lostAndFound;
+  return createLostAndFound({
+    store,
+    group: group.name,
+    monitor: config.monitor,
+    keepMs,
+    timers,
+    nowUnixMs,
+    log,
+  });
+}
+
+async function moverOf(options: GroupPartsOptions, group: GroupConfig): Promise<VirtualAddressMover | null> {
+  const { timers, log, onVirtualAddress, onVirtualAddressDoubt } = options;
+  const { name, addressMode, virtualAddresses: addresses, addressHooks: hooks, servers, voters } = group;
+  if (addresses.length === 0) return null;
+  const onFinding = (finding: VirtualAddressFinding): void => onVirtualAddress(name, finding);
+  if (addressMode === 'hooks' && hooks !== null) {
+    return createHooksMover({ addresses, hooks, run: createRunCommand({ timers }), timers, onFinding });
+  }
+  if (addressMode === 'keepalived') {
+    // Loaded where it is needed: most monitors have no keepalived beside them.
+    const { keepalivedMoverOf } = await import('../host/virtual-address/keepalived/build-keepalived-mover.js');
+    return keepalivedMoverOf(options, group);
+  }
+  const hosts = [...new Set([...servers, ...voters].map((id) => splitAddress(id).host))];
+  const onDoubt = (text: string | null): void => onVirtualAddressDoubt(name, text);
+  const overridesStrangers = group.virtualAddressConflict === 'override';
+  return createQuorateMover({ addresses, hosts, overridesStrangers, timers, log, onFinding, onDoubt });
+}
+
+interface FenceMeans {
+  readonly engine: Engine;
+  readonly portBlock: PortBlock;
+  readonly programs: AskedPrograms;
+  readonly watchdogs: readonly Watchdog[];
+}
+
+async function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: FenceMeans): Promise<Fencer | null> {
+  if (group.lease === null) return null;
+  const { config, timers, log, onRung } = options;
+  const limitsFile = await createLimitsFile({ directory: dirname(config.stateFile), group: group.name, log });
+  return createFencer({
+    limitsFile,
+    engine: means.engine,
+    portBlock: means.portBlock,
+    watchdogs: means.watchdogs,
+    openProcesses: () => means.programs('quorate-process'),
+    timers,
+    log,
+    onRung: (report) => onRung(group.name, report),
+  });
+}

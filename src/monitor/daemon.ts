@@ -1,0 +1,290 @@
+import { randomBytes } from 'node:crypto';
+import type { Change, DurableRecord, MonitorId } from '../../sentinel/index.js';
+import type { VirtualAddressFinding } from '../host/virtual-address/mover.js';
+import type { GroupParts, WatchedParts } from './build-group.js';
+import type { GroupConfig } from '../config/config.js';
+import { createDoubleIdentities, type DoubleIdentities } from './double-identity.js';
+import type { RungReport } from '../host/fence/rung.js';
+import { createEventFunnel, type EventFunnel } from './event-funnel.js';
+import { startGroup, type Group } from './group.js';
+import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
+import { createPeerLinks, type PeerLinks } from '../net/peers/links.js';
+import { createWantedPeers } from '../net/peers/wanted-peers.js';
+import { knownPeers } from './known-peers.js';
+import type { DaemonOptions } from './daemon-options.js';
+import { HostSteering } from './requests/host-control.js';
+import { createRequests } from './requests/pending-requests.js';
+import { createRelays, type Relays } from './requests/relay.js';
+import type { Supervisor } from '../api/supervisor.js';
+import { watchGroup, type GroupSurroundings } from './watched-group.js';
+import { remarkOn } from '../api/documents/events/event-remark.js';
+import { requestEvent } from '../api/documents/events/request-event.js';
+import { answerOf, type Answer } from '../texts/refusals.js';
+
+/** A running monitor: its groups, its links to the others, and what its ports may ask of it. */
+export interface Daemon {
+  readonly supervisor: Supervisor;
+  readonly links: PeerLinks;
+  readonly relays: Relays;
+  /** Begins to supervise; to be called when the ports are open. */
+  start(parts: ReadonlyMap<string, GroupParts | WatchedParts>): void;
+  /** Reports an attempt to keep writes from a server. */
+  reportRung(group: string, report: RungReport): void;
+  /** Drop-in mode: another monitor was found. */
+  discover(group: string, found: FoundMonitor): void;
+  /** Drop-in mode: whether the monitor was found, and not forgotten since. */
+  hasDiscovered(group: string, monitor: MonitorId): boolean;
+  /** Reports an observation or an action that concerns a virtual address of the group. */
+  reportVirtualAddress(group: string, finding: VirtualAddressFinding): void;
+  /** Reports a problem of the group's virtual addresses on this host; null when there is none any more. */
+  reportVirtualAddressDoubt(group: string, text: string | null): void;
+  close(): Promise<void>;
+}
+
+/** A monitor as its hello describes it. */
+export interface FoundMonitor {
+  readonly monitor: MonitorId;
+  readonly runId: string;
+  readonly speaksNative: boolean;
+}
+
+/** Puts the parts together; no group runs and no peer is dialled before `start`. */
+export function createDaemon(options: DaemonOptions): Daemon {
+  return new RunningDaemon(options);
+}
+
+type RungListener = Parameters<Supervisor['listenToRungs']>[0];
+
+class RunningDaemon implements Daemon {
+  readonly supervisor: Supervisor;
+  readonly links: PeerLinks;
+  readonly relays: Relays;
+  readonly #options: DaemonOptions;
+  readonly #groups = new Map<string, Group>();
+  readonly #records: Map<string, DurableRecord>;
+  readonly #lostAndFound = new Map<string, LostAndFound | null>();
+  /** Problems may be found before the group runs. */
+  readonly #addressDoubts = new Map<string, string | null>();
+  readonly #rungListeners = new Set<RungListener>();
+  readonly #doubles: DoubleIdentities;
+  readonly #host: HostSteering;
+  readonly #requests;
+  readonly #wanted;
+  readonly #events: EventFunnel;
+
+  constructor(options: DaemonOptions) {
+    this.#options = options;
+    const { config } = options;
+    const monitorsOf = (group: string) => this.#groups.get(group)?.picture().monitors ?? [];
+    this.#events = createEventFunnel({
+      ...options,
+      monitor: config.monitor,
+      groups: config.groups.map(({ name }) => name),
+      send: (to, message) => this.links.sendOnTopic(to, message),
+      isLive: (group, monitor) => monitorsOf(group).some((each) => each.monitor === monitor && each.isLive),
+    });
+    this.#records = new Map(options.store.records);
+    this.#requests = createRequests({ timers: options.timers });
+    this.#doubles = createDoubleIdentities(options);
+    this.#host = new HostSteering({ config, groups: this.#groups, askCore: (...given) => this.#askCore(...given) });
+    this.relays = createRelays({
+      timers: options.timers,
+      linkedIn: (group) => this.#votersOf(group).filter((voter) => this.links.isLinked(voter)),
+      send: (to, message) => this.links.sendOnTopic(to, message),
+    });
+    this.supervisor = this.#createSupervisor();
+    this.links = this.#createLinks();
+    this.#wanted = createWantedPeers({ links: this.links });
+  }
+
+  start(parts: ReadonlyMap<string, GroupParts | WatchedParts>): void {
+    const { config } = this.#options;
+    for (const group of config.groups) {
+      const own = parts.get(group.name);
+      if (own === undefined) continue;
+      this.#lostAndFound.set(group.name, 'watched' in own ? null : own.lostAndFound);
+      this.#groups.set(group.name, this.#startGroup(group, own));
+      this.reportVirtualAddressDoubt(group.name, this.#addressDoubts.get(group.name) ?? null);
+    }
+    this.#host.tellGroups();
+    // In drop-in mode the links do not depend on the table.
+    if (config.groups.some((group) => group.discovers)) {
+      for (const peer of knownPeers(config, this.#records)) this.links.add(peer);
+    }
+  }
+
+  discover(group: string, { monitor, runId, speaksNative }: FoundMonitor): void {
+    const former = this.#options.knownMonitors.meet(monitor, runId);
+    if (former !== null) this.links.remove(former);
+    if (speaksNative) this.links.add(monitor);
+    this.#groups.get(group)?.feed({ kind: 'discovered', monitor, former });
+    if (this.links.isLinked(monitor)) this.#groups.get(group)?.feed({ kind: 'linked', peer: monitor });
+  }
+
+  hasDiscovered(group: string, monitor: MonitorId): boolean {
+    return this.#records.get(group)?.discovered.monitors.includes(monitor) === true;
+  }
+
+  reportRung(group: string, report: RungReport): void {
+    for (const listener of this.#rungListeners) listener(group, report);
+  }
+
+  reportVirtualAddress(group: string, { kind, text }: VirtualAddressFinding): void {
+    if (kind === 'problem') return;
+    const incident = kind === 'conflict' ? 'virtualAddressConflict' : 'virtualAddressMended';
+    this.#groups.get(group)?.feed({ kind: incident, text });
+  }
+
+  reportVirtualAddressDoubt(group: string, text: string | null): void {
+    this.#addressDoubts.set(group, text);
+    this.#groups.get(group)?.feed({ kind: 'virtualAddressDoubt', text });
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#groups.values()].map((group) => group.close()));
+    await this.#events.close();
+    await this.links.close();
+    await this.#options.store.close();
+  }
+
+  #startGroup(group: GroupConfig, parts: GroupParts | WatchedParts): Group {
+    const { config, firstRecord, nowUnixMs, random, timers } = this.#options;
+    const surroundings: GroupSurroundings = {
+      config: { ...group, group: group.name, self: config.monitor },
+      unixOffsetMs: () => Math.round(nowUnixMs() - timers.nowMs()),
+      timers,
+      send: (to, message) => this.links.send(to, group.name, message),
+      link: (peer, isFormer) => this.#link(group.name, peer, isFormer),
+      announce: (event) => this.#events.announce(group.name, event, remarkOn(event, this.#groups.get(group.name))),
+      answer: (id, outcome) => this.#requests.settle(id, outcome),
+    };
+    if ('watched' in parts) return watchGroup({ ...surroundings, engine: parts.watched });
+    return startGroup({
+      ...surroundings,
+      ...parts,
+      record: this.#records.get(group.name) ?? firstRecord,
+      seed: Math.floor(random() * 2 ** 31),
+      persist: (record) => this.#persist(group.name, record),
+      unlink: (peer) => this.#wanted.release(group.name, peer),
+      knock: (peer) => this.links.knock(peer),
+    });
+  }
+
+  async #askCore(group: string, change: Change): Promise<Answer> {
+    const running = this.#groups.get(group);
+    const outcome = await this.#requests.ask((id) => running?.feed({ kind: 'requested', id, change }));
+    return answerOf(outcome, running?.forecast()?.servers);
+  }
+
+  #votersOf(group: string): readonly MonitorId[] {
+    const table = this.#records.get(group)?.table;
+    return table?.next?.voters ?? table?.voters ?? this.#options.config.peers;
+  }
+
+  /** The link may exist already, for another group. */
+  #link(group: string, peer: MonitorId, isFormer: boolean): void {
+    this.#wanted.want(group, peer, isFormer);
+    this.#options.timers.after(0, () => {
+      if (this.links.isLinked(peer)) this.#groups.get(group)?.feed({ kind: 'linked', peer });
+    });
+  }
+
+  /** All groups share one file, so each write includes the latest record of every group. */
+  #persist(group: string, record: DurableRecord): Promise<void> {
+    this.#records.set(group, record);
+    return this.#options.store.write(new Map(this.#records));
+  }
+
+  /** Also ends the links to monitors that no group knows any more. */
+  #reset(group: string): void {
+    const monitorsOf = (each: Group): readonly MonitorId[] => each.picture().monitors.map(({ monitor }) => monitor);
+    const groups = [...this.#groups.values()];
+    const before = groups.flatMap(monitorsOf);
+    this.#groups.get(group)?.feed({ kind: 'reset' });
+    const left = new Set(groups.flatMap(monitorsOf));
+    for (const monitor of before) if (!left.has(monitor)) this.links.remove(monitor);
+  }
+
+  #createLinks(): PeerLinks {
+    const { config, credentials, log, random, runId, timers, version } = this.#options;
+    const { monitor, name } = config;
+    return createPeerLinks({
+      self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
+      ...credentials,
+      expected: knownPeers(config, this.#records),
+      localAddress: config.listen.includes(config.address) ? config.address : null,
+      timers,
+      log,
+      random,
+      acceptsUnknown: config.groups.some((group) => group.discovers),
+      onMessage: (from, group, message) => this.#groups.get(group)?.feed({ kind: 'received', from, message }),
+      onTopicMessage: (from, message) => [this.#events, this.relays].forEach((part) => part.receive(from, message)),
+      onKnocked: (peer) => {
+        for (const [, group] of this.#groups) group.feed({ kind: 'knocked', peer });
+      },
+      onDouble: (peer, names) => this.#doubles.found(peer, names),
+      onLinked: (peer, info) => {
+        this.#options.knownMonitors.meet(peer, info.runId);
+        for (const [, group] of this.#groups) group.feed({ kind: 'linked', peer });
+        this.#events.greet(peer);
+      },
+      onUnlinked: (peer, reason, isClosed) => {
+        log.info({ peer, reason }, 'link lost');
+        for (const [, group] of this.#groups) group.feed({ kind: 'unlinked', peer, isClosed });
+      },
+    });
+  }
+
+  #createSupervisor(): Supervisor {
+    const { knownMonitors, config, nowUnixMs, runId, version } = this.#options;
+    return {
+      monitor: config.monitor,
+      name: config.name,
+      runId,
+      version,
+      startedUnixMs: nowUnixMs(),
+      groupNames: () => config.groups.map((group) => group.name),
+      picture: (group) => {
+        const picture = this.#groups.get(group)?.picture();
+        const notes = [...(picture?.notes ?? []), ...this.#events.notifier.notes(group)];
+        return picture && this.#doubles.addTo({ ...picture, notes });
+      },
+      forecast: (group) => this.#groups.get(group)?.forecast() ?? null,
+      preview: (group, change) =>
+        this.#groups.get(group)?.preview(change) ?? { kind: 'answered', outcome: { kind: 'noMaster' } },
+      cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
+      settings: (group) => config.groups.find((each) => each.name === group),
+      runIdOf: (monitor) => (monitor === config.monitor ? runId : knownMonitors.runIdOf(monitor)),
+      helloAgoMs: (monitor) => knownMonitors.helloAgoMs(monitor),
+      request: (group, change) => this.#host.request(group, change),
+      host: this.#host,
+      reset: (group) => this.#reset(group),
+      listen: (listener) => this.#events.listen(listener),
+      notifications: (group) => this.#events.notifier.states(group),
+      testNotifications: (sample) => this.#events.notifier.test(sample),
+      events: (group) => this.#events.history.events(group),
+      recordRequest: (entry) => {
+        const picture = entry.group === null ? undefined : this.#groups.get(entry.group)?.picture();
+        if (picture !== undefined) this.#events.history.add(requestEvent(entry, picture, nowUnixMs()));
+      },
+      listenToRungs: (listener) => {
+        this.#rungListeners.add(listener);
+        return () => this.#rungListeners.delete(listener);
+      },
+      simulateFailure: (points) => this.#events.simulateFailure(points),
+      lost: (group) => this.#lostAndFound.get(group) ?? null,
+      giveUpHistory: (group, server) => {
+        const picture = this.#groups.get(group)?.picture();
+        const views = picture?.servers.find((each) => each.server === server)?.views ?? [];
+        const hasFailed = views.some((v) => v.monitor === config.monitor && v.view.lostHistory?.kind === 'failed');
+        if (hasFailed) this.#groups.get(group)?.feed({ kind: 'historyGivenUp', server });
+        return hasFailed;
+      },
+      addresses: async (group) => await this.#groups.get(group)?.addresses(),
+      statistics: (group) => {
+        const running = this.#groups.get(group);
+        return running && { probeMs: running.probeMs() };
+      },
+    };
+  }
+}

@@ -1,0 +1,94 @@
+import type { Announcement, MonitorId } from '../../sentinel/index.js';
+import { eventDocument, type EventRemark } from '../api/documents/events/event.js';
+import type { CrashPoint, Supervisor } from '../api/supervisor.js';
+import { createEventIds } from '../api/documents/events/told-event.js';
+import type { EventFile } from '../events/history/event-file.js';
+import { createEventHistory, type EventHistory } from '../events/history/event-history.js';
+import type { Channel } from '../events/notifications/channels/channel.js';
+import { createNotifier, type Notifier } from '../events/notifications/notifier.js';
+import type { ProgressFile } from '../events/notifications/progress-file.js';
+import type { TopicMessage } from '../net/peers/message-codec.js';
+import type { Log } from '../platform/log.js';
+import type { Timers } from '../platform/timers.js';
+
+/**
+ * Every event of this monitor passes here. It gets its id, is told to all who listen, and goes into the history, from
+ * which the notifications are sent.
+ */
+export interface EventFunnel extends Pick<Supervisor, 'listen' | 'simulateFailure'> {
+  announce(group: string, announcement: Announcement, remark: EventRemark | null): void;
+  readonly history: EventHistory;
+  readonly notifier: Notifier;
+  /** To be called when there is a new link to this monitor. */
+  greet(peer: MonitorId): void;
+  /** Takes a message of the funnel of another monitor. */
+  receive(from: MonitorId, message: TopicMessage): void;
+  close(): Promise<void>;
+}
+
+export interface EventFunnelOptions {
+  readonly monitor: MonitorId;
+  readonly groups: readonly string[];
+  readonly eventFile: EventFile;
+  readonly progressFile: ProgressFile;
+  readonly channels: readonly Channel[];
+  readonly send: (to: MonitorId | 'all', message: TopicMessage) => void;
+  readonly isLive: (group: string, monitor: MonitorId) => boolean;
+  readonly timers: Timers;
+  readonly nowUnixMs: () => number;
+  readonly log: Pick<Log, 'warn'>;
+  /** Ends the process at once, as a crash would. */
+  readonly crash: () => void;
+}
+
+const CRASH_POINTS = new Map<Announcement['kind'], CrashPoint>([
+  ['leaderElected', 'crash-after-election'],
+  ['serverPromoted', 'crash-after-promotion'],
+]);
+
+/** Nobody listens at first. */
+export function createEventFunnel(options: EventFunnelOptions): EventFunnel {
+  const { monitor, eventFile, progressFile, send, crash } = options;
+  const sendOn = (topic: string) => (to: MonitorId | 'all', group: string, body: unknown) =>
+    send(to, { group, topic, body });
+  const withId = createEventIds(monitor);
+  const history = createEventHistory({ ...options, file: eventFile, send: sendOn('events') });
+  const notifier = createNotifier({
+    ...options,
+    self: monitor,
+    file: progressFile,
+    history,
+    send: sendOn('notifications'),
+  });
+  const parts = { events: history, notifications: notifier };
+  const listeners = new Set<Parameters<Supervisor['listen']>[0]>();
+  let crashPoints: readonly CrashPoint[] = [];
+  return {
+    history,
+    notifier,
+    announce: (group, announcement, remark) => {
+      const event = withId(group, announcement);
+      for (const listener of listeners) listener(group, event);
+      history.add(eventDocument(group, event, monitor, remark));
+      const point = CRASH_POINTS.get(announcement.kind);
+      if (point !== undefined && crashPoints.includes(point)) crash();
+    },
+    listen: (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+    simulateFailure: (points) => {
+      crashPoints = points;
+    },
+    greet: (peer) => {
+      for (const part of Object.values(parts)) part.greet(peer);
+    },
+    receive: (from, { group, topic, body }) => {
+      if (topic === 'events' || topic === 'notifications') parts[topic].receive(from, group, body);
+    },
+    close: async () => {
+      await notifier.close();
+      await history.close();
+    },
+  };
+}

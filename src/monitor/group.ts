@@ -1,0 +1,338 @@
+import {
+  actionLimitMs,
+  create,
+  deadline,
+  endWrite,
+  forecast,
+  inspect,
+  isFenceConfirmed,
+  isLeftBehind,
+  lastWatchdogOrder,
+  MOST_CONCERNS,
+  newPipeline,
+  previewOf,
+  pushEffects,
+  requiredReplicas,
+  step,
+  takeEffects,
+  tick,
+  watchdogOrder,
+  type Action,
+  type ActionResult,
+  type Announcement,
+  type CoreConfig,
+  type DurableRecord,
+  type Effect,
+  type Forecast,
+  type GroupPicture,
+  type Input,
+  type Message,
+  type ProbeResult,
+  type MonitorId,
+  type Outcome,
+  type OutgoingEffect,
+  type Performer,
+  type Preview,
+  type PreviewedChange,
+  type ServerId,
+} from '../../sentinel/index.js';
+import type { VirtualAddressMover, VirtualAddressReport } from '../host/virtual-address/mover.js';
+import type { Caution, Engine, EngineServer, MasterChange, Steering } from '../engines/contract/engine.js';
+import type { Fencer } from '../host/fence/fencer.js';
+import type { PowerFence } from '../host/fence/power-fence.js';
+import type { Watchdog } from '../host/fence/watchdog.js';
+import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
+import type { Cancel, Timers } from '../platform/timers.js';
+import { actOnServer } from './actions/server-action.js';
+import { groupTeller } from './actions/group-teller.js';
+
+export interface GroupOptions {
+  readonly config: Omit<CoreConfig, 'unixOffsetMs'>;
+  /** What the last run left on disk; null at the first start. */
+  readonly record: DurableRecord | null;
+  readonly seed: number;
+  /** Unix time minus the time of the timers, at this moment. */
+  readonly unixOffsetMs: () => number;
+  readonly engine: Engine;
+  /** Null where leases are off. */
+  readonly fencer: Fencer | null;
+  /** Absent where the kernel does not stop a master whose monitor is dead. */
+  readonly watchdogs?: readonly Watchdog[];
+  /** Absent where no host is switched off. */
+  readonly powerFence?: PowerFence | undefined;
+  /** Null where an old master may follow at once. */
+  readonly lostAndFound: LostAndFound | null;
+  /** Null where the group has no virtual addresses. */
+  readonly mover: VirtualAddressMover | null;
+  readonly timers: Timers;
+  readonly persist: (record: DurableRecord) => Promise<void>;
+  readonly send: (to: MonitorId, message: Message) => void;
+  /** A link is wanted, or is not any more. */
+  readonly link: (peer: MonitorId, isFormer: boolean) => void;
+  readonly unlink: (peer: MonitorId) => void;
+  readonly knock: (peer: MonitorId) => void;
+  readonly announce: (announcement: Announcement) => void;
+  readonly answer: (id: string, outcome: Outcome) => void;
+}
+
+/** One group on this monitor: the core's loop, and the parts that carry out what the core wants. */
+export interface Group {
+  readonly steering?: Steering | undefined;
+  /** Hands the core one thing that happened; its effects begin before this returns, unless the core is at work. */
+  feed(input: Input): void;
+  picture(): GroupPicture;
+  /** What would happen now; null where the servers elect their master themselves. */
+  forecast(): Forecast | null;
+  /** What a request would do now; changes nothing. */
+  preview(change: PreviewedChange): Preview;
+  /** Absent where the monitors do not lead. */
+  cautions?(change: MasterChange): Promise<readonly Caution[]>;
+  /** How long the last answered probe of each server took, in ms. */
+  probeMs(): ReadonlyMap<ServerId, number | null>;
+  /** State of the virtual addresses on this host; empty where there are none. */
+  addresses(): Promise<readonly VirtualAddressReport[]>;
+  close(): Promise<void>;
+}
+
+/** Starts to probe the servers at once; everything else begins with input. */
+export function startGroup(options: GroupOptions): Group {
+  return new RunningGroup(options);
+}
+
+/** Times are shown in seconds, so a smaller change of the clock does not matter. */
+const CLOCK_STEP_MS = 1000;
+
+class RunningGroup implements Group {
+  readonly #options: GroupOptions;
+  readonly #state;
+  readonly #pipeline = newPipeline();
+  readonly #performer: Performer = {
+    write: (record) => this.#write(record),
+    perform: (effect) => this.#perform(effect),
+  };
+  #writing: Promise<void> = Promise.resolve();
+  readonly #servers = new Map<ServerId, EngineServer>();
+  readonly #probeMs = new Map<ServerId, number | null>();
+  /** The actions on servers that are under way. */
+  readonly #actions = new Set<Promise<ActionResult>>();
+  readonly #inputs: Input[] = [];
+  #isStepping = false;
+  #isClosed = false;
+  #cancelTick: Cancel = () => undefined;
+  #unixOffsetMs: number;
+  readonly #noteGroup;
+
+  constructor(options: GroupOptions) {
+    this.#options = options;
+    const { seed, record, timers } = options;
+    this.#unixOffsetMs = options.unixOffsetMs();
+    this.#noteGroup = groupTeller(options.engine);
+    const config = { ...options.config, unixOffsetMs: this.#unixOffsetMs };
+    this.#state = create(config, { seed, now: timers.nowMs(), record });
+    this.#turn();
+  }
+
+  feed(input: Input): void {
+    if (this.#isClosed) return;
+    this.#inputs.push(input);
+    if (!this.#isStepping) this.#turn();
+  }
+
+  /** Of this moment: after a pause of the process somebody may ask before the core has had its next step. */
+  picture(): GroupPicture {
+    return inspect({ ...this.#state, now: this.#options.timers.nowMs() });
+  }
+
+  forecast(): Forecast {
+    return forecast(this.#state);
+  }
+
+  preview(change: PreviewedChange): Preview {
+    return previewOf(this.#state, change);
+  }
+
+  async cautions(change: MasterChange): Promise<readonly Caution[]> {
+    return (await this.#options.engine.cautions?.(change)) ?? [];
+  }
+
+  probeMs(): ReadonlyMap<ServerId, number | null> {
+    return this.#probeMs;
+  }
+
+  addresses(): Promise<readonly VirtualAddressReport[]> {
+    return this.#options.mover?.report() ?? Promise.resolve([]);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#cancelTick();
+    const { watchdogs = [] } = this.#options;
+    for (const watchdog of watchdogs) watchdog.end(lastWatchdogOrder(this.#state));
+    this.#options.lostAndFound?.close();
+    await this.#options.mover?.close();
+    while (this.#pipeline.writing !== null) await this.#writing;
+    await this.#options.fencer?.close();
+    for (const watchdog of watchdogs) await watchdog.settled();
+    await Promise.all([...this.#servers.values()].map((server) => server.close()));
+    await this.#options.engine.close?.();
+  }
+
+  /** Runs one step for each input, one at a time, and then the effects of all steps. */
+  #turn(): void {
+    this.#isStepping = true;
+    const { timers } = this.#options;
+    this.#noteClock();
+    if (this.#inputs.length === 0) tick(this.#state, timers.nowMs());
+    for (let input = this.#inputs.shift(); input !== undefined; input = this.#inputs.shift()) {
+      step(this.#state, input, timers.nowMs());
+    }
+    this.#isStepping = false;
+    this.#noteGroup(this.#state);
+    for (const watchdog of this.#options.watchdogs ?? []) watchdog.follow(watchdogOrder(this.#state));
+    pushEffects(this.#pipeline, takeEffects(this.#state), this.#performer);
+    this.#planTick();
+  }
+
+  #noteClock(): void {
+    const unixOffsetMs = this.#options.unixOffsetMs();
+    if (Math.abs(unixOffsetMs - this.#unixOffsetMs) < CLOCK_STEP_MS) return;
+    this.#unixOffsetMs = unixOffsetMs;
+    this.#inputs.unshift({ kind: 'clockSet', unixOffsetMs });
+  }
+
+  #planTick(): void {
+    this.#cancelTick();
+    if (this.#isClosed) return;
+    const { timers } = this.#options;
+    this.#cancelTick = timers.after(Math.max(0, deadline(this.#state) - timers.nowMs()), () => this.#turn());
+  }
+
+  #write(record: DurableRecord): void {
+    const end = (reason: string | null): void => {
+      endWrite(this.#pipeline, reason === null, this.#performer);
+      this.feed(reason === null ? { kind: 'persisted', record } : { kind: 'persistFailed', reason });
+    };
+    this.#writing = this.#options.persist(record).then(
+      () => end(null),
+      (error: unknown) => end(error instanceof Error ? error.message : String(error)),
+    );
+  }
+
+  #perform(effect: OutgoingEffect): void {
+    if (this.#isClosed) return;
+    switch (effect.kind) {
+      case 'send':
+        return this.#options.send(effect.to, effect.message);
+      case 'announce':
+        return this.#options.announce(effect.announcement);
+      case 'answer':
+        return this.#options.answer(effect.id, effect.outcome);
+      case 'link':
+        return this.#options.link(effect.peer, effect.isFormer);
+      case 'unlink':
+        return this.#options.unlink(effect.peer);
+      case 'knock':
+        return this.#options.knock(effect.peer);
+      case 'detach':
+        return this.#detach(effect.server);
+      case 'probe':
+        return void this.#probe(effect);
+      case 'prepareVirtualAddress':
+        return this.#options.mover?.prepare();
+      case 'claimVirtualAddress':
+      case 'releaseVirtualAddress':
+        return void this.#moveAddress(effect);
+      case 'performFor':
+        return void this.#performFor(effect);
+      default:
+        return void this.#act(effect.kind, effect.server, this.#carryOut(effect));
+    }
+  }
+
+  async #probe({ server, depth, limitMs }: Extract<Effect, { kind: 'probe' }>): Promise<void> {
+    const { lostAndFound, timers } = this.#options;
+    const beganAtMs = timers.nowMs();
+    const reached = this.#reach(server);
+    const result = await (depth === 'pulse' ? reached.pulse(limitMs) : reached.probe(limitMs));
+    if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - beganAtMs);
+    if (result.kind === 'answered' && result.position !== null) lostAndFound?.note(server, result.position);
+    if (result.kind === 'answered' && isLeftBehind(this.#state, server, result)) void reached.leave?.(limitMs);
+    const seen = this.#options.fencer?.completeProbe(server, result);
+    this.#options.powerFence?.maybeCheck(server);
+    this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen ?? result) });
+  }
+
+  /** Adds what is wrong with the fences that outlive this monitor. */
+  #withConcerns(server: ServerId, result: ProbeResult): ProbeResult {
+    if (result.kind !== 'answered') return result;
+    const { watchdogs = [], powerFence } = this.#options;
+    const found = [...watchdogs, powerFence].flatMap((fence) => fence?.concerns(server) ?? []);
+    if (found.length === 0) return result;
+    return { ...result, concerns: [...(result.concerns ?? []), ...found].slice(0, MOST_CONCERNS) };
+  }
+
+  async #moveAddress(
+    effect: Extract<Effect, { kind: 'claimVirtualAddress' | 'releaseVirtualAddress' }>,
+  ): Promise<void> {
+    const { mover } = this.#options;
+    const moving =
+      effect.kind === 'claimVirtualAddress'
+        ? mover?.claim(effect.untilMs, effect.limitMs)
+        : mover?.release(effect.limitMs);
+    const result = (await moving) ?? { isDone: true };
+    this.feed({ kind: 'virtualAddressMoved', action: effect.kind, result });
+  }
+
+  async #act(action: Action, server: ServerId, acting: Promise<ActionResult>): Promise<void> {
+    const result = await acting;
+    this.feed({ kind: 'performed', action, server, result });
+  }
+
+  async #performFor({ asker, action }: Extract<Effect, { kind: 'performFor' }>): Promise<void> {
+    const result = await this.#carryOut(action);
+    this.feed({ kind: 'performedFor', asker, server: action.server, result });
+  }
+
+  #carryOut(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
+    const { config, fencer, powerFence, lostAndFound, timers } = this.#options;
+    fencer?.require(requiredReplicas(this.#state));
+    const epoch = this.#state.record.promised;
+    const acting = actOnServer(effect, {
+      server: this.#reach(effect.server),
+      others: () => [...this.#servers.values()].filter(({ server }) => server !== effect.server),
+      master: this.#state.record.table?.master ?? null,
+      floor: this.#state.record.floor,
+      epoch,
+      isFenceConfirmed: () => isFenceConfirmed(this.#state, epoch),
+      timers,
+      limitMs: actionLimitMs(this.#state, effect.server),
+      fencer,
+      powerFence,
+      lostAndFound,
+      fenceLimitMs: config.actionLimitMs,
+      onHistoryProgress: (percent) => this.feed({ kind: 'historyProgress', server: effect.server, percent }),
+    });
+    this.#actions.add(acting);
+    return acting.finally(() => this.#actions.delete(acting));
+  }
+
+  /** Actions end first: a fence would take the end of its connection for a server that hangs, and kill it. */
+  #detach(server: ServerId): void {
+    const attached = this.#servers.get(server);
+    this.#servers.delete(server);
+    this.#probeMs.delete(server);
+    this.#options.powerFence?.forget(server);
+    if (attached !== undefined) void Promise.allSettled(this.#actions).then(() => attached.close());
+  }
+
+  #reach(server: ServerId): EngineServer {
+    const known = this.#servers.get(server);
+    if (known !== undefined) return known;
+    const attached = this.#options.engine.attach(server);
+    attached.onConnectionLost(() => this.feed({ kind: 'connectionLost', server }));
+    this.#options.fencer?.watch(attached);
+    this.#servers.set(server, attached);
+    this.#probeMs.set(server, null);
+    return attached;
+  }
+}

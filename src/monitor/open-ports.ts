@@ -1,0 +1,154 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { createAudit } from '../net/client-limits/audit.js';
+import { createCountedLog } from '../net/client-limits/counted-log.js';
+import { createClientLimits } from '../net/client-limits/limits.js';
+import { createTurns } from '../net/client-limits/turns.js';
+import type { Diagnosis } from '../api/diagnosis/diagnosis.js';
+import type { MonitorConfig } from '../config/config.js';
+import type { Credentials } from './credentials.js';
+import type { Daemon } from './daemon.js';
+import { logEvents } from './event-log.js';
+import { putFailoverFirst } from './failover-first.js';
+import type { HttpServer, HttpServerOptions } from '../ports/http/server.js';
+import { keepPictures } from './kept-pictures.js';
+import type { Log } from '../platform/log.js';
+import { createRespServer, type RespServerOptions } from '../ports/resp/server.js';
+import { processorMs, type Timers } from '../platform/timers.js';
+import { createServedTls } from '../net/tls/served-tls.js';
+
+/** The file with the search domains of a host. */
+const RESOLV_CONF = '/etc/resolv.conf';
+
+export interface MonitorPortsOptions {
+  readonly config: MonitorConfig;
+  readonly daemon: Daemon;
+  readonly credentials: Credentials;
+  readonly log: Log;
+  /** The end of the log. */
+  readonly lastLines: () => readonly string[];
+  readonly timers: Timers;
+  /** For tests: a client with rights may make the process end itself. */
+  readonly allowsSimulatedFailures: boolean;
+  readonly scriptCounts: RespServerOptions['scriptCounts'];
+}
+
+/** Every way into a monitor: RESP, HTTP with the metrics, and the log of its events. */
+export interface MonitorPorts {
+  /** All of them, or none. Rejects with AppError E_PORT_IN_USE or E_LISTEN. */
+  listen(): Promise<void>;
+  /**
+   * To be called when the groups run and the other monitors are known: handles their connections, also earlier ones.
+   */
+  admitPeers(): void;
+  close(): Promise<void>;
+}
+
+/** Makes the ports; they open with `listen`. */
+export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
+  const { config, credentials, daemon, log, timers } = options;
+  const countedLog = createCountedLog({ log, timers });
+  const limits = createClientLimits(countedLog);
+  const turns = createTurns({ timers, processorMs, onGreedy: (sender) => limits.reach('time', sender) });
+  const tls = createServedTls({
+    tls: credentials.tls,
+    timers,
+    processorMs,
+    limits,
+    turns,
+    isPeerHost: (host) => daemon.links.isPeerHost(host),
+  });
+  const pictures = keepPictures(daemon.supervisor, timers);
+  const shared = {
+    supervisor: pictures.supervisor,
+    turns,
+    limits,
+    audit: createAudit({ log, countedLog, onRequest: (entry) => daemon.supervisor.recordRequest(entry) }),
+    tls,
+    log,
+    timers,
+  };
+  const resp = createRespServer({
+    ...options,
+    ...shared,
+    hosts: hostsOf(config),
+    port: config.respPort,
+    rights: { password: config.password, isSentinel: config.groups.some((group) => group.discovers) },
+    handOver: (socket, args, rest) => daemon.links.accept(socket, args, rest),
+  });
+  let http: HttpPorts = { servers: [], sources: [] };
+  const stopLogging = logEvents({ supervisor: daemon.supervisor, log, timers });
+  return {
+    listen: async () => {
+      await resp.listen();
+      http = await createHttpPorts(options, shared);
+      for (const server of http.servers) await server.listen();
+    },
+    admitPeers: () => daemon.links.admit(),
+    close: async () => {
+      stopLogging();
+      pictures.close();
+      countedLog.close();
+      for (const source of http.sources) source.close();
+      tls.close();
+      await Promise.all([resp, ...http.servers].map((server) => server.close()));
+      turns.close();
+    },
+  };
+}
+
+interface HttpPorts {
+  readonly servers: readonly HttpServer[];
+  /** What only these servers need. */
+  readonly sources: readonly { close(): void }[];
+}
+
+/** What both ports have in common. */
+type Shared = Pick<HttpServerOptions, 'tls' | 'supervisor' | 'turns' | 'limits' | 'audit' | 'log' | 'timers'>;
+
+/** Loaded after the RESP port is open: clients that look for their master do not wait for it. */
+async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Promise<HttpPorts> {
+  const { config, credentials } = options;
+  const { httpPort: port } = config;
+  if (port === null) return { servers: [], sources: [] };
+  const { createMetrics } = await import('../ports/metrics/metrics.js');
+  const { recordLag } = await import('../ports/page/lag-history.js');
+  const { createHttpServer } = await import('../ports/http/server.js');
+  const { ownHostNames } = await import('../ports/http/host-names.js');
+  const diagnosis = await openDiagnosis(options, shared);
+  const metrics = createMetrics(shared);
+  const lag = recordLag(shared);
+  const turns = putFailoverFirst(shared);
+  const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfThere(RESOLV_CONF))];
+  const servers = hostsOf(config).map((host) =>
+    createHttpServer({ ...shared, turns, diagnosis, host, port, ownNames, secrets: credentials.secrets, metrics, lag }),
+  );
+  return { servers, sources: [metrics, lag, turns] };
+}
+
+/** The monitor looks at its host as `ts check config` does. */
+async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Shared): Promise<Diagnosis> {
+  const { credentials, daemon, timers } = options;
+  const { createDiagnosis } = await import('../api/diagnosis/diagnosis.js');
+  const { createSystemHost } = await import('../host/preflight/system-host.js');
+  const { findKeepalived } = await import('../host/virtual-address/keepalived/find-keepalived.js');
+  const host = createSystemHost({ timers, findKeepalived });
+  return createDiagnosis({
+    ...options,
+    supervisor,
+    links: daemon.links,
+    // The monitor needs no rights of its own to ask the network: a small program does that.
+    host: { ...host, capabilities: async () => null },
+    secrets: credentials.secrets,
+    certificate: () => credentials.tls.settings()?.cert ?? null,
+    nowUnixMs: Date.now,
+  });
+}
+
+function readIfThere(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
+function hostsOf({ listen }: MonitorConfig): readonly string[] {
+  return listen.map((host) => (host === '*' ? '::' : host));
+}

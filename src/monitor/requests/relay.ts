@@ -1,0 +1,51 @@
+import * as z from 'zod/mini';
+import { hostOf, type MonitorId, type ServerId } from '../../../sentinel/index.js';
+import type { Relay } from '../../engines/contract/engine-kind.js';
+import type { TopicMessage } from '../../net/peers/message-codec.js';
+import { within } from '../../platform/limit.js';
+import type { Timers } from '../../platform/timers.js';
+
+export interface RelaysOptions {
+  readonly timers: Timers;
+  /** The other monitors of the group with which this one has a link. */
+  readonly linkedIn: (group: string) => readonly MonitorId[];
+  readonly send: (to: MonitorId, message: TopicMessage) => void;
+}
+
+/** The relays of all groups. */
+export interface Relays {
+  of(group: string): Relay;
+  /** Ignores messages of other topics. */
+  receive(from: MonitorId, message: TopicMessage): void;
+}
+
+const bodyShape = z.object({ id: z.int(), answer: z.optional(z.unknown()) });
+
+/** Lets monitors probe a server through the monitor on its host. */
+export function createRelays({ timers, linkedIn, send }: RelaysOptions): Relays {
+  const answerers = new Map<string, () => Promise<unknown>>();
+  const waiting = new Map<number, { readonly keeper: MonitorId; readonly resolve: (answer: unknown) => void }>();
+  let lastId = 0;
+  const ask = (group: string, server: ServerId, limitMs: number): Promise<unknown> => {
+    const keeper = linkedIn(group).find((monitor) => hostOf(monitor) === hostOf(server));
+    if (keeper === undefined) return Promise.resolve(null);
+    const id = (lastId += 1);
+    const work = new Promise((resolve) => waiting.set(id, { keeper, resolve }));
+    send(keeper, { group, topic: 'probe', body: { id } });
+    return within({ timers, limitMs, work, onLimit: () => null }).finally(() => waiting.delete(id));
+  };
+  return {
+    of: (group) => ({
+      ask: (server, limitMs) => ask(group, server, limitMs),
+      serve: (answer) => void answerers.set(group, answer),
+    }),
+    receive: (from, { group, topic, body }) => {
+      const { id, answer } = (topic === 'probe' || topic === 'probed' ? bodyShape.safeParse(body).data : null) ?? {};
+      if (id === undefined) return;
+      if (topic === 'probe') {
+        const reply = (state: unknown) => send(from, { group, topic: 'probed', body: { id, answer: state } });
+        void answerers.get(group)?.().then(reply);
+      } else if (waiting.get(id)?.keeper === from) waiting.get(id)?.resolve(answer);
+    },
+  };
+}

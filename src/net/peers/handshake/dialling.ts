@@ -1,0 +1,73 @@
+import type { MonitorId } from '../../../../sentinel/index.js';
+import { encodeGreeting, LINK_COMMAND, readChallenge, type Challenge } from './greeting.js';
+import {
+  broken,
+  ownGreeting,
+  readWord,
+  refuse,
+  type Handshake,
+  type HandshakeOptions,
+  type HandshakeStep,
+} from './handshake.js';
+import { isProofOf, keysOf, proofOf, proofOfOpening, type Greetings } from './proof.js';
+import type { RefusalReason } from './refusal.js';
+
+/** The handshake of the end that opened the connection. */
+export interface DiallingHandshake extends Handshake {
+  /** The first command. */
+  readonly opening: readonly string[];
+}
+
+/** Succeeds only with the expected monitor, and only if both ends know a common secret or both have none. */
+export function createDiallingHandshake(
+  options: HandshakeOptions & { readonly expected: MonitorId },
+): DiallingHandshake {
+  const { secrets } = options;
+  const own = ownGreeting(options, options.expected);
+  let meeting: { readonly greetings: Greetings; readonly secret: string | null } | null = null;
+
+  const onChallenge = (text: string): HandshakeStep => {
+    const read = readChallenge(text);
+    if (read.kind === 'otherProtocol') return refuse('other-protocol', { theirProtocol: read.protocol });
+    if (read.kind !== 'greeting') return refuse('malformed');
+    const peer = read.greeting;
+    const objection = objectionTo(peer);
+    if (objection !== null) return refuse(objection, { claimed: peer.monitor });
+    const greetings = { dialler: own, acceptor: peer, binding: options.binding() };
+    const secret = secrets[peer.chosen ?? 0] ?? null;
+    meeting = { greetings, secret };
+    return { kind: 'reply', args: ['QUORATE', 'PROOF', secret === null ? '' : proofOf('dialler', secret, greetings)] };
+  };
+  const objectionTo = ({ monitor, peer, chosen }: Challenge): RefusalReason | null => {
+    if (monitor !== options.expected || peer !== own.monitor) return 'other-monitor';
+    if (chosen === null) return secrets.length === 0 ? null : 'secret-lacking-there';
+    return chosen < secrets.length ? null : 'malformed';
+  };
+  const onReady = (proof: string, agreed: NonNullable<typeof meeting>): HandshakeStep => {
+    const { greetings, secret } = agreed;
+    const peer = greetings.acceptor;
+    if (secret === null) return { kind: 'done', args: null, agreed: { peer, secret, keys: null } };
+    if (!isProofOf('acceptor', secret, { greetings, proof })) return refuse('wrong-secret', { claimed: peer.monitor });
+    return { kind: 'done', args: null, agreed: { peer, secret, keys: keysOf('dialler', secret, greetings) } };
+  };
+
+  return {
+    opening: [
+      ...LINK_COMMAND,
+      encodeGreeting({ ...own, proofs: secrets.map((secret) => proofOfOpening(secret, own)) }),
+    ],
+    receive(args) {
+      const said = readWord(args);
+      if (said?.word === 'CHALLENGE' && meeting === null) return onChallenge(said.text);
+      if (said?.word === 'READY' && meeting !== null) return onReady(said.text, meeting);
+      if (said === null && meeting === null) return NOT_QUORATE;
+      return broken(said, meeting?.greetings.acceptor.monitor ?? null);
+    },
+  };
+}
+
+const NOT_QUORATE: HandshakeStep = {
+  kind: 'refused',
+  args: null,
+  refusal: { reason: 'not-quorate', claimed: null, theirProtocol: null },
+};

@@ -1,0 +1,108 @@
+import * as z from 'zod/mini';
+import type { MonitorId } from '../../../../sentinel/index.js';
+import { countShape as count, monitorShape as monitor } from '../../../store/core-values.js';
+import { MOST_SECRETS } from '../../../platform/secrets.js';
+
+/** Version of the protocol between monitors. Both ends must have the same. */
+export const LINK_PROTOCOL = 13;
+
+/** First words of every command of a handshake. */
+export const LINK_COMMAND = ['QUORATE', 'LINK'] as const;
+
+/** How a monitor identifies itself to the other end. */
+export interface Identity {
+  /** `host:resp_port`. */
+  readonly monitor: MonitorId;
+  /** 40 hex digits: the run ID in the Sentinel protocol. */
+  readonly runId: string;
+  /** 32 random hex digits, new at each start. They distinguish processes with the same configuration. */
+  readonly instance: string;
+  /** For people. */
+  readonly name: string;
+  /** The version of Quorate. */
+  readonly version: string;
+}
+
+/** The greeting of either end. */
+export interface Greeting extends Identity {
+  /** 64 random hex digits, new for each connection. */
+  readonly nonce: string;
+  /** The monitor that the sender expects at the other end. */
+  readonly peer: MonitorId;
+}
+
+/** The first message of the dialler. */
+export interface Opening extends Greeting {
+  /** One for each secret of the dialler, the preferred secret first. */
+  readonly proofs: readonly string[];
+}
+
+/** The answer of the acceptor. */
+export interface Challenge extends Greeting {
+  /** Index of the proof in the opening whose secret both ends know; null without a secret. */
+  readonly chosen: number | null;
+}
+
+/** A greeting of the other end that was read. A `probe` only asks whether this port speaks the protocol at all. */
+export type Read<T extends Greeting> =
+  | { readonly kind: 'greeting'; readonly greeting: T }
+  | { readonly kind: 'probe' }
+  | { readonly kind: 'otherProtocol'; readonly protocol: number }
+  | { readonly kind: 'malformed' };
+
+const word = z.string().check(z.maxLength(256));
+const hex = (digits: number) => z.string().check(z.regex(new RegExp(`^[0-9a-f]{${digits}}$`)));
+const greeting = {
+  monitor,
+  runId: hex(40),
+  instance: hex(32),
+  name: word,
+  version: word,
+  nonce: hex(64),
+  peer: monitor,
+};
+const openingShape: z.ZodMiniType<Opening> = z.object({
+  ...greeting,
+  proofs: z.array(hex(64)).check(z.maxLength(MOST_SECRETS)),
+});
+const challengeShape: z.ZodMiniType<Challenge> = z.object({ ...greeting, chosen: z.nullable(count) });
+const headShape = z.object({ protocol: z.int(), isProbe: z.optional(z.boolean()) });
+
+/** As JSON, which the other end reads with `readOpening` or `readChallenge`. */
+export function encodeGreeting(words: Opening | Challenge): string {
+  return JSON.stringify({ protocol: LINK_PROTOCOL, ...words });
+}
+
+/** The text of a greeting that only asks whether this is a monitor. The answer is always a refusal. */
+export function encodeProbe(): string {
+  return JSON.stringify({ protocol: LINK_PROTOCOL, isProbe: true });
+}
+
+/** Reads the first message of the dialler. */
+export function readOpening(text: string): Read<Opening> {
+  return read(text, openingShape);
+}
+
+/** Reads the answer of the acceptor. */
+export function readChallenge(text: string): Read<Challenge> {
+  return read(text, challengeShape);
+}
+
+/** The version is read first, to distinguish a greeting of another version from garbage. */
+function read<T extends Greeting>(text: string, shape: z.ZodMiniType<T>): Read<T> {
+  const json = jsonOf(text);
+  const head = headShape.safeParse(json);
+  if (!head.success) return { kind: 'malformed' };
+  if (head.data.isProbe === true) return { kind: 'probe' };
+  if (head.data.protocol !== LINK_PROTOCOL) return { kind: 'otherProtocol', protocol: head.data.protocol };
+  const words = shape.safeParse(json);
+  return words.success ? { kind: 'greeting', greeting: words.data } : { kind: 'malformed' };
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

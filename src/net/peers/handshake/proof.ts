@@ -1,0 +1,79 @@
+import { createHmac, hkdfSync } from 'node:crypto';
+import { isSameText } from '../../../platform/secrets.js';
+import type { Greeting, Opening } from './greeting.js';
+
+/** The end of a link that a proof or key belongs to. Each end needs its own proof, so none can be sent back. */
+export type LinkEnd = 'dialler' | 'acceptor';
+
+/** Both greetings of one handshake, and the connection over which they came. */
+export interface Greetings {
+  readonly dialler: Greeting;
+  readonly acceptor: Greeting;
+  /** Makes a proof useless to a man in the middle, who has a separate TLS connection to each end. Empty without TLS. */
+  readonly binding: string;
+}
+
+/** Keys of the two directions of one link, as one of its ends uses them. */
+export interface LinkKeys {
+  readonly outgoing: Buffer;
+  readonly incoming: Buffer;
+}
+
+const KEY_BYTES = 32;
+
+/**
+ * HMAC-SHA256 over the dialler's greeting: 64 hex digits. Only a monitor with the secret can make it. An eavesdropper
+ * can repeat it, so it gives no access.
+ */
+export function proofOfOpening(secret: string, greeting: Greeting): string {
+  return hmac(secret, ['opening', ...fieldsOf(greeting)]);
+}
+
+/** The first secret of the dialler that this end also knows, and its index in the dialler's list; null without one. */
+export function findCommonSecret(
+  secrets: readonly string[],
+  opening: Opening,
+): { readonly secret: string; readonly place: number } | null {
+  const own = secrets.map((secret) => ({ secret, proof: proofOfOpening(secret, opening) }));
+  for (const [place, given] of opening.proofs.entries()) {
+    const found = own.find(({ proof }) => isSameText(given, proof));
+    if (found !== undefined) return { secret: found.secret, place };
+  }
+  return null;
+}
+
+/** HMAC-SHA256 over the end and both greetings: 64 hex digits. */
+export function proofOf(end: LinkEnd, secret: string, greetings: Greetings): string {
+  return hmac(secret, [`proof of ${end}`, ...fieldsOfBoth(greetings)]);
+}
+
+/** Compares in constant time. */
+export function isProofOf(end: LinkEnd, secret: string, claim: { greetings: Greetings; proof: string }): boolean {
+  return isSameText(claim.proof, proofOf(end, secret, claim.greetings));
+}
+
+/** HKDF-SHA256 (RFC 5869) of the secret, bound to both greetings; one key a direction. */
+export function keysOf(end: LinkEnd, secret: string, greetings: Greetings): LinkKeys {
+  // HKDF takes at most 1024 bytes of context; the greetings may be longer.
+  const derive = (sender: LinkEnd): Buffer => {
+    const context = hmac('', [`frames of ${sender}`, ...fieldsOfBoth(greetings)]);
+    return Buffer.from(hkdfSync('sha256', secret, '', context, KEY_BYTES));
+  };
+  const other = end === 'dialler' ? 'acceptor' : 'dialler';
+  return { outgoing: derive(end), incoming: derive(other) };
+}
+
+function fieldsOfBoth({ dialler, acceptor, binding }: Greetings): readonly string[] {
+  return [...fieldsOf(dialler), ...fieldsOf(acceptor), binding];
+}
+
+function fieldsOf({ monitor, peer, runId, instance, nonce, name, version }: Greeting): readonly string[] {
+  return [monitor, peer, runId, instance, nonce, name, version];
+}
+
+/** JSON keeps the fields apart: no two different lists give the same text. */
+function hmac(key: string, fields: readonly string[]): string {
+  return createHmac('sha256', key)
+    .update(JSON.stringify(['quorate link', ...fields]))
+    .digest('hex');
+}

@@ -1,0 +1,175 @@
+import type { DecoderLimits } from '../resp-codec/request-decoder.js';
+import type { Cancel, Timers } from '../../platform/timers.js';
+import type { FrameSeal } from './frame-seal.js';
+import { decodeBatch, encodeBatch, type GroupMessage, type TopicMessage } from './message-codec.js';
+import type { Wire } from './handshake/wire.js';
+
+/** A connection to a peer whose handshake is done. */
+export interface PeerLink {
+  /** Sends an encoded message. Those of one turn of the event loop travel together, in their order. */
+  send(encoded: string): void;
+  /** Sends what waits, then closes; no callback follows. */
+  finish(): void;
+  /** Closes at once; `onEnd` follows. */
+  drop(reason: string): void;
+}
+
+export interface PeerLinkOptions {
+  readonly wire: Wire;
+  readonly seal: FrameSeal;
+  readonly timers: Timers;
+  /** A link is dropped after this time without input. */
+  readonly idleLimitMs: number;
+  readonly onMessage: (message: GroupMessage | TopicMessage) => void;
+  /** Called when a message, or a part of one, is invalid and left out; the rest is used. */
+  readonly onBadMessage: (reason: string) => void;
+  /** Called when the link is dropped because one of its own limits is reached. */
+  readonly onLimit: (limit: LinkLimit) => void;
+  /** Exactly once, unless the link was finished. */
+  readonly onEnd: (reason: string, isClosed: boolean) => void;
+}
+
+/** What happened at a limit, and what the operator can do. */
+export interface LinkLimit {
+  readonly reason: string;
+  readonly hint: string;
+}
+
+const TOO_LARGE: LinkLimit = {
+  reason: 'a message is larger than a frame may be',
+  hint: 'report it: no message should be so large',
+};
+const UNREAD: LinkLimit = {
+  reason: 'the peer does not read',
+  hint: 'check the load of the host of the peer, and the network between the two hosts',
+};
+
+/** Bytes of the largest frame. */
+export const MAX_FRAME_BYTES = 1_048_576;
+/** Bytes that may wait for a peer that does not read. */
+const MAX_WAITING_BYTES = 4 * 1_048_576;
+
+/** After a pause of this process, input that waits is read before a link counts as idle. */
+const GRACE_MS = 50;
+
+const FRAME_LIMITS: DecoderLimits = {
+  isAuthenticated: true,
+  maxArgs: 4,
+  maxBulkBytes: MAX_FRAME_BYTES,
+  maxRequestBytes: MAX_FRAME_BYTES + 1024,
+};
+
+/** Takes over a connection after its handshake. */
+export function createPeerLink(options: PeerLinkOptions): PeerLink {
+  return new WireLink(options);
+}
+
+class WireLink implements PeerLink {
+  readonly #options: PeerLinkOptions;
+  #waiting: string[] = [];
+  #waitingLength = 0;
+  #hasEnded = false;
+  #cancelWatch: Cancel = () => undefined;
+
+  constructor(options: PeerLinkOptions) {
+    this.#options = options;
+    options.wire.setLimits(FRAME_LIMITS);
+    options.wire.listen({
+      onCommand: (args) => this.#receive(args),
+      onEnd: (end) => this.#end(end.text, end.kind === 'closed'),
+    });
+    this.#watch(false);
+  }
+
+  send(encoded: string): void {
+    if (this.#hasEnded) return;
+    // Two bytes are for the brackets. UTF-8 needs at most three bytes a character, so only long messages are measured.
+    if (encoded.length * 3 + 2 > MAX_FRAME_BYTES && Buffer.byteLength(encoded) + 2 > MAX_FRAME_BYTES) {
+      return this.#exceed(TOO_LARGE);
+    }
+    if (this.#waiting.length === 0) queueMicrotask(() => this.#flush());
+    this.#waiting.push(encoded);
+    this.#waitingLength += encoded.length;
+    if (this.#waitingLength > MAX_FRAME_BYTES) this.#flush();
+  }
+
+  finish(): void {
+    this.#flush();
+    if (this.#hasEnded) return;
+    this.#stop();
+    this.#options.wire.finish();
+  }
+
+  drop(reason: string): void {
+    this.#options.wire.destroy();
+    this.#end(reason, false);
+  }
+
+  #flush(): void {
+    if (this.#hasEnded) return;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#waitingLength = 0;
+    for (const body of batchesOf(waiting)) {
+      this.#options.wire.send(this.#options.seal.seal(body));
+      if (this.#options.wire.waitingBytes() > MAX_WAITING_BYTES) return this.#exceed(UNREAD);
+    }
+  }
+
+  #exceed(limit: LinkLimit): void {
+    this.#options.onLimit(limit);
+    this.drop(limit.reason);
+  }
+
+  #receive(args: readonly Buffer[]): void {
+    const body = this.#options.seal.open(args);
+    if (body === null) return this.drop('the peer sent a frame that is not genuine');
+    const batch = decodeBatch(body);
+    if (!batch.isValid) return this.drop(`the peer sent a broken frame: ${batch.reason}`);
+    for (const entry of batch.entries) {
+      if (this.#hasEnded) return;
+      const problem = entry.isValid ? entry.leftOut : entry.reason;
+      if (problem !== null) this.#options.onBadMessage(problem);
+      if (entry.isValid) this.#options.onMessage(entry);
+    }
+  }
+
+  #watch(isGrace: boolean): void {
+    const { wire, timers, idleLimitMs } = this.#options;
+    const remainingMs = wire.heardAtMs() + idleLimitMs - timers.nowMs();
+    if (remainingMs <= 0 && isGrace) return this.drop(`nothing heard for ${idleLimitMs} ms`);
+    const waitMs = remainingMs > 0 ? remainingMs : GRACE_MS;
+    this.#cancelWatch = timers.after(waitMs, () => this.#watch(remainingMs <= 0));
+  }
+
+  #stop(): void {
+    this.#hasEnded = true;
+    this.#waiting = [];
+    this.#cancelWatch();
+  }
+
+  #end(reason: string, isClosed: boolean): void {
+    if (this.#hasEnded) return;
+    this.#stop();
+    this.#options.onEnd(reason, isClosed);
+  }
+}
+
+/** As few bodies as the limit of a frame allows, in order. */
+function batchesOf(encoded: readonly string[]): Buffer[] {
+  const bodies: Buffer[] = [];
+  let batch: string[] = [];
+  let bytes = 2;
+  for (const one of encoded) {
+    const size = Buffer.byteLength(one) + 1;
+    if (batch.length > 0 && bytes + size > MAX_FRAME_BYTES) {
+      bodies.push(Buffer.from(encodeBatch(batch)));
+      batch = [];
+      bytes = 2;
+    }
+    batch.push(one);
+    bytes += size;
+  }
+  if (batch.length > 0) bodies.push(Buffer.from(encodeBatch(batch)));
+  return bodies;
+}

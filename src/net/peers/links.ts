@@ -1,0 +1,298 @@
+import type { Socket } from 'node:net';
+import { monitorId, type Message, type MonitorId } from '../../../sentinel/index.js';
+import { readAddress, splitAddress } from '../../platform/endpoint/host-port.js';
+import type { Log } from '../../platform/log.js';
+import type { Timers } from '../../platform/timers.js';
+import { createConnections, type Encounter, type PeerConnections } from './handshake/connections.js';
+import { createCaller, type Caller, type CallerOptions } from './caller.js';
+import { createDialler } from './dialler.js';
+import { createAdmission, type Admission } from './handshake/admission.js';
+import { createFrameSeal } from './frame-seal.js';
+import type { Greeting, Identity } from './handshake/greeting.js';
+import { createPeerLink, type PeerLink } from './link.js';
+import { encodeMessage, encodeTopicMessage, type TopicMessage } from './message-codec.js';
+import { START_IT, createPeer, linkStateOf, type LinkState, type Peer } from './peer.js';
+import { createQuietLog, type QuietLog } from '../../platform/quiet-log.js';
+import { REFUSAL_HINTS, REFUSAL_TEXTS } from './handshake/refusal.js';
+import { tellRefusal, type RefusedHandshake } from './handshake/refusal-log.js';
+import { createRenewal, type Renewal } from './renewal.js';
+
+/** What a peer said about itself when the link came up. */
+export type PeerInfo = Pick<Identity, 'runId' | 'name' | 'version'>;
+
+export interface PeerLinksOptions extends CallerOptions {
+  readonly self: Identity;
+  /** Secrets that all monitors share, the preferred one first; empty when none is configured. */
+  readonly secrets: () => readonly string[];
+  readonly timers: Timers;
+  readonly log: Pick<Log, 'warn'>;
+  /** A number of [0, 1), for the jitter of the delays between attempts. */
+  readonly random: () => number;
+  /** A link is dropped after this time without input; 3 s by default, and longer on a slow network. */
+  readonly idleLimitMs?: number;
+  /** Drop-in mode: monitors that were not added may link too. */
+  readonly acceptsUnknown?: boolean;
+  /** Peers of the configuration and of the last run: places are kept for their hosts also before they are added. */
+  readonly expected: Iterable<MonitorId>;
+  /** The shape of the message is checked; its meaning is not. */
+  readonly onMessage: (from: MonitorId, group: string, message: Message) => void;
+  readonly onTopicMessage: (from: MonitorId, message: TopicMessage) => void;
+  /** Called again when a new connection to the same process replaces the old one. */
+  readonly onLinked: (peer: MonitorId, info: PeerInfo) => void;
+  /** Called at once when the connection is gone; always after `onLinked` of the same link. */
+  readonly onUnlinked: (peer: MonitorId, reason: string, isClosed: boolean) => void;
+  /** A monitor that was not added has called, and its greeting has the secret. It gets no link. */
+  readonly onKnocked?: (peer: MonitorId) => void;
+  /** Two processes with the same identity connect in turn. `names` describes both for people. */
+  readonly onDouble: (peer: MonitorId, names: readonly string[]) => void;
+}
+
+/** The connections of this monitor to all others, one per pair: the monitor with the smaller id dials. */
+export interface PeerLinks {
+  /**
+   * Dials or accepts the peer from now on. `isFormer`: the peer was removed and only has to be told so, and is
+   * never logged. It is dialled as often as a member: it must hear of a reset before it opens its server. A repeated call, or one with this monitor's own id, changes nothing.
+   */
+  add(peer: MonitorId, how?: { readonly isFormer: boolean }): void;
+  /** Ends the link, and neither calls nor accepts the peer any more. */
+  remove(peer: MonitorId): void;
+  /** Calls a peer once that would have to dial this monitor. That makes no link, but the peer hears of this monitor. */
+  knock(peer: MonitorId): void;
+  /** Takes over a connection that began with `QUORATE LINK <greeting>`: this command, and the bytes after it. */
+  accept(socket: Socket, args: readonly string[], rest: Buffer): void;
+  /** To be called when the peers are known: handles the waiting connections now, and later ones at once. */
+  admit(): void;
+  /** The secrets or the TLS settings have changed: see `Renewal`. */
+  renew(): void;
+  /** Without a link the message is lost: the core sends everything that matters again. */
+  send(to: MonitorId, group: string, message: Message): void;
+  /** To one monitor, or to all. Without a link the message is lost. */
+  sendOnTopic(to: MonitorId | 'all', message: TopicMessage): void;
+  isLinked(peer: MonitorId): boolean;
+  /** Whether a known peer has this address. */
+  isPeerHost(host: string): boolean;
+  /** Since when the peer is linked, or why it is not. */
+  stateOf(peer: MonitorId): LinkState;
+  /** Sends what waits and ends all connections; no callback follows. */
+  close(): Promise<void>;
+}
+
+const DEFAULT_IDLE_LIMIT_MS = 3000;
+const MAX_PEERS = 256;
+/** Time limit of a handshake; each timeout doubles it for the next one. */
+const PATIENCE_MS = { least: 2000, most: 60_000 };
+/** For the log, when a waiting connection was closed to make room for another. */
+const CROWDED = 'too many connections wait for the handshake of a link';
+/** Number of processes that are remembered for one identity. */
+const MOST_PROCESSES = 8;
+/** A handshake takes two round trips. Its limit is at least this many times the time that it took to connect. */
+const TRIPS = 8;
+
+/** Holds no link before the first `add` or `accept`. */
+export function createPeerLinks(options: PeerLinksOptions): PeerLinks {
+  return new LinkSet(options);
+}
+
+class LinkSet implements PeerLinks {
+  readonly #options: PeerLinksOptions;
+  readonly #quietLog: QuietLog;
+  /** Apart, so that strangers cannot fill the log of the peers. */
+  readonly #strangersLog: QuietLog;
+  readonly #connections: PeerConnections;
+  readonly #admission: Admission;
+  readonly #peers = new Map<MonitorId, Peer>();
+  readonly #expectedHosts: ReadonlySet<string>;
+  readonly #renewal: Renewal;
+  readonly #caller: Caller;
+  #isClosed = false;
+
+  constructor(options: PeerLinksOptions) {
+    this.#options = options;
+    this.#quietLog = createQuietLog(options);
+    this.#strangersLog = createQuietLog(options);
+    this.#caller = createCaller(options);
+    this.#renewal = createRenewal({ ...options, lacksTls: (isEncrypted) => this.#caller.lacksTls(isEncrypted) });
+    this.#connections = createConnections({
+      ...options,
+      isWelcome: (monitor) => this.#isWelcome(monitor),
+      onGreeted: (socket) => this.#admission.confirm(socket),
+      onAgreed: (encounter) => this.#establish(encounter),
+      onRefused: (refused) => this.#tellRefused(refused),
+    });
+    this.#expectedHosts = new Set([...options.expected].map((id) => splitAddress(id).host));
+    this.#admission = createAdmission({
+      isPeerHost: (host) => this.isPeerHost(host),
+      onAdmitted: (link) => this.#connections.receive(link),
+      onCrowded: (remote) => this.#strangersLog.warnOnceAMinute(`places ${remote}`, { remote }, CROWDED),
+    });
+  }
+
+  add(id: MonitorId, { isFormer } = { isFormer: false }): void {
+    if (id === this.#options.self.monitor || this.#isClosed) return;
+    const peer = this.#peers.get(id) ?? this.#enter(id, isFormer);
+    peer.isFormer = isFormer;
+  }
+
+  remove(id: MonitorId): void {
+    const peer = this.#peers.get(id);
+    if (peer === undefined) return;
+    this.#peers.delete(id);
+    peer.dialler?.close();
+    peer.link?.drop('no longer a peer');
+  }
+
+  knock(id: MonitorId): void {
+    const [peer, address] = [this.#peers.get(id), readAddress(id)];
+    if (peer?.dialler !== null || peer.link !== null || address === null || this.#isClosed) return;
+    const socket = this.#caller.open(address).unref();
+    const cancel = this.#options.timers.after(PATIENCE_MS.least, () => socket.destroy());
+    socket.on('error', cancel).once('connect', () => {
+      cancel();
+      if (this.#isClosed) return void socket.destroy();
+      this.#connections.greet(id, this.#caller.secure(socket, peer.isPlain), peer.patienceMs);
+    });
+  }
+
+  accept(socket: Socket, args: readonly string[], rest: Buffer): void {
+    this.#admission.accept({ socket, args, rest });
+  }
+
+  admit(): void {
+    this.#admission.open();
+  }
+
+  renew(): void {
+    for (const peer of this.#peers.values()) peer.isPlain = false;
+    this.#renewal.renew(this.#peers.values());
+  }
+
+  send(to: MonitorId, group: string, message: Message): void {
+    this.#peers.get(to)?.link?.send(encodeMessage(group, message));
+  }
+
+  sendOnTopic(to: MonitorId | 'all', message: TopicMessage): void {
+    const peers = to === 'all' ? this.#peers.values() : [this.#peers.get(to)];
+    for (const peer of peers) peer?.link?.send(encodeTopicMessage(message));
+  }
+
+  isLinked(peer: MonitorId): boolean {
+    return (this.#peers.get(peer)?.link ?? null) !== null;
+  }
+
+  isPeerHost(host: string): boolean {
+    return this.#expectedHosts.has(host) || [...this.#peers.keys()].some((id) => splitAddress(id).host === host);
+  }
+
+  stateOf(peer: MonitorId): LinkState {
+    return linkStateOf(this.#peers.get(peer), this.#options.timers.nowMs());
+  }
+
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#renewal.close();
+    this.#admission.close();
+    for (const peer of this.#peers.values()) {
+      peer.dialler?.close();
+      peer.link?.finish();
+      peer.link = null;
+    }
+    return this.#connections.close();
+  }
+
+  #enter(id: MonitorId, isFormer = false): Peer {
+    const address = this.#options.self.monitor < id ? readAddress(id) : null;
+    const dialler =
+      address &&
+      createDialler({
+        ...this.#options,
+        open: () => this.#caller.open(address),
+        onConnected: (socket, tookMs) => {
+          const limitMs = Math.max(peer.patienceMs, tookMs * TRIPS);
+          this.#connections.greet(id, this.#caller.secure(socket, peer.isPlain), limitMs);
+        },
+        onUnreachable: (reason) => this.#tellUnreachable(peer, reason),
+      });
+    const peer = createPeer({ id, dialler, isFormer, patienceMs: PATIENCE_MS.least });
+    this.#peers.set(id, peer);
+    return peer;
+  }
+
+  #establish({ wire, agreed, tookMs }: Encounter): void {
+    const { monitor: id, runId, name, version } = agreed.peer;
+    this.#admission.leave(wire.socket);
+    // The peer may have been removed during the handshake.
+    if (!this.#isWelcome(id)) return wire.destroy();
+    const peer = this.#peers.get(id) ?? this.#enter(id);
+    const link = createPeerLink({
+      wire,
+      seal: createFrameSeal(agreed.keys),
+      timers: this.#options.timers,
+      idleLimitMs: (this.#options.idleLimitMs ?? DEFAULT_IDLE_LIMIT_MS) + Math.round(tookMs),
+      onMessage: (entry) => {
+        if ('topic' in entry) this.#options.onTopicMessage(id, entry);
+        else this.#options.onMessage(id, entry.group, entry.message);
+      },
+      onBadMessage: (reason) =>
+        this.#quietLog.warnOnceAMinute(`message ${id}`, { peer: id, reason }, 'message of a peer not understood'),
+      onLimit: (limit) => this.#quietLog.warnOnceAMinute(`limit ${id}`, { peer: id, ...limit }, 'link limit reached'),
+      onEnd: (reason, isClosed) => this.#lose(peer, link, { reason, isClosed }),
+    });
+    const patienceMs = Math.max(PATIENCE_MS.least, tookMs * TRIPS);
+    const linkedAtMs = this.#options.timers.nowMs();
+    Object.assign(peer, { secret: agreed.secret, isEncrypted: wire.binding() !== '', patienceMs, linkedAtMs });
+    this.#replace(peer, agreed.peer, link);
+    this.#options.onLinked(id, { runId, name, version });
+  }
+
+  /** A new connection to the same process replaces the old one silently: only the connection was lost. */
+  #replace(peer: Peer, next: Greeting, link: PeerLink): void {
+    const [former, [latest, ...earlier]] = [peer.link, peer.processes];
+    const isSameProcess = latest?.instance === next.instance;
+    if (!isSameProcess) former?.drop('replaced by a newer connection of the same peer');
+    peer.link = link;
+    // Only the dialler closes the old connection. If the acceptor did, its process would seem to have ended.
+    if (isSameProcess && peer.dialler !== null) former?.finish();
+    if (latest === undefined || isSameProcess) return void (peer.processes = [next, ...earlier]);
+    peer.processes = [next, latest, ...earlier].slice(0, MOST_PROCESSES);
+    if (earlier.every(({ instance }) => instance !== next.instance)) return;
+    const names = [latest, next].map(({ name, runId }) => `${name}, run id ${runId}`);
+    this.#options.onDouble(peer.id, names);
+  }
+
+  #lose(peer: Peer, link: PeerLink, { reason, isClosed }: { reason: string; isClosed: boolean }): void {
+    if (peer.link !== link) return;
+    peer.link = null;
+    peer.failure = { problem: `the link was lost: ${reason}`, hint: START_IT };
+    peer.dialler?.again();
+    this.#options.onUnlinked(peer.id, reason, isClosed);
+  }
+
+  #isWelcome(monitor: MonitorId): boolean {
+    if (this.#peers.has(monitor)) return true;
+    return this.#options.acceptsUnknown === true && this.#peers.size < MAX_PEERS;
+  }
+
+  #tellUnreachable(peer: Peer, reason: string): void {
+    const { id, isFormer } = peer;
+    peer.failure = { problem: `cannot be reached: ${reason}`, hint: START_IT };
+    if (isFormer) return;
+    this.#quietLog.warnOnceAMinute(`unreachable ${id}`, { peer: id, reason }, 'peer cannot be reached');
+  }
+
+  #tellRefused(refused: RefusedHandshake): void {
+    const peer = refused.dialled === null ? undefined : this.#peers.get(refused.dialled);
+    const { reason, claimed } = refused.refusal;
+    const caller = refused.dialled === null && claimed !== null ? monitorId(claimed) : null;
+    if (caller !== null && reason === 'unknown-here') this.#options.onKnocked?.(caller);
+    // A knock is always refused.
+    if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
+    if (peer === undefined) tellRefusal(this.#strangersLog, refused);
+    else if (!peer.isFormer) tellRefusal(this.#quietLog, refused);
+    if (peer === undefined) return;
+
+    peer.failure = { problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''), hint: REFUSAL_HINTS[reason] };
+    peer.isPlain = !peer.isPlain;
+    if (reason === 'timeout') peer.patienceMs = Math.min(PATIENCE_MS.most, peer.patienceMs * 2);
+    peer.dialler?.again();
+  }
+}

@@ -1,0 +1,108 @@
+import type * as z from 'zod/mini';
+import { MOST_MEMBERS, type Message } from '../../../sentinel/index.js';
+import { groupShape, isNoteShape, isViewShape, MESSAGE_SHAPES } from './message-shape.js';
+
+/** A message of one group, as it was read from a peer. */
+export interface GroupMessage {
+  readonly group: string;
+  readonly message: Message;
+}
+
+/** What one part of a monitor tells the same part of another one, besides the messages of the core. */
+export interface TopicMessage {
+  readonly group: string;
+  /** Names the part. */
+  readonly topic: string;
+  /** JSON. Only the part itself knows its shape, and checks it. */
+  readonly body: unknown;
+}
+
+/** One entry of a batch: a message whose whole shape was checked, or what is wrong with it. */
+export type DecodedMessage =
+  /** `leftOut`: what was wrong in optional parts, which were removed; null when nothing was wrong. */
+  | ({ readonly isValid: true; readonly leftOut: string | null } & GroupMessage)
+  | ({ readonly isValid: true; readonly leftOut: null } & TopicMessage)
+  | { readonly isValid: false; readonly reason: string };
+
+/** Invalid only if it is not a list. A single bad entry does not make it invalid. */
+export type DecodedBatch =
+  | { readonly isValid: true; readonly entries: readonly DecodedMessage[] }
+  | { readonly isValid: false; readonly reason: string };
+
+/** The text of one message: `{"g": group, "m": message}`. */
+export function encodeMessage(group: string, message: Message): string {
+  return JSON.stringify({ g: group, m: message });
+}
+
+/** The text of one message of a topic: `{"g": group, "t": topic, "b": body}`. */
+export function encodeTopicMessage({ group, topic, body }: TopicMessage): string {
+  return JSON.stringify({ g: group, t: topic, b: body });
+}
+
+/** The body of one frame: a list of encoded messages, in their order. */
+export function encodeBatch(encoded: readonly string[]): string {
+  return `[${encoded.join(',')}]`;
+}
+
+/** Never throws, whatever the bytes are. */
+export function decodeBatch(body: Buffer): DecodedBatch {
+  const parsed = parseJson(body);
+  if (!Array.isArray(parsed)) return { isValid: false, reason: 'not a JSON list' };
+  return { isValid: true, entries: parsed.map(decodeEntry) };
+}
+
+function parseJson(body: Buffer): unknown {
+  try {
+    return JSON.parse(body.toString('utf8'));
+  } catch {
+    return undefined;
+  }
+}
+
+function decodeEntry(entry: unknown): DecodedMessage {
+  if (!isRecord(entry)) return { isValid: false, reason: 'not an object' };
+  const group = groupShape.safeParse(entry['g']);
+  if (!group.success) return { isValid: false, reason: 'group: expected a name' };
+  const topic = entry['t'];
+  if (typeof topic === 'string') {
+    return { isValid: true, leftOut: null, group: group.data, topic, body: entry['b'] };
+  }
+  const body = entry['m'];
+  const kind = isRecord(body) ? body['kind'] : undefined;
+  if (!isKind(kind)) return { isValid: false, reason: 'unknown kind of message' };
+  const shape: z.ZodMiniType<Message> = MESSAGE_SHAPES[kind];
+  const whole = shape.safeParse(body);
+  if (whole.success) return { isValid: true, leftOut: null, group: group.data, message: whole.data };
+  const reason = `${kind}: ${firstProblem(whole.error)}`;
+  const rest = kind === 'heartbeat' || kind === 'observation' ? shape.safeParse(withoutBadEntries(body)) : whole;
+  return rest.success
+    ? { isValid: true, leftOut: reason, group: group.data, message: rest.data }
+    : { isValid: false, reason };
+}
+
+/**
+ * Removes invalid views and notes from a heartbeat or an observation. The rest is not refused, because it also shows
+ * that its sender lives, and a heartbeat carries the lease.
+ */
+function withoutBadEntries(body: unknown): unknown {
+  if (!isRecord(body)) return body;
+  const { views, virtualAddressNotes } = body;
+  return {
+    ...body,
+    views: Array.isArray(views) ? views.filter(isViewShape).slice(0, MOST_MEMBERS) : [],
+    virtualAddressNotes: Array.isArray(virtualAddressNotes)
+      ? virtualAddressNotes.filter(isNoteShape).slice(0, MOST_MEMBERS)
+      : [],
+  };
+}
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null;
+
+const isKind = (kind: unknown): kind is Message['kind'] =>
+  typeof kind === 'string' && Object.hasOwn(MESSAGE_SHAPES, kind);
+
+function firstProblem(error: z.core.$ZodError): string {
+  const issue = error.issues[0];
+  return issue === undefined ? 'wrong shape' : `${issue.path.map(String).join('.')}: ${issue.message}`;
+}

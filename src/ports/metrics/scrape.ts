@@ -1,0 +1,36 @@
+import type { GroupPicture } from '../../../sentinel/index.js';
+import type { ClientLimits } from '../../net/client-limits/limits.js';
+import type { ChannelDocument } from '../../api/documents/events/notifications.js';
+import type { GroupStatistics, Supervisor } from '../../api/supervisor.js';
+
+/** The data of one scrape. */
+export interface Scrape {
+  readonly monitor: string;
+  readonly version: string;
+  readonly startedUnixMs: number;
+  /** How often each limit for clients was reached. */
+  readonly clientLimits: ReadonlyMap<string, number>;
+  readonly groups: readonly GroupScrape[];
+}
+
+interface GroupScrape {
+  readonly picture: GroupPicture;
+  readonly statistics: GroupStatistics | undefined;
+  /** Those on which the events of the group are sent. */
+  readonly channels: readonly ChannelDocument[];
+}
+
+/** Reads everything once, so that all metrics of one scrape are of the same moment. */
+export function takeScrape(supervisor: Supervisor, limits: Pick<ClientLimits, 'counts'>): Scrape {
+  return {
+    monitor: supervisor.monitor,
+    version: supervisor.version,
+    startedUnixMs: supervisor.startedUnixMs,
+    clientLimits: limits.counts(),
+    groups: supervisor.groupNames().flatMap((name) => {
+      const picture = supervisor.picture(name);
+      if (picture === undefined) return [];
+      return [{ picture, statistics: supervisor.statistics(name), channels: supervisor.notifications(name) }];
+    }),
+  };
+}

@@ -1,0 +1,62 @@
+import type { GroupPicture } from '../../../sentinel/index.js';
+import type { EventDocument } from '../../api/documents/events/event.js';
+import type { GroupDetails } from '../../api/documents/live/group-details.js';
+import { lagDocument } from '../../api/documents/live/lag.js';
+import { virtualAddressesDocument } from '../../api/documents/virtual-addresses.js';
+import type { Supervisor } from '../../api/supervisor.js';
+import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
+import { latestChange } from '../../events/history/latest-change.js';
+import { timelineOf } from '../../events/history/timeline.js';
+import { SAMPLE_MS, type LagHistory } from './lag-history.js';
+import type { Timers } from '../../platform/timers.js';
+import type { VirtualAddressReport } from '../../host/virtual-address/mover.js';
+
+export interface GroupDetailsOptions {
+  readonly supervisor: Pick<Supervisor, 'events' | 'addresses'>;
+  readonly lag: Pick<LagHistory, 'lags'>;
+  readonly timers: Timers;
+}
+
+/** The details are made again and again, so they look only at the latest events. */
+const MOST_EVENTS = 400;
+const MOST_ENTRIES = 50;
+
+type Past = Pick<GroupDetails, 'change' | 'history'>;
+
+/** Makes the details of a group, besides its document. Slow parts are taken from the last call. */
+export function createGroupDetails(
+  options: GroupDetailsOptions,
+): (picture: GroupPicture) => Omit<GroupDetails, 'group'> {
+  const { supervisor, lag, timers } = options;
+  const addresses = createLatestAddresses(supervisor, timers);
+  /** The list of events is the same until there is a new one. */
+  const known = new WeakMap<readonly EventDocument[], Past>();
+  const pastOf = (events: readonly EventDocument[]): Past => {
+    const past = known.get(events) ?? makePast(events.slice(-MOST_EVENTS));
+    known.set(events, past);
+    return past;
+  };
+  return (picture) => ({
+    ...pastOf(supervisor.events(picture.group)),
+    lag: lagDocument(picture, lag.lags(picture.group), SAMPLE_MS),
+    addresses: virtualAddressesDocument(picture, addresses(picture.group)),
+  });
+}
+
+function makePast(events: readonly EventDocument[]): Past {
+  return { change: latestChange(events), history: timelineOf(events).slice(-MOST_ENTRIES) };
+}
+
+/** The virtual addresses as they were at the last call, because the kernel is asked for them. */
+function createLatestAddresses(supervisor: GroupDetailsOptions['supervisor'], timers: Timers) {
+  const latest = new Map<string, readonly VirtualAddressReport[]>();
+  const answers = createSharedAnswers({
+    make: async (group) => void latest.set(group, (await supervisor.addresses(group)) ?? []),
+    nowMs: () => timers.nowMs(),
+  });
+  return (group: string): readonly VirtualAddressReport[] => {
+    // If the kernel does not answer, the notes of the group say so.
+    answers.get(group).catch(() => latest.delete(group));
+    return latest.get(group) ?? [];
+  };
+}

@@ -1,0 +1,80 @@
+import { bulk, error, integer, NULL } from '../../../net/resp-codec/answers.js';
+import { STRANGER, TRUSTED } from '../context/allowance.js';
+import type { SubscriptionKind } from '../context/subscriptions.js';
+import type { Client } from '../context/client.js';
+import type { Call, Command, Result } from '../context/context.js';
+import type { Reply } from '../../../net/resp-codec/reply.js';
+
+/** Subscriptions to events, and PUBLISH, with which genuine Sentinels send their hello messages. */
+export const PUBSUB_COMMANDS: readonly Command[] = [
+  { name: 'publish', arity: 3, need: 'neighbour', run: publishHello },
+  { name: 'subscribe', arity: -2, need: 'reading', isForSubscribers: true, run: (call) => subscribe(call, 'channels') },
+  {
+    name: 'psubscribe',
+    arity: -2,
+    need: 'reading',
+    isForSubscribers: true,
+    run: (call) => subscribe(call, 'patterns'),
+  },
+  {
+    name: 'unsubscribe',
+    arity: -1,
+    need: 'reading',
+    isForSubscribers: true,
+    run: (call) => unsubscribe(call, 'channels'),
+  },
+  {
+    name: 'punsubscribe',
+    arity: -1,
+    need: 'reading',
+    isForSubscribers: true,
+    run: (call) => unsubscribe(call, 'patterns'),
+  },
+];
+
+const HELLO_CHANNEL = '__sentinel__:hello';
+
+/**
+ * Genuine Sentinels publish their hellos here as well as on the servers. Those that come here are ignored: to publish
+ * on a server, a client must know its password, but here anybody could invent monitors.
+ */
+function publishHello({ args }: Call): Reply {
+  if (args[1] !== HELLO_CHANNEL) return error('ERR Only HELLO messages are accepted by Sentinel instances.');
+  return integer(1);
+}
+
+function subscribe({ client, args, context }: Call, kind: SubscriptionKind): Result {
+  const names = args.slice(1);
+  const { maxSubscriptions, maxNameLength } = client.isTrusted ? TRUSTED : STRANGER;
+  const isTooLong = names.some((name) => name.length > maxNameLength);
+  if (isTooLong || countOf(client) + names.length > maxSubscriptions) {
+    context.limits.reach('subscriptions', client.address);
+    if (isTooLong) return error('ERR channel name is too long');
+    return error(`ERR too many subscriptions: ${maxSubscriptions} are possible. PSUBSCRIBE * has all events`);
+  }
+  for (const name of names) {
+    context.subscriptions.subscribe(client, kind, name);
+    confirm(client, kind === 'channels' ? 'subscribe' : 'psubscribe', bulk(name));
+  }
+  return null;
+}
+
+/** Without names, it ends all subscriptions of that kind. */
+function unsubscribe({ client, args, context }: Call, kind: SubscriptionKind): Result {
+  const word = kind === 'channels' ? 'unsubscribe' : 'punsubscribe';
+  const names = args.length > 1 ? args.slice(1) : [...client[kind].keys()];
+  for (const name of names) {
+    context.subscriptions.unsubscribe(client, kind, name);
+    confirm(client, word, bulk(name));
+  }
+  if (names.length === 0) confirm(client, word, NULL);
+  return null;
+}
+
+function confirm(client: Client, word: string, name: Reply): void {
+  client.send({ kind: 'push', items: [bulk(word), name, integer(countOf(client))] });
+}
+
+function countOf(client: Client): number {
+  return client.channels.size + client.patterns.size;
+}

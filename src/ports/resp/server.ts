@@ -1,0 +1,179 @@
+import { randomBytes } from 'node:crypto';
+import { createServer, type Server, type Socket } from 'node:net';
+import type { Announcement } from '../../../sentinel/index.js';
+import { joinAddress } from '../../platform/endpoint/host-port.js';
+import type { Audit } from '../../net/client-limits/audit.js';
+import { createBudgets } from '../../net/client-limits/budgets.js';
+import type { ClientLimits } from '../../net/client-limits/limits.js';
+import { createPlaces } from '../../net/client-limits/places.js';
+import type { Turns } from '../../net/client-limits/turns.js';
+import { AppError } from '../../platform/errors.js';
+import type { Log } from '../../platform/log.js';
+import type { Supervisor } from '../../api/supervisor.js';
+import type { Cancel, Timers } from '../../platform/timers.js';
+import type { ServedTls } from '../../net/tls/served-tls.js';
+import { error } from '../../net/resp-codec/answers.js';
+import { createSubscriptions } from './context/subscriptions.js';
+import { createClientList } from './context/client-list.js';
+import { createCommandTable } from './command-table.js';
+import { Connection, type HandOver } from './connection.js';
+import type { Context, ScriptCounts } from './context/context.js';
+import { eventChannel, eventChannels } from './views/event-channel.js';
+import { eventPayload } from './views/event-payload.js';
+import type { Rights } from './context/rights.js';
+import { runIdOf } from './views/run-id.js';
+import { createStatistics } from './context/statistics.js';
+
+export interface RespServerOptions {
+  readonly supervisor: Supervisor;
+  /** The addresses to bind. */
+  readonly hosts: readonly string[];
+  /** With 0 the system chooses a free port. */
+  readonly port: number;
+  readonly rights: Rights;
+  readonly allowsSimulatedFailures: boolean;
+  readonly scriptCounts: () => ScriptCounts;
+  /** Takes over the connection of another monitor (`QUORATE LINK ...`); adds its own listeners at once. */
+  readonly handOver: HandOver;
+  /** Plain without it. */
+  readonly tls?: Pick<ServedTls, 'accept'>;
+  readonly turns: Turns;
+  readonly limits: ClientLimits;
+  readonly audit: Audit;
+  readonly log: Log;
+  readonly timers: Timers;
+  /** How many may be connected at a time, and how many of one address. */
+  readonly maxClients?: number;
+  readonly maxClientsOfOneSender?: number;
+}
+
+/** The RESP port of a monitor. */
+export interface RespServer {
+  /** Rejects with E_PORT_IN_USE or E_LISTEN. */
+  listen(): Promise<void>;
+  /** Ends when the port is free and every client is gone; connections that were handed over stay. */
+  close(): Promise<void>;
+  /** The one in use; the configured one before `listen`. */
+  readonly port: number;
+}
+
+const KEEP_ALIVE_MS = 300_000;
+const BACKLOG = 511;
+const DEFAULT_MAX_CLIENTS = { all: 10_000, ofOneSender: 1000 };
+/** A leaky bucket of wrong passwords for each address. */
+const ATTEMPTS = { most: 10, perMs: 1 / 3000 };
+const SWEEP_MS = 1000;
+
+/** The port for Redis Sentinel clients: answers what the supervisor knows, and publishes its events. */
+export function createRespServer(options: RespServerOptions): RespServer {
+  const { supervisor, hosts, log, timers } = options;
+  const servers = hosts.map(() =>
+    createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }),
+  );
+  const context = createContext(options, () => portOf(servers[0]) ?? options.port);
+  const admit = createAdmission(options, context);
+  let stopListening = (): void => undefined;
+  let cancelSweep: Cancel | null = null;
+  // Without clients the monitor does not wake up for this.
+  const sweep = (): void => {
+    const clients = context.clients.all();
+    for (const client of clients) client.checkPatience(context.nowMs());
+    cancelSweep = clients.length === 0 ? null : timers.after(SWEEP_MS, sweep);
+  };
+  const arrive = (socket: Socket): void => {
+    admit(socket);
+    cancelSweep ??= timers.after(SWEEP_MS, sweep);
+  };
+
+  for (const server of servers) {
+    server.on('connection', (socket) =>
+      options.tls === undefined ? arrive(socket) : options.tls.accept(socket, arrive),
+    );
+  }
+  return {
+    get port() {
+      return context.port();
+    },
+    async listen() {
+      for (const [place, server] of servers.entries()) {
+        await bind(server, hosts[place] ?? '', options.port);
+        server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
+      }
+      stopListening = supervisor.listen((group, announcement) => tell(context, group, announcement));
+    },
+    async close() {
+      stopListening();
+      cancelSweep?.();
+      for (const server of servers) server.close();
+      await context.clients.closeAll();
+    },
+  };
+}
+
+function createContext(options: RespServerOptions, port: () => number): Context {
+  const { timers, maxClients = DEFAULT_MAX_CLIENTS.all } = options;
+  const nowMs = (): number => timers.nowMs();
+  return {
+    ...options,
+    attempts: createBudgets({ ...ATTEMPTS, nowMs }),
+    clients: createClientList(),
+    subscriptions: createSubscriptions(eventChannels()),
+    maxClients,
+    statistics: createStatistics(),
+    commands: createCommandTable(),
+    processRunId: randomBytes(20).toString('hex'),
+    port,
+    nowMs,
+    unixNowMs: () => Date.now(),
+    sentinelState: { crashPoints: [], tiltSinceMs: new Map() },
+  };
+}
+
+function portOf(server: Server | undefined): number | null {
+  const address = server?.address() ?? null;
+  return address === null || typeof address === 'string' ? null : address.port;
+}
+
+function createAdmission(options: RespServerOptions, context: Context): (socket: Socket) => void {
+  const { limits, maxClientsOfOneSender = DEFAULT_MAX_CLIENTS.ofOneSender } = options;
+  const places = createPlaces({
+    most: context.maxClients,
+    mostOfOneSender: maxClientsOfOneSender,
+    onFull: (limit, sender) => limits.reach(limit, sender),
+  });
+  return (socket) => {
+    context.statistics.connections += 1;
+    const connection = new Connection({ ...options, socket, context, places });
+    if (places.enter(connection)) return;
+    context.statistics.rejected += 1;
+    connection.send(error('ERR max number of clients reached'));
+    connection.end();
+  };
+}
+
+function bind(server: Server, host: string, port: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const onError = (cause: NodeJS.ErrnoException): void => reject(bindError(cause, joinAddress(host, port)));
+    server.once('error', onError);
+    server.listen({ host, port, backlog: BACKLOG }, () => {
+      server.off('error', onError);
+      resolve();
+    });
+  });
+}
+
+function bindError(cause: NodeJS.ErrnoException, address: string): AppError {
+  if (cause.code === 'EADDRINUSE') {
+    const hint = 'Stop the program that listens there, or choose another resp_port.';
+    return new AppError('E_PORT_IN_USE', `port in use: ${address}`, { hint, cause });
+  }
+  const hint = 'Check that the address belongs to this host and that the port may be used.';
+  return new AppError('E_LISTEN', `cannot listen on ${address}: ${cause.message}`, { hint, cause });
+}
+
+function tell(context: Context, group: string, announcement: Announcement): void {
+  const { supervisor, sentinelState, subscriptions } = context;
+  if (announcement.kind === 'monitorPaused') sentinelState.tiltSinceMs.set(group, context.nowMs());
+  if (announcement.kind === 'monitorResumed') sentinelState.tiltSinceMs.delete(group);
+  subscriptions.publish(eventChannel(announcement), eventPayload(group, announcement, runIdOf(supervisor)));
+}

@@ -1,0 +1,57 @@
+import { spawn } from 'node:child_process';
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { runCommand } from '../../kit/run-command.js';
+import { ROOT } from '../../kit/source/source-tree.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+const MAKE_LIMIT_MS = 900_000;
+const RUN_LIMIT_MS = 180_000;
+
+/** A container engine of its own, with the images that `docker/compose.yaml` names. */
+export interface Engine {
+  /** Runs lines of a shell in the folder `docker/`, as a user types them there. @returns what they print */
+  run(typed: string): Promise<string>;
+  /** Ends every container, and removes all of it. */
+  close(): Promise<void>;
+}
+
+export async function startEngine(): Promise<Engine> {
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-engine-'));
+  const log = openSync(join(dir, 'log'), 'a');
+  const words = ['--net', '--mount', '--pid', '--mount-proc', '--fork', '--kill-child', 'sh', script('engine.sh'), dir];
+  const engine = spawn('unshare', words, { stdio: ['ignore', log, log] });
+  closeSync(log);
+  const ended = once(engine, 'exit');
+  // All containers end with the first process of their namespace, and that one with `unshare`.
+  const kill = () => engine.kill('SIGKILL');
+  process.once('exit', kill);
+  const close = async () => {
+    kill();
+    await ended;
+    process.off('exit', kill);
+    rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
+  };
+  try {
+    await waitFor('the engine', () => existsSync(join(dir, 'docker.sock')), RUN_LIMIT_MS);
+    await makeImages(dir, engine.pid ?? 0);
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  return { run: (typed) => runCommand('sh', [script('compose.sh'), dir, ROOT, typed], RUN_LIMIT_MS), close };
+}
+
+async function makeImages(dir: string, engine: number): Promise<void> {
+  const npm = join((await runCommand('npm', ['root', '--global'])).trim(), 'npm');
+  const first = readFileSync(`/proc/${engine}/task/${engine}/children`, 'latin1').trim();
+  const inside = ['--target', first, '--net', '--mount', '--pid'];
+  const make = ['sh', script('make-images.sh'), dir, ROOT, process.execPath, npm];
+  await runCommand('nsenter', [...inside, ...make], MAKE_LIMIT_MS);
+}
+
+function script(name: string): string {
+  return join(import.meta.dirname, name);
+}

@@ -1,0 +1,85 @@
+import { expect } from 'chai';
+import type { EngineServer } from '../../../src/engines/contract/engine.js';
+import type { LedKind } from '../../../src/engines/contract/engine-kind.js';
+import type { ServerId } from '../../../sentinel/index.js';
+import { waitFor } from '../wait-for.js';
+import { answered, done, type EngineFixture } from './engine-contract.js';
+
+const LIMIT_MS = 5000;
+
+/** The behaviour that the core needs from every engine with fences, tested with real servers. */
+export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
+  describe(`the fence of engine ${name}`, () => {
+    const limits = fixture.createEngine().limitsWith(0, null);
+    let attached: EngineServer[] = [];
+    const attach = (id: ServerId): EngineServer => {
+      const server = fixture.createEngine().attach(id);
+      attached.push(server);
+      return server;
+    };
+
+    afterEach(async () => {
+      await Promise.all(attached.map((server) => server.close()));
+      attached = [];
+      await fixture.stopAll();
+    });
+
+    it('refuses writes, allows reads, is visible in a report, and ends with unfence', async () => {
+      const master = await fixture.startMaster();
+      const server = attach(master.id);
+      await master.write('before');
+      expect(answered(await server.probe(LIMIT_MS)).isFenced).to.equal(false);
+      expect(await server.fence({ limitMs: LIMIT_MS })).to.deep.include({ isDone: true, doubt: null });
+      expect(await master.write('meanwhile')).to.equal(false);
+      expect(await master.has('before')).to.equal(true);
+      expect(answered(await server.probe(LIMIT_MS)).isFenced).to.equal(true);
+      done(await server.unfence({ limitMs: LIMIT_MS, limits }));
+      expect(await master.write('after')).to.equal(true);
+      expect(await master.has('meanwhile')).to.equal(false);
+      expect(answered(await server.probe(LIMIT_MS)).isFenced).to.equal(false);
+    });
+
+    it('can be requested twice, and removed twice', async () => {
+      const master = await fixture.startMaster();
+      const server = attach(master.id);
+      for (let times = 0; times < 2; times += 1) done(await server.fence({ limitMs: LIMIT_MS }));
+      for (let times = 0; times < 2; times += 1) done(await server.unfence({ limitMs: LIMIT_MS, limits }));
+      expect(await master.write('after')).to.equal(true);
+    });
+
+    it('is active before a server that is promoted fenced can take a write', async () => {
+      const master = await fixture.startMaster();
+      const replica = await fixture.startReplica(master);
+      const toReplica = attach(replica.id);
+      await waitFor('the replica is linked', async () => {
+        return answered(await toReplica.probe(LIMIT_MS)).upstream?.isLinked === true;
+      });
+      done(await toReplica.promote({ limitMs: LIMIT_MS, opens: false, limits }));
+      expect(answered(await toReplica.probe(LIMIT_MS))).to.deep.include({ role: 'master', isFenced: true });
+      expect(await replica.write('early')).to.equal(false);
+      done(await toReplica.promote({ limitMs: LIMIT_MS, opens: true, limits }));
+      expect(await replica.write('late')).to.equal(true);
+    });
+
+    it('distinguishes a server that hangs from one that is gone', async () => {
+      const master = await fixture.startMaster();
+      const server = attach(master.id);
+      answered(await server.probe(LIMIT_MS));
+      await master.kill('SIGSTOP');
+      expect(await server.fence({ limitMs: 150 })).to.deep.include({ isDone: false, server: 'silent' });
+      await master.kill('SIGKILL');
+      expect(await server.fence({ limitMs: LIMIT_MS })).to.deep.include({ isDone: false, server: 'gone' });
+    });
+
+    it('gets the process that would have to be killed', async () => {
+      const master = await fixture.startMaster();
+      const server = attach(master.id);
+      const told: number[] = [];
+      server.onProcess((processId) => told.push(processId));
+      await server.probe(LIMIT_MS);
+      await server.probe(LIMIT_MS);
+      expect(told).to.have.length(1);
+      expect(told[0]).to.be.above(1);
+    });
+  });
+}

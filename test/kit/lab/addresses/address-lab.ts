@@ -1,0 +1,95 @@
+import { expect } from 'chai';
+import { overlapsOf } from '../watch/address-plan.js';
+import { sharedNowMs } from '../clients/client-plan.js';
+import { wrongFrames } from '../watch/heard-frames.js';
+import type { Lab } from '../lab.js';
+import { LAB_GROUP, quoratedProgram, type GroupSettings, type MonitorProgram } from '../hosts/monitor-program.js';
+import { AddressWatch, VIRTUAL_ADDRESS, VIRTUAL_ADDRESS_6 } from '../watch/watch.js';
+
+/** Monitors that move an address, and servers that listen on it. */
+export function addressProgram(settings: GroupSettings = {}): MonitorProgram {
+  const program = quoratedProgram({
+    virtual_addresses: [{ address: `${VIRTUAL_ADDRESS}/32`, interface: 'eth0' }],
+    ...settings,
+  });
+  return { ...program, redisLines: ['bind * -::*', ...program.redisLines] };
+}
+
+/** An IPv4 and an IPv6 address. */
+export const BOTH_ADDRESSES: readonly string[] = [VIRTUAL_ADDRESS, VIRTUAL_ADDRESS_6];
+
+/** Like `addressProgram`, with an IPv4 and an IPv6 address. */
+export function bothFamiliesProgram(settings: GroupSettings = {}): MonitorProgram {
+  const wanted = [`${VIRTUAL_ADDRESS}/32`, `${VIRTUAL_ADDRESS_6}/128`];
+  return addressProgram({
+    virtual_addresses: wanted.map((address) => ({ address, interface: 'eth0' })),
+    ...settings,
+  });
+}
+
+/** Watches the addresses of a lab. */
+export function watchLab(lab: Lab, addresses: readonly string[] = [VIRTUAL_ADDRESS]): Promise<AddressWatch> {
+  const hosts = lab.hosts.map(({ number }) => number);
+  const { network, clientHost } = lab;
+  return AddressWatch.start({ network, dir: lab.host(1).dir, hosts, clientHost, addresses });
+}
+
+/** Waits until only the host of the master has the address. A monitor may hear late of a new master. */
+export async function masterWithAddress(lab: Lab, watch: AddressWatch): Promise<number> {
+  let master = 0;
+  await lab.waitFor('the master to have the address', async () => {
+    master = (await lab.master()).number;
+    const holders = watch.addresses.map((address) => watch.holders(address).join());
+    const isThere = holders.every((each) => each === String(master));
+    return isThere ? null : `host ${master} is the master, [${holders.join('; ')}] have it`;
+  });
+  await watch.waitForAnswers(master);
+  return master;
+}
+
+/** Fails if two hosts had an address at the same time, or if a host announced an address that it did not have. */
+export function expectOneHolder(watch: AddressWatch): void {
+  const holdings = watch.holdings();
+  expect(overlapsOf(holdings)).to.deep.equal([]);
+  expect(wrongFrames(watch.frames(), holdings)).to.deep.equal([]);
+}
+
+/** Long enough for a busy machine to restart a monitor before the address expires. */
+const LONG_LEASE_MS = 15_000;
+export const LONG_LEASE: GroupSettings = { down_after: `${LONG_LEASE_MS}ms`, lease: `${LONG_LEASE_MS}ms` };
+
+/**
+ * Kills the monitor on the host of the address and starts it again. Fails if the address was ever away, also after the
+ * time for which the first run had claimed it.
+ */
+export async function expectToOutliveMonitor(lab: Lab, watch: AddressWatch, host: number): Promise<void> {
+  const before = watch.holdings().length;
+  const { monitor } = lab.host(host);
+  monitor.kill('SIGKILL');
+  const untilMs = sharedNowMs() + LONG_LEASE_MS;
+  await monitor.ended();
+  await monitor.restart();
+  await lab.settle();
+  const missing = (): string | null => (sharedNowMs() < untilMs ? 'not yet' : null);
+  await lab.waitFor('the former order to run out', missing, 2 * LONG_LEASE_MS);
+  expect(watch.holders()).to.deep.equal([host]);
+  expect(watch.holdings()).to.have.length(before);
+}
+
+/**
+ * Moves the master away from a host. A move that is refused for a passing reason is requested again.
+ * @returns the time of the request that was accepted, on the clock that all hosts share
+ */
+export async function moveAway(lab: Lab, from: number): Promise<number> {
+  let askedMs = 0;
+  await lab.waitFor('a planned move', async () => {
+    askedMs = sharedNowMs();
+    try {
+      await lab.host(from).ask('resp', 'SENTINEL', 'FAILOVER', LAB_GROUP);
+      return null;
+    } catch (error) {
+      return String(error);
+    }
+  });
+  return askedMs;
+}

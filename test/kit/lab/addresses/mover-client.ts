@@ -1,0 +1,85 @@
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import type { VirtualAddressResult } from '../../../../sentinel/index.js';
+import type { VirtualAddressReport } from '../../../../src/host/virtual-address/mover.js';
+import type { VirtualAddress } from '../../../../src/config/virtual-address.js';
+import { bundled } from '../hosts/bundled.js';
+import type { Network } from '../hosts/network.js';
+
+/** The arguments for a mover. */
+export interface MoverPlan {
+  readonly addresses: readonly VirtualAddress[];
+  readonly hosts: readonly string[];
+}
+
+/** What a mover can be asked to do. */
+export type MoverQuestion =
+  | { readonly do: 'claim'; readonly forMs: number }
+  | { readonly do: 'release' | 'report' | 'findings' | 'close' | 'serve' | 'left' }
+  | { readonly do: 'connect' | 'announce' | 'flood'; readonly address: string };
+
+/** How many lanes a flood has. Each lane opens one connection after the other. */
+export const FLOOD_LANES = 4;
+
+/** A mover in a network namespace. It gets its commands as lines. */
+export class MoverClient {
+  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #waiting: ((value: unknown) => void)[] = [];
+  readonly #early: unknown[] = [];
+
+  private constructor(child: ChildProcessWithoutNullStreams) {
+    this.#child = child;
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      const value: unknown = JSON.parse(line);
+      const next = this.#waiting.shift();
+      if (next === undefined) this.#early.push(value);
+      else next(value);
+    });
+    child.stderr.pipe(process.stderr);
+  }
+
+  /** `prefix`: a command that starts the mover on that host, such as `setpriv` with its options. */
+  static async start(
+    network: Network,
+    host: number,
+    plan: MoverPlan,
+    prefix: readonly string[] = [],
+  ): Promise<MoverClient> {
+    const command = [process.execPath, bundled('addresses/mover-host.ts'), JSON.stringify(plan)];
+    const client = new MoverClient(spawn('/usr/sbin/ip', [...network.inside(host), ...prefix, ...command]));
+    await client.next();
+    return client;
+  }
+
+  /** The next line that the mover prints. */
+  next(): Promise<unknown> {
+    if (this.#early.length > 0) return Promise.resolve(this.#early.shift());
+    return new Promise((resolve) => void this.#waiting.push(resolve));
+  }
+
+  ask(question: MoverQuestion): Promise<unknown> {
+    const answer = this.next();
+    this.#child.stdin.write(`${JSON.stringify(question)}\n`);
+    return answer;
+  }
+
+  async claim(forMs: number): Promise<VirtualAddressResult> {
+    return (await this.ask({ do: 'claim', forMs })) as VirtualAddressResult;
+  }
+
+  async release(): Promise<VirtualAddressResult> {
+    return (await this.ask({ do: 'release' })) as VirtualAddressResult;
+  }
+
+  async report(): Promise<readonly VirtualAddressReport[]> {
+    return (await this.ask({ do: 'report' })) as readonly VirtualAddressReport[];
+  }
+
+  async findings(): Promise<readonly string[]> {
+    return (await this.ask({ do: 'findings' })) as readonly string[];
+  }
+
+  kill(signal: NodeJS.Signals): void {
+    this.#child.kill(signal);
+  }
+}

@@ -1,0 +1,29 @@
+import { openSync, writeSync } from 'node:fs';
+import { runInNewContext } from 'node:vm';
+import { Redis } from 'ioredis';
+import { systemTimers as timers } from '../../../../src/platform/timers.js';
+import { sharedNowMs } from './client-plan.js';
+
+/** The argument of a client that is set up as a guide shows it. */
+export interface DocumentedPlan {
+  /** JavaScript that makes `redis`. */
+  readonly source: string;
+  readonly everyMs: number;
+  readonly logFile: string;
+}
+
+// Writes all the time, like a program that has no code for failovers, and logs the time of each answer.
+const plan = JSON.parse(process.argv[2] ?? '') as DocumentedPlan;
+const log = openSync(plan.logFile, 'a');
+const redis = runInNewContext(`${plan.source}\nredis`, { Redis }) as Redis;
+redis.on('error', () => undefined);
+process.on('SIGTERM', () => process.exit(0));
+write();
+
+function write(): void {
+  timers.after(plan.everyMs, write);
+  redis.set('documented', 'x').then(
+    () => writeSync(log, `${sharedNowMs()}\n`),
+    () => undefined,
+  );
+}

@@ -1,0 +1,53 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { prepareQuorated, type MonitorPlan } from '../../../../tools/local-hosts/monitor-process.js';
+import type { Launch } from '../../../../tools/local-hosts/process-handle.js';
+import { findProgram } from '../../../../tools/local-hosts/programs.js';
+import { redisSentinelKind } from '../../../../tools/bench/redis-sentinel.js';
+import { TOOL_PATH } from './system-tool.js';
+
+export const LAB_GROUP = 'telemetry';
+const PASSWORD = 'of the lab';
+const ROOT = new URL('../../../..', import.meta.url).pathname;
+
+/** A kind of monitor, and what its users put into the configuration of their servers. */
+export interface MonitorProgram {
+  readonly name: string;
+  readonly redisLines: readonly string[];
+  /** The password for changes through the RESP port; undefined if none is needed. */
+  readonly password: string | undefined;
+  /** Writes the configuration of a monitor. */
+  prepare(site: MonitorPlan): Launch;
+}
+
+/** Further settings of the group in quorate.yaml. */
+export type GroupSettings = Readonly<Record<string, unknown>>;
+
+/** Quorate: servers start fenced. */
+export function quoratedProgram(group: GroupSettings = {}): MonitorProgram {
+  const settings = { monitor: { password: PASSWORD, secret_file: 'secret' }, group: { lease: '1s', ...group } };
+  const prepare = prepareQuorated({ quorated: join(ROOT, 'bin/quorated'), settings });
+  return {
+    name: 'quorate',
+    redisLines: [`include ${join(ROOT, 'conf/redis-managed.conf')}`],
+    password: PASSWORD,
+    prepare: (site) => {
+      writeFileSync(join(site.dir, 'secret'), 'the secret of the lab\n', { mode: 0o600 });
+      return prepare(site);
+    },
+  };
+}
+
+/**
+ * redis-sentinel, for comparison. With `isAdvised` the servers have the settings that its documentation recommends for
+ * a master that is cut off.
+ */
+export function redisSentinelProgram({ isAdvised }: { isAdvised: boolean }): MonitorProgram {
+  const kind = redisSentinelKind({ redisSentinel: findProgram({ name: 'redis-sentinel', path: TOOL_PATH }) });
+  return {
+    name: isAdvised ? 'redis-sentinel, min-replicas' : 'redis-sentinel',
+    redisLines: isAdvised ? ['min-replicas-to-write 1', 'min-replicas-max-lag 10'] : [],
+    password: undefined,
+    prepare: (site) => kind.prepare(site),
+  };
+}

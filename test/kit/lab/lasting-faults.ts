@@ -1,0 +1,76 @@
+import { spawn } from 'node:child_process';
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { PORTS } from '../../../tools/local-hosts/free-ports.js';
+import { findProgram } from '../../../tools/local-hosts/programs.js';
+import type { Lab } from './lab.js';
+import { runTool, TOOL_PATH } from './hosts/system-tool.js';
+
+/** How much longer a flush takes on a busy hard disk or a throttled volume. */
+const SLOW_FLUSH_MS = 150;
+
+/** Makes each flush of all monitors slower, until `mend` or the end of the monitor. */
+export function slowDisks(lab: Lab): void {
+  for (const { number } of lab.hosts) slowDisk(lab, number, SLOW_FLUSH_MS);
+}
+
+/** Makes each flush of one monitor slower by `delayMs`. */
+export function slowDisk(lab: Lab, host: number, delayMs: number): void {
+  const calls = ['-e', 'trace=fsync,fdatasync', '-e', `inject=fsync,fdatasync:delay_enter=${delayMs}ms`];
+  const args = ['-f', '-qq', '-o', '/dev/null', ...calls, '-p', String(lab.host(host).monitor.pid())];
+  runUntilMended(lab, findProgram({ name: 'strace', path: TOOL_PATH }), args);
+}
+
+/** Makes a firewall drop all packets of other hosts to the server of this host. Its monitor can still be reached. */
+export function closeServerPort(lab: Lab, host: number): void {
+  const lines = [
+    'table inet closed {',
+    '  chain input {',
+    '    type filter hook input priority 0; policy accept;',
+    `    iifname "eth0" tcp dport ${PORTS.redis} drop`,
+    '  }',
+    '}',
+    '',
+  ];
+  const inHost = ['netns', 'exec', lab.network.name(host), 'nft'];
+  lab.noteLapse(host);
+  runTool('ip', [...inHost, '-f', '-'], lines.join('\n'));
+  lab.untilMended(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
+}
+
+/** Sends requests to all monitors without a pause and without a password. Costly requests are among them. */
+export function sendCostlyQuestions(lab: Lab): void {
+  const script = join(import.meta.dirname, '../../../tools/bench/flooder.ts');
+  const targets = lab.hosts.map(({ address }) => `${address}:${PORTS.resp}`);
+  const command = [process.execPath, '--import', 'tsx', script, ...targets];
+  runUntilMended(lab, findProgram({ name: 'ip', path: TOOL_PATH }), [
+    ...lab.network.inside(lab.clientHost),
+    ...command,
+  ]);
+}
+
+/** Makes the server of a host unable to save its data. It refuses writes for that reason. */
+export async function stopSaving(lab: Lab, host: number): Promise<void> {
+  const server = lab.host(host);
+  // A folder with the name of the file makes every save fail.
+  const file = join(server.dir, 'dump.rdb');
+  rmSync(file, { force: true });
+  mkdirSync(file);
+  lab.untilMended(async () => {
+    rmSync(file, { recursive: true });
+    try {
+      await server.ask('redis', 'CONFIG', 'SET', 'save', '');
+    } catch {
+      // A replica ends when it cannot save the data of its master. Its next process does not have the setting.
+      await lab.server(host).ended();
+    }
+  });
+  await server.ask('redis', 'CONFIG', 'SET', 'save', '3600 1');
+  // With SCHEDULE the save waits if the server is rewriting its log of writes.
+  await server.ask('redis', 'BGSAVE', 'SCHEDULE');
+}
+
+function runUntilMended(lab: Lab, command: string, args: readonly string[]): void {
+  const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'] });
+  lab.untilMended(() => void child.kill());
+}

@@ -1,0 +1,63 @@
+import { join } from 'node:path';
+import { waitUntil } from '../../../tools/local-hosts/deadline.js';
+import { askRedis } from '../../../tools/local-hosts/redis-client.js';
+import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { Lab } from './lab.js';
+import { SOCKET_LIMIT_MS, startMonitor, startServer, type HostPlan } from './hosts/lab-host.js';
+import { beginLab } from './hosts/lab-life.js';
+import { LAB_GROUP, type MonitorProgram } from './hosts/monitor-program.js';
+import { createNetwork } from './hosts/network.js';
+
+export interface LabOptions {
+  readonly program: MonitorProgram;
+  readonly servers?: number;
+  /** The number of further hosts, which have only a monitor. */
+  readonly arbiters?: number;
+}
+
+/** Makes the hosts of a lab and starts everything on them. Only one lab at a time may be open in a process. */
+export async function openLab(options: LabOptions): Promise<Lab> {
+  const { dir, close } = beginLab();
+  try {
+    const plans = plansOf(options, dir);
+    const [first] = plans;
+    if (first === undefined) throw new Error('a lab without hosts');
+    const servers = await Promise.all(plans.map(startServer));
+    await waitForReplication(plans);
+    const hosts = await Promise.all(plans.map((plan, place) => startMonitor(plan, servers[place] ?? null)));
+    return new Lab({
+      program: options.program,
+      hosts,
+      dir,
+      network: first.network,
+      clientHost: plans.length + 1,
+      close,
+    });
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
+
+function plansOf({ program, servers = 3, arbiters = 0 }: LabOptions, dir: string): readonly HostPlan[] {
+  const count = servers + arbiters;
+  const network = createNetwork(count + 1);
+  const addresses = Array.from({ length: count }, (_, place) => network.address(place + 1));
+  const all = { group: LAB_GROUP, servers: addresses.slice(0, servers), monitors: addresses, downAfterMs: 1000 };
+  return addresses.map((address, place) => ({
+    number: place + 1,
+    site: { ...all, address, dir: join(dir, `host-${place + 1}`) },
+    program,
+    network,
+    hasServer: place < servers,
+  }));
+}
+
+async function waitForReplication(plans: readonly HostPlan[]): Promise<void> {
+  const replicas = plans.filter(({ hasServer }) => hasServer).length - 1;
+  const path = join(plans[0]?.site.dir ?? '', 'redis.sock');
+  const missing = () =>
+    replicationObstacle(askRedis({ path, command: ['INFO', 'replication'], limitMs: SOCKET_LIMIT_MS }), replicas);
+  await waitUntil({ what: 'replication between the servers', limitMs: 20_000, timers, missing });
+}

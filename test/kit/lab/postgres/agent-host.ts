@@ -1,0 +1,219 @@
+import { mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { serverId, type ServerId, type ServerReport } from '../../../../sentinel/index.js';
+import { readConfig } from '../../../../src/config/read.js';
+import type { EngineServer, GroupNote } from '../../../../src/engines/contract/engine.js';
+import { askAgent } from '../../../../src/engines/postgres/agent-link/ask-agent.js';
+import { agentSocket, type Order } from '../../../../src/engines/postgres/agent-link/messages.js';
+import { using } from '../../../../src/engines/postgres/host/local-session.js';
+import { postgresKind } from '../../../../src/engines/postgres/postgres-kind.js';
+import { isPostgresGroup } from '../../../../src/engines/postgres/settings/keys.js';
+import { openSession, type Session } from '../../../../src/engines/postgres/sql/session.js';
+import { writeQuorateConfig } from '../../../../tools/local-hosts/monitor-process.js';
+import {
+  APP,
+  POSTGRES_PORT,
+  PostgresHost,
+  findPostgres,
+} from '../../../../tools/local-hosts/postgres/postgres-host.js';
+import { startProcess, type ProcessHandle } from '../../../../tools/local-hosts/process-handle.js';
+import { systemTimers as timers } from '../../../../src/platform/timers.js';
+import { signal } from '../../../../src/engines/postgres/agent/server/processes.js';
+import type { ContractServer } from '../../contract/engine-contract.js';
+import { waitFor } from '../../wait-for.js';
+import { tsOn } from './postgres-lab.js';
+
+const AGENT = new URL('../../../../bin/quorate-postgres', import.meta.url).pathname;
+const GROUP = 'main';
+
+/** What a test changes on all hosts. */
+export interface HostOptions {
+  /** More keys of the group, and more keys below `postgres`. */
+  readonly group?: Readonly<Record<string, unknown>>;
+  readonly postgres?: Readonly<Record<string, unknown>>;
+  /** More lines of postgresql.conf. */
+  readonly lines?: readonly string[];
+  /** Lines of a shell that run before a program of PostgreSQL, by its name. They can change its arguments. */
+  readonly before?: Readonly<Record<string, string>>;
+}
+
+/** Where a host is, and in which group. */
+export interface HostPlace {
+  readonly address: string;
+  readonly dir: string;
+  readonly addresses: readonly string[];
+}
+
+/** PostgreSQL and its agent at a loopback address. There is no monitor: the test gives the orders. */
+export class AgentHost implements ContractServer {
+  readonly id: ServerId;
+  readonly files: PostgresHost;
+  readonly #place: HostPlace;
+  #note: GroupNote;
+  #agent: ProcessHandle | null = null;
+  #pulse: NodeJS.Timeout | undefined;
+
+  /** Writes the configuration, and leaves the data directory empty. */
+  constructor(place: HostPlace, options: HostOptions) {
+    const { lines = [], before = {} } = options;
+    const { address, dir, addresses } = place;
+    this.#place = place;
+    this.id = idOf(address);
+    this.#note = { servers: addresses.map(idOf), voters: [], master: null };
+    mkdirSync(join(dir, 'quorate'), { recursive: true });
+    const binDir = wrapPrograms(join(dir, 'bin'), { pg_basebackup: NO_SYNC, pg_rewind: NO_SYNC, ...before });
+    this.files = new PostgresHost({ dir, binDir, lines: [`listen_addresses = '${address}'`, ...LINES, ...lines] });
+    writeFileSync(this.files.hbaFile, 'local all all peer\nhost all all all trust\n');
+    this.#configure(options);
+  }
+
+  /** Starts the agent, and tells it of the group as a monitor would. */
+  async startAgent(): Promise<void> {
+    this.#agent = await startProcess({ launch: this.files.agentLaunch(AGENT), timers });
+    const tell = () => this.ask({ kind: 'status', group: this.#note });
+    this.#pulse = setInterval(() => void tell(), 500);
+    await waitFor('the agent', async () => (await tell()).kind === 'status');
+  }
+
+  /** Tells the agent of another table. */
+  async tell(change: Partial<GroupNote>): Promise<void> {
+    this.#note = { ...this.#note, ...change };
+    await this.ask({ kind: 'status', group: this.#note });
+  }
+
+  /** Waits for a report that fulfils the condition. */
+  async reports(what: string, isWanted: (report: ServerReport) => boolean): Promise<ServerReport> {
+    const server = this.attach();
+    const seen: ServerReport[] = [];
+    await waitFor(`${this.id} to report ${what}`, async () => {
+      const result = await server.probe(1000);
+      if (result.kind === 'answered' && isWanted(result)) return seen.push(result) > 0;
+      throw new Error(JSON.stringify(result));
+    }).finally(() => void server.close());
+    return seen[0] as ServerReport;
+  }
+
+  /** With another configuration. */
+  async restartAgent(options: HostOptions): Promise<void> {
+    await this.killAgent();
+    this.#configure(options);
+    await this.startAgent();
+    await this.isPrepared();
+  }
+
+  signalAgent(name: NodeJS.Signals): void {
+    this.#agent?.kill(name);
+  }
+
+  async killAgent(): Promise<void> {
+    clearInterval(this.#pulse);
+    this.#agent?.kill('SIGKILL');
+    await this.#agent?.ended();
+  }
+
+  ask(order: Order, limitMs = 5000): ReturnType<typeof askAgent> {
+    return askAgent({ socket: agentSocket(this.#home()), timers }, order, limitMs);
+  }
+
+  /** A server as the monitor on this host would see it. The caller closes it. */
+  attach(server = this.id): EngineServer {
+    const [group] = readConfig(join(this.#place.dir, 'quorate.yaml'), { hostName: 'test' }).groups;
+    if (group === undefined || !isPostgresGroup(group)) throw new Error('this is no group of PostgreSQL');
+    return postgresKind.open(group, { clientName: 'quorate-test', timers, home: this.#home() }).attach(server);
+  }
+
+  /** Waits until a probe finds the server with its data, and linked if it follows a master. */
+  async answers(): Promise<void> {
+    const server = this.attach();
+    await waitFor(`${this.id} to answer`, async () => {
+      const result = await server.probe(1000);
+      if (result.kind === 'answered' && result.hasData && result.upstream?.isLinked !== false) return true;
+      throw new Error(JSON.stringify(result));
+    }).finally(() => void server.close());
+  }
+
+  /** Waits until the agent has nothing left to prepare. */
+  async isPrepared(): Promise<void> {
+    await waitFor(`${this.id} to be prepared`, async () => {
+      const status = await this.ask({ kind: 'status', group: this.#note });
+      return status.kind === 'status' && status.problem === null;
+    });
+  }
+
+  async kill(name: NodeJS.Signals): Promise<void> {
+    this.files.signal(name);
+    if (name === 'SIGKILL') await waitFor('the end', () => (this.files.signal(name), this.files.pids().length === 0));
+  }
+
+  /** The agent starts a server again that has crashed. */
+  async restart(): Promise<void> {
+    await this.kill('SIGKILL');
+    await this.answers();
+  }
+
+  /** The session of a client. The caller closes it. */
+  connect(user = APP, database = 'postgres'): Session {
+    const login = { user, password: '', tls: null, settings: '-c synchronous_commit=on' };
+    return openSession({ host: this.#place.address, port: POSTGRES_PORT, ...login, name: 'client', database });
+  }
+
+  write(key: string): Promise<boolean> {
+    return using(this.connect(), (session) => session.query(`insert into public.keys values ('${key}')`)).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** It asks as the superuser: a server that is held or fenced lets no client in, not even to read. */
+  async has(key: string): Promise<boolean> {
+    return (await this.files.sql(`select from public.keys where key = '${key}'`)).length > 0;
+  }
+
+  /** The warnings of `ts check config`. */
+  async checkConfig(): Promise<string> {
+    const { dir } = this.#place;
+    return (await tsOn({ inside: [], dir }, 'check', 'config', join(dir, 'quorate.yaml'))).stderr;
+  }
+
+  agentLog(): string {
+    return readFileSync(join(this.#place.dir, 'agent.log'), 'utf8');
+  }
+
+  async close(): Promise<void> {
+    await this.killAgent();
+    this.files.signal('SIGCONT');
+    // A postmaster that is killed leaves its shared memory behind.
+    signal(this.files.pids()[0] ?? 0, 'SIGQUIT');
+    await waitFor('the end', () => this.files.pids().length === 0, 2000).catch(() => this.kill('SIGKILL'));
+  }
+
+  #configure({ group, postgres }: HostOptions): void {
+    const { address, dir, addresses } = this.#place;
+    const plan = { address, dir, group: GROUP, servers: addresses, monitors: addresses, downAfterMs: 1000 };
+    const settings = { group: { ...this.files.groupKeys(postgres), ...group } };
+    writeQuorateConfig(join(dir, 'quorate.yaml'), plan, settings);
+  }
+
+  #home() {
+    return { address: this.#place.address, directory: join(this.#place.dir, 'quorate'), group: GROUP };
+  }
+}
+
+/** With these the agent needs no restart. The lab has the stock settings. */
+const LINES = ['wal_log_hints = on', 'max_wal_senders = 15', 'fsync = off'];
+const NO_SYNC = 'set -- --no-sync "$@"';
+
+function idOf(address: string): ServerId {
+  return serverId(`${address}:${POSTGRES_PORT}`);
+}
+
+function wrapPrograms(dir: string, before: Readonly<Record<string, string>>): string {
+  const real = process.env['POSTGRES_BIN'] ?? findPostgres();
+  mkdirSync(dir);
+  for (const name of readdirSync(real)) {
+    const script = `#!/bin/sh\n${before[name]}\nexec ${join(real, name)} "$@"\n`;
+    if (name in before) writeFileSync(join(dir, name), script, { mode: 0o755 });
+    else symlinkSync(join(real, name), join(dir, name));
+  }
+  return dir;
+}

@@ -1,0 +1,23 @@
+import { expect } from 'chai';
+import { waitFor } from '../../wait-for.js';
+import type { AgentHost } from './agent-host.js';
+
+export const DONE = { kind: 'done' };
+
+export async function promote(host: AgentHost): Promise<void> {
+  expect([await host.ask({ kind: 'promote' }), await host.ask({ kind: 'unfence' })]).to.deep.equal([DONE, DONE]);
+}
+
+/** Lets both take a write, and then rewinds the former master. */
+export async function forkAndRewind(master: AgentHost, standby: AgentHost): Promise<void> {
+  const follow = (mayDiscard: boolean) => master.ask({ kind: 'follow', master: standby.id, mayDiscard });
+  await promote(standby);
+  expect([await master.write('lost'), await standby.write('kept')]).to.deep.equal([true, true]);
+  await master.restart();
+  expect(await follow(false)).to.deep.equal({ kind: 'failed', reason: `has WAL that ${standby.id} lacks` });
+  expect(await master.has('lost')).to.equal(true);
+  expect(await follow(true)).to.deep.equal(DONE);
+  await waitFor('the write of the new master', () => master.has('kept'));
+  expect(await master.has('lost')).to.equal(false);
+  expect(master.agentLog()).to.include('the server is rewound');
+}

@@ -1,0 +1,287 @@
+import { execFile } from 'node:child_process';
+import { chmodSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { GroupDocument } from '../../../../src/api/documents/group.js';
+import type { Address } from '../../../../src/platform/endpoint/host-port.js';
+import { waitUntil } from '../../../../tools/local-hosts/deadline.js';
+import { PORTS } from '../../../../tools/local-hosts/free-ports.js';
+import { APP, POSTGRES_PORT } from '../../../../tools/local-hosts/postgres/postgres-host.js';
+import type { ProcessHandle } from '../../../../tools/local-hosts/process-handle.js';
+import { systemTimers as timers } from '../../../../src/platform/timers.js';
+import { sharedNowMs } from '../clients/client-plan.js';
+import { between } from '../hosts/cut.js';
+import { getDocument, getText } from '../hosts/host-sockets.js';
+import { startOn, startScript } from '../hosts/lab-host.js';
+import { beginLab } from '../hosts/lab-life.js';
+import { LAB_GROUP } from '../hosts/monitor-program.js';
+import { createNetwork, type Network } from '../hosts/network.js';
+import { BIN, filesOf, writeConfig, type Files } from './host-files.js';
+import { rowReport, type RowReport } from './row-report.js';
+import type { Lapse } from '../writes/set-report.js';
+import { Writers } from './writers.js';
+import { signal } from '../../../../src/engines/postgres/agent/server/processes.js';
+import { runTool } from '../hosts/system-tool.js';
+
+export type { Files };
+
+/** The host of the clients. The others are 1 to 3. */
+export const CLIENT_HOST = 4;
+
+export interface PostgresLabOptions {
+  /** More keys of the group, and more keys below `postgres`. */
+  readonly group?: Readonly<Record<string, unknown>>;
+  readonly postgres?: Readonly<Record<string, unknown>>;
+  /** More lines of postgresql.conf. */
+  readonly lines?: readonly string[];
+  /** Runs when host 1 has its database, before any monitor or agent is started. */
+  readonly prepare?: (hosts: readonly Files[], network: Network) => Promise<void>;
+}
+
+export interface PostgresLabHost extends Files {
+  readonly monitor: ProcessHandle;
+  readonly agent: ProcessHandle;
+}
+
+/** Three hosts as an operator has them at first: one PostgreSQL with stock settings and data, and two empty directories. */
+export async function openPostgresLab(options: PostgresLabOptions = {}): Promise<PostgresLab> {
+  const { dir, close } = beginLab();
+  try {
+    chmodSync(dir, 0o711);
+    const network = createNetwork(CLIENT_HOST);
+    const files = [1, 2, 3].map((number) => filesOf(network, { number, dir, lines: options.lines ?? [] }));
+    const launches = files.map((each) => writeConfig(each, files, options));
+    await files[0]?.server.create(files[0].inside);
+    await options.prepare?.(files, network);
+    const hosts = files.map(async (each, place) => {
+      const { number, address } = each;
+      const argument = [{ socket: join(each.dir, 'http.sock'), address, port: PORTS.http }];
+      await startScript({
+        script: 'hosts/relay.ts',
+        name: `relay-${number}`,
+        argument,
+        host: number,
+        dir: each.dir,
+        network,
+      });
+      const agent = await startOn(network, number, each.server.agentLaunch(join(BIN, 'quorate-postgres')));
+      return {
+        ...each,
+        agent,
+        monitor: await startOn(network, number, launches[place] as ReturnType<typeof writeConfig>),
+      };
+    });
+    return new PostgresLab({ hosts: await Promise.all(hosts), network, dir, close });
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
+
+/** What `ts` has printed. */
+export interface Printed {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Runs `ts` on a host, with its configuration. */
+export function tsOn({ inside, dir }: Pick<Files, 'inside' | 'dir'>, ...args: readonly string[]): Promise<Printed> {
+  const [command, ...words] = [...inside, join(BIN, 'ts'), ...args, '--config', join(dir, 'quorate.yaml')];
+  return new Promise((resolve) => {
+    execFile(command, words, { maxBuffer: 1 << 28 }, (error, stdout, stderr) =>
+      resolve({ code: Number(error?.code ?? 0), stdout, stderr }),
+    );
+  });
+}
+
+/** Hosts with PostgreSQL, its agent and a monitor, and the faults that can happen to them. */
+export class PostgresLab {
+  readonly hosts: readonly PostgresLabHost[];
+  readonly network: Network;
+  readonly dir: string;
+  readonly writers: Writers;
+  readonly close: () => void;
+  readonly #remedies: (() => Promise<unknown> | void)[] = [];
+  #lapses: Lapse[] = [];
+
+  constructor({ hosts, network, dir, close }: Pick<PostgresLab, 'hosts' | 'network' | 'dir' | 'close'>) {
+    this.hosts = hosts;
+    this.network = network;
+    this.dir = dir;
+    this.close = () => {
+      // A postmaster that is killed leaves its shared memory behind.
+      for (const { agent, server } of hosts) {
+        agent.kill('SIGKILL');
+        signal(server.pids()[0] ?? 0, 'SIGQUIT');
+      }
+      runTool('sleep', ['0.2']);
+      close();
+    };
+    this.writers = new Writers(dir, network);
+  }
+
+  /** The addresses of the servers, for a client that finds the master by itself. */
+  get servers(): readonly Address[] {
+    return this.hosts.map(({ address }) => ({ host: address, port: POSTGRES_PORT }));
+  }
+
+  host(number: number): PostgresLabHost {
+    return this.hosts[number - 1] as PostgresLabHost;
+  }
+
+  /** The other two hosts. */
+  others({ number }: Files): readonly [PostgresLabHost, PostgresLabHost] {
+    return this.hosts.filter((each) => each.number !== number) as [PostgresLabHost, PostgresLabHost];
+  }
+
+  /** The group as the monitor of this host shows it. */
+  async table({ dir }: Files): Promise<GroupDocument> {
+    return (await getDocument(join(dir, 'http.sock'), `/api/v1/groups/${LAB_GROUP}`)) as GroupDocument;
+  }
+
+  metrics({ dir }: Files): Promise<string> {
+    return getText(join(dir, 'http.sock'), '/metrics');
+  }
+
+  async master(asked: Files = this.host(1)): Promise<PostgresLabHost> {
+    const { master } = await this.table(asked);
+    const found = this.hosts.find(({ address }) => address === master);
+    if (found === undefined) throw new Error(`no host is the master ${master}`);
+    return found;
+  }
+
+  /** Waits until the table of a monitor, with its notes, matches. */
+  async shows(asked: Files, pattern: RegExp, limitMs = 30_000): Promise<void> {
+    const missing = () =>
+      this.table(asked)
+        .then(textOf, String)
+        .then((text) => (pattern.test(text) ? null : text));
+    await waitUntil({ what: `a table with ${pattern}`, limitMs, timers, missing });
+  }
+
+  /** Waits until all monitors find all well, and name the same master. */
+  async settle(limitMs = 60_000): Promise<PostgresLabHost> {
+    const missing = async (): Promise<string | null> => {
+      const tables = await Promise.all(this.hosts.map((host) => this.table(host)));
+      const ill = tables.find(
+        ({ state, master, epoch }) => state !== 'ok' || master !== tables[0]?.master || epoch !== tables[0].epoch,
+      );
+      return ill === undefined ? null : textOf(ill);
+    };
+    await waitUntil({
+      what: 'the group to be well',
+      limitMs,
+      timers,
+      missing: () => missing().catch(String),
+      everyMs: 50,
+    });
+    return this.master();
+  }
+
+  /** Starts a writer that finds the master by itself, and one on the host of the master that stays with it. */
+  async startWriters(master: Files, { isHostile }: { isHostile: boolean }): Promise<void> {
+    await this.writers.start('following', { on: CLIENT_HOST, servers: this.servers });
+    await this.writers.start('beside', {
+      on: master.number,
+      servers: [{ host: master.address, port: POSTGRES_PORT }],
+      isHostile,
+    });
+    for (const name of ['following', 'beside']) await this.writers.acknowledged(name);
+  }
+
+  /** Asynchronous writes that this server acknowledges from now on may be lost, until `endLapses`. @returns the time */
+  noteLapse({ name }: Files, lagMs = 200): number {
+    const fromMs = sharedNowMs();
+    // A commit may be on its way to the standbys for a while on a busy machine.
+    this.#lapses.push({ server: name, fromMs: fromMs - lagMs, toMs: Number.POSITIVE_INFINITY });
+    return fromMs;
+  }
+
+  /** Cuts a host off from all others. @returns the time */
+  cutOff(host: Files): number {
+    const fromMs = this.noteLapse(host);
+    this.network.cut(between([host.number], [...this.others(host).map(({ number }) => number), CLIENT_HOST]));
+    return fromMs;
+  }
+
+  /** Ends all processes of a host, and its link. */
+  async crash(host: PostgresLabHost): Promise<void> {
+    this.noteLapse(host);
+    this.network.setLink(host.number, 'down');
+    for (const each of [host.monitor, host.agent]) each.kill('SIGKILL');
+    host.server.signal('SIGKILL');
+    await Promise.all([host.monitor.ended(), host.agent.ended()]);
+    host.server.signal('SIGKILL');
+  }
+
+  untilMended(remedy: () => Promise<unknown> | void): void {
+    this.#remedies.push(remedy);
+  }
+
+  /** Ends every fault. The agents start their servers. */
+  async mend(): Promise<void> {
+    for (const remedy of this.#remedies.splice(0)) await remedy();
+    this.network.cut([]);
+    for (const { number, server, monitor, agent } of this.hosts) {
+      this.network.setLink(number, 'up');
+      server.signal('SIGCONT');
+      for (const each of [agent, monitor]) each.kill('SIGCONT');
+      await Promise.all([agent.restart(), monitor.restart()]);
+    }
+  }
+
+  /** From now on no acknowledged write may be lost. */
+  endLapses(): void {
+    this.#lapses = this.#lapses.map((lapse) => ({ ...lapse, toMs: Math.min(lapse.toMs, sharedNowMs()) }));
+  }
+
+  /** Ends the writers, and compares their logs with the rows on all servers and in lost-and-found. The group must be well. */
+  async report(): Promise<RowReport> {
+    await this.writers.stop();
+    const master = await this.settle();
+    await this.awaitSameRows(master);
+    const report = await rowReport(this, master, this.#lapses);
+    await master.server.sql('truncate public.writes', APP);
+    this.writers.forget();
+    this.#lapses = [];
+    return report;
+  }
+
+  /** Waits until each standby has exactly the rows of the master. */
+  async awaitSameRows(master: Files): Promise<void> {
+    const sumOf = ({ server }: Files) =>
+      server
+        .sql('select count(*), sum(hashtext(client || value)) from public.writes', APP)
+        .then(JSON.stringify, String);
+    const missing = async (): Promise<string | null> => {
+      const sums = await Promise.all([master, ...this.others(master)].map(sumOf));
+      return new Set(sums).size === 1 ? null : sums.join(' ');
+    };
+    await waitUntil({ what: 'the same rows on all servers', limitMs: 30_000, timers, missing, everyMs: 100 });
+  }
+
+  /** The end of each log, to explain a failure. */
+  lastWords(lines = 25): string {
+    const tail = (file: string): string =>
+      `--- ${file}\n${existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n').slice(-lines).join('\n') : ''}`;
+    return this.hosts
+      .flatMap(({ dir, server }) => [join(dir, 'quorated.log'), join(dir, 'agent.log'), server.logFile].map(tail))
+      .join('\n');
+  }
+
+  /** Removes the data of a server, as after a new disk. */
+  async wipe({ agent, server }: PostgresLabHost): Promise<void> {
+    await agent.stop(3000);
+    server.signal('SIGKILL');
+    for (const name of readdirSync(server.dataDir))
+      rmSync(join(server.dataDir, name), { recursive: true, force: true, maxRetries: 3 });
+  }
+}
+
+function textOf({ state, master, servers, notes }: GroupDocument): string {
+  return [
+    `${state}, master ${master}`,
+    ...servers.map(({ host, status }) => `${host} ${status.text}`),
+    ...notes.map(({ text }) => text),
+  ].join('; ');
+}

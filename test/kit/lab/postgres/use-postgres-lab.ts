@@ -1,0 +1,72 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { requireLab } from '../hosts/permission.js';
+import { reportText, violationsOf, type SetReport } from '../writes/set-report.js';
+import {
+  openPostgresLab,
+  type Files,
+  type PostgresLab,
+  type PostgresLabHost,
+  type PostgresLabOptions,
+} from './postgres-lab.js';
+
+const LIMIT_MS = 180_000;
+
+/** The hooks of a suite with one lab for all tests. The group is well before each test, and faults end after it. */
+export function usePostgresLab(
+  options: PostgresLabOptions,
+  take: (lab: PostgresLab, master: PostgresLabHost) => void,
+): void {
+  let lab: PostgresLab | null = null;
+  before(async function () {
+    requireLab(this);
+    lab = await openPostgresLab(options);
+  });
+  beforeEach(async function () {
+    this.timeout(LIMIT_MS);
+    this.currentTest?.timeout(LIMIT_MS);
+    if (lab !== null) take(lab, await lab.settle());
+  });
+  afterEach(async function () {
+    if (this.currentTest?.state === 'failed')
+      process.stderr.write(`${lab?.lastWords(Number(process.env['LINES'] ?? 25))}\n`);
+    await lab?.writers.stop();
+    lab?.writers.forget();
+    await lab?.mend();
+  });
+  after(() => lab?.close());
+}
+
+/** Waits until the writer that looks for the master has found another one. @returns that host, and when it answered */
+export async function replaced(
+  lab: PostgresLab,
+  old: Files,
+  sinceMs: number,
+): Promise<{ next: PostgresLabHost; afterMs: number }> {
+  const { server, endedMs } = await lab.writers.acknowledged(
+    'following',
+    (write) => write.server !== old.name && write.endedMs > sinceMs,
+    40_000,
+  );
+  return { next: lab.hosts.find(({ name }) => name === server) as PostgresLabHost, afterMs: endedMs - sinceMs };
+}
+
+/** Ends the faults. Fails if two servers took writes, if a lost row was not kept, or if the servers differ. */
+export async function expectSound(lab: PostgresLab): Promise<SetReport> {
+  await lab.mend();
+  await lab.settle();
+  const report = await lab.report();
+  expect(violationsOf(report), reportText(report)).to.deep.equal([]);
+  expect(report.phantoms).to.equal(0);
+  expect(report.acknowledged).to.be.above(0);
+  return report;
+}
+
+/** Runs a function, and returns what the agent of a host has logged meanwhile. */
+export async function agentLogDuring({ dir }: Files, run: () => Promise<unknown>): Promise<string> {
+  const read = (): string => readFileSync(join(dir, 'agent.log'), 'utf8');
+  const before = read().length;
+  await run();
+  return read().slice(before);
+}

@@ -1,0 +1,68 @@
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { waitUntil } from '../../../../tools/local-hosts/deadline.js';
+import { startProcess } from '../../../../tools/local-hosts/process-handle.js';
+import { askRedis } from '../../../../tools/local-hosts/redis-client.js';
+import { prepareRedis } from '../../../../tools/local-hosts/redis-process.js';
+import { systemTimers as timers } from '../../../../src/platform/timers.js';
+import { LAB_GROUP } from '../hosts/monitor-program.js';
+
+const LOAD_LIMIT_MS = 10_000;
+
+interface Wanted {
+  readonly hostDirs: readonly string[];
+  /** The sets to look for. */
+  readonly keys: readonly string[];
+  /** Older histories have nothing of these sets. */
+  readonly sinceUnixMs: number;
+}
+
+/**
+ * The members of sets in the histories that the monitors of these hosts have kept. Spare servers load the histories.
+ */
+export async function keptWrites(wanted: Wanted): Promise<ReadonlyMap<string, ReadonlySet<number>>> {
+  const found = new Map(wanted.keys.map((key) => [key, new Set<number>()]));
+  const isRecent = (history: string) => statSync(join(history, 'manifest.json')).mtimeMs >= wanted.sinceUnixMs;
+  for (const history of wanted.hostDirs.flatMap(historiesBelow).filter(isRecent)) {
+    await withSpareServer(history, async (ask) => {
+      for (const [key, values] of found) for (const value of await ask('SMEMBERS', key)) values.add(Number(value));
+    });
+  }
+  return found;
+}
+
+/** The directories of all histories that the monitor of a host has kept. */
+export function historiesBelow(hostDir: string): readonly string[] {
+  const place = join(hostDir, 'quorate', 'lost-and-found', LAB_GROUP);
+  if (!existsSync(place)) return [];
+  return readdirSync(place)
+    .map((id) => join(place, id))
+    .filter((directory) => existsSync(join(directory, 'manifest.json')));
+}
+
+type Ask = (...command: [string, ...string[]]) => Promise<readonly string[]>;
+
+/**
+ * Starts a server with the data of a history. If the history has no snapshot, the server executes the lost commands, as
+ * docs/guides/lost-and-found.md shows.
+ */
+async function withSpareServer(history: string, use: (ask: Ask) => Promise<void>): Promise<void> {
+  const dir = mkdtempSync(join(tmpdir(), 'quorate-spare-'));
+  const [dump, stream] = [join(history, 'dump.rdb'), join(history, 'stream.resp')];
+  if (existsSync(dump)) copyFileSync(dump, join(dir, 'dump.rdb'));
+  const path = join(dir, 'spare.sock');
+  const launch = prepareRedis({ address: '127.0.0.1', port: 0, dir, master: null, lines: [`unixsocket ${path}`] });
+  const server = await startProcess({ launch, timers });
+  const ask = (...command: [string, ...string[]]) => askRedis({ path, command, limitMs: 2000 });
+  try {
+    const missing = () => ask('PING').then(() => null, String);
+    await waitUntil({ what: 'a spare server with the snapshot', limitMs: LOAD_LIMIT_MS, timers, missing });
+    if (!existsSync(dump)) execFileSync('redis-cli', ['-s', path, '--pipe'], { input: readFileSync(stream) });
+    await use(async (...words) => (await ask(...words)) as string[]);
+  } finally {
+    await server.stop(1000);
+    rmSync(dir, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,64 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PORTS } from '../../../tools/local-hosts/free-ports.js';
+import { askRedis } from '../../../tools/local-hosts/redis-client.js';
+import { Writer } from '../../../tools/local-hosts/writer/writer.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { waitFor } from '../wait-for.js';
+import { GROUP, Site } from './site.js';
+
+/** The password for RESP commands that change something. */
+export const PASSWORD = 'of the operator';
+
+/** A site with all servers and monitors running, and with clients that write. */
+export class Bed extends Site {
+  readonly #writers: Writer[] = [];
+
+  /**
+   * With a secret, only programs that know it can make changes over HTTP. Without one, every program on this machine
+   * can.
+   */
+  async start({ hasSecret } = { hasSecret: false }): Promise<void> {
+    const secretFile = join(this.dir, 'secret');
+    writeFileSync(secretFile, 'correct horse battery', { mode: 0o600 });
+    await this.startServers();
+    const monitor = { password: PASSWORD, ...(hasSecret ? { secret_file: secretFile } : {}) };
+    await this.startMonitors({ monitor }, ['--allow-simulated-failures']);
+    await this.settle();
+  }
+
+  override async close(): Promise<void> {
+    for (const writer of this.#writers) writer.close();
+    await super.close();
+  }
+
+  async waitForStatus(server: number, wanted: RegExp, seenBy: number): Promise<void> {
+    const what = `status ${wanted} of server ${server}, seen by monitor ${seenBy}`;
+    await waitFor(what, async () => wanted.test(await this.status(server, seenBy)), 15_000);
+  }
+
+  /** Asks a second time if the connection was closed: monitors disconnect the clients of a server that changes its role. */
+  async redis(n: number, ...command: [string, ...string[]]): Promise<unknown> {
+    const ask = () => askRedis({ address: this.address(n), port: PORTS.redis, command, limitMs: 2000 });
+    return await ask().catch((error: unknown) => {
+      if (String(error).includes('Connection is closed')) return ask();
+      throw error;
+    });
+  }
+
+  sentinel(n: number, ...command: [string, ...string[]]): Promise<unknown> {
+    return askRedis({ address: this.address(n), port: PORTS.resp, command, limitMs: 15_000 });
+  }
+
+  /** Sends a command to the RESP port of monitor n, after a login. */
+  operator(n: number, ...command: [string, ...string[]]): Promise<unknown> {
+    return askRedis({ address: this.address(n), port: PORTS.resp, password: PASSWORD, command, limitMs: 15_000 });
+  }
+
+  writer(keyPrefix = 'w:'): Writer {
+    const monitors = this.addresses.map((address) => ({ address, port: PORTS.resp }));
+    const writer = new Writer({ monitors, group: GROUP, timers, everyMs: 5, keyPrefix });
+    this.#writers.push(writer);
+    return writer;
+  }
+}

@@ -1,0 +1,175 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { writeQuorateConfig, type QuorateSettings } from '../../../tools/local-hosts/monitor-process.js';
+import { waitUntil } from '../../../tools/local-hosts/deadline.js';
+import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js';
+import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
+import type { GroupDocument } from '../../../src/api/documents/group.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { readLogLines } from '../log-lines.js';
+import { startRedis, type RedisProcess, type RedisStart } from '../servers/redis-server.js';
+import { waitFor } from '../wait-for.js';
+import { ROOT, ts } from './programs.js';
+
+export const GROUP = 'telemetry';
+
+/** Hosts whose servers and monitors a test starts one by one. `Bed` starts all of them at once. */
+export class Site {
+  readonly addresses: readonly string[];
+  readonly dir = mkdtempSync(join(tmpdir(), 'quorate-site-'));
+  readonly #servers = new Map<number, RedisProcess>();
+  readonly #monitors = new Map<number, ProcessHandle>();
+
+  /** Hosts are 127.0.NET.1, .2 and so on. */
+  constructor(net: number, hosts = 3) {
+    this.addresses = Array.from({ length: hosts }, (_, n) => `127.0.${net}.${n + 1}`);
+  }
+
+  address(n: number): string {
+    const address = this.addresses[n - 1];
+    if (address === undefined) throw new Error(`no host ${n}`);
+    return address;
+  }
+
+  /** Starts the server of host n; `follows` is the host of its master. */
+  async startServer(n: number, given: Partial<RedisStart> & { follows?: number } = {}): Promise<RedisProcess> {
+    const { follows, ...start } = given;
+    const replicaOf = follows === undefined ? {} : { replicaOf: { host: this.address(follows), port: 6379 } };
+    const server = await startRedis({ host: this.address(n), port: 6379, ...replicaOf, ...start });
+    this.#servers.set(n, server);
+    return server;
+  }
+
+  /** Makes host 1 the master of all others, and waits until they have its data. */
+  async startServers(given: Partial<RedisStart> = {}): Promise<void> {
+    await this.startServer(1, given);
+    for (let n = 2; n <= this.addresses.length; n++) await this.startServer(n, { ...given, follows: 1 });
+    const missing = () => replicationObstacle(this.server(1).cli('INFO', 'replication'), this.addresses.length - 1);
+    await waitUntil({ what: 'replication between the servers', limitMs: 30_000, timers, missing });
+  }
+
+  server(n: number): RedisProcess {
+    const server = this.#servers.get(n);
+    if (server === undefined) throw new Error(`no server on host ${n}`);
+    return server;
+  }
+
+  /** Writes the configuration of host n and starts its quorated. */
+  async startMonitor(n: number, settings?: QuorateSettings, options: readonly string[] = []): Promise<ProcessHandle> {
+    return await this.launch(n, 'quorated', ['--config', this.writeConfig(n, settings), ...options]);
+  }
+
+  async startMonitors(settings?: QuorateSettings, options?: readonly string[]): Promise<void> {
+    for (let n = 1; n <= this.addresses.length; n++) await this.startMonitor(n, settings, options);
+  }
+
+  /** Starts a program of bin/ as the monitor of host n, by its first line, which has options for Node. */
+  async launch(n: number, program: string, args: readonly string[]): Promise<ProcessHandle> {
+    const command = join(ROOT, 'bin', program);
+    const logFile = this.logFile(n);
+    const launch = { name: `${program} ${n}`, command, args, cwd: this.dir, logFile };
+    const handle = await startProcess({ launch, timers });
+    this.adopt(n, handle);
+    return handle;
+  }
+
+  /** Lets this site stop the process when the site is closed. */
+  adopt(n: number, handle: ProcessHandle): void {
+    this.#monitors.set(n, handle);
+  }
+
+  monitor(n: number): ProcessHandle {
+    const monitor = this.#monitors.get(n);
+    if (monitor === undefined) throw new Error(`no monitor on host ${n}`);
+    return monitor;
+  }
+
+  /** @returns the path of the file */
+  writeConfig(n: number, { monitor, ...others }: QuorateSettings = {}): string {
+    const file = join(this.dir, `quorate-${n}.yaml`);
+    const hosts = { servers: this.addresses, monitors: this.addresses };
+    const plan = { address: this.address(n), dir: this.dir, group: GROUP, ...hosts, downAfterMs: 1000 };
+    writeQuorateConfig(file, plan, { monitor: { name: `m${n}`, data_dir: this.dataDir(n), ...monitor }, ...others });
+    return file;
+  }
+
+  dataDir(n: number): string {
+    return join(this.dir, `data-${n}`);
+  }
+
+  logFile(n: number): string {
+    return join(this.dir, `monitor-${n}.log`);
+  }
+
+  log(n: number): string {
+    return readFileSync(this.logFile(n), 'utf8');
+  }
+
+  /** The group as monitor n reports it. */
+  async document(n: number): Promise<GroupDocument> {
+    const url = `http://${this.address(n)}:8379/api/v1/groups/${GROUP}`;
+    const answer = await fetch(url, { signal: AbortSignal.timeout(2000) });
+    if (!answer.ok) throw new Error(`monitor ${n} answers ${answer.status}: ${await answer.text()}`);
+    return (await answer.json()) as GroupDocument;
+  }
+
+  async status(server: number, seenBy: number): Promise<string> {
+    const { servers } = await this.document(seenBy);
+    return servers.find(({ host }) => host === this.address(server))?.status.text ?? 'missing';
+  }
+
+  /** Runs `ts` with monitor n. */
+  ts(n: number, ...args: string[]) {
+    return ts('--monitor', this.address(n), ...args);
+  }
+
+  /** Polls until monitor `seenBy` shows the wanted state. After the limit it fails, and reports the last state. */
+  async waitFor(what: string, seenBy: number, isWanted: (group: GroupDocument) => boolean): Promise<void> {
+    let shown = 'nothing';
+    const look = async () => {
+      const group = await this.document(seenBy);
+      const statuses = group.servers.map(({ host, status }) => `${host} ${status.text}`);
+      shown = [`master ${group.master} (${group.phase})`, ...statuses, ...group.notes.map(({ text }) => text)].join(
+        '; ',
+      );
+      return isWanted(group);
+    };
+    await waitFor(what, look, 30_000).catch((cause: unknown) => {
+      throw new Error(`monitor ${seenBy} does not show ${what}, but: ${shown}`, { cause });
+    });
+  }
+
+  async waitForMaster(master: number, seenBy: number): Promise<void> {
+    const wanted = this.address(master);
+    await this.waitFor(
+      `${wanted} as master`,
+      seenBy,
+      (group) => group.phase === 'stable' && group.master?.split(':')[0] === wanted,
+    );
+  }
+
+  /** Waits until these monitors (by default all) report no problem in the group. */
+  async settle(monitors: readonly number[] = this.addresses.map((_, place) => place + 1)): Promise<void> {
+    await Promise.all([...this.#servers.values()].map((server) => server.revive()));
+    for (const n of monitors) await this.waitFor('a group that is well', n, isWell);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#monitors.values()].map((monitor) => monitor.stop(3000)));
+    await Promise.all([...this.#servers.values()].map((server) => server.stop()));
+    const logs = [...this.#monitors.keys()].map((n) => this.log(n));
+    rmSync(this.dir, { recursive: true, force: true });
+    for (const log of logs) readLogLines(log);
+  }
+}
+
+function isWell({ state, master, asked, servers }: GroupDocument): boolean {
+  return (
+    state === 'ok' &&
+    servers.every(({ server, evidence }) => {
+      const own = evidence.find(({ monitor }) => monitor === asked.monitor);
+      return server === master || (own?.link === 'up' && !own.is_syncing);
+    })
+  );
+}

@@ -1,0 +1,165 @@
+import { expect } from 'chai';
+import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../src/api/documents/virtual-addresses.js';
+import { AddressCloud, cloudProgram } from '../../kit/lab/addresses/address-cloud.js';
+import { expectOneHolder, masterWithAddress, moveAway, watchLab } from '../../kit/lab/addresses/address-lab.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import { getDocument } from '../../kit/lab/hosts/host-sockets.js';
+import type { Lab } from '../../kit/lab/lab.js';
+import { LAB_GROUP } from '../../kit/lab/hosts/monitor-program.js';
+import { openLab } from '../../kit/lab/open-lab.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { documentOf } from '../../kit/lab/settling.js';
+import type { AddressWatch } from '../../kit/lab/watch/watch.js';
+import { SOON_MS } from '../../kit/soon.js';
+
+describe('a virtual address that is moved by the commands of a cloud', () => {
+  let lab: Lab;
+  let cloud: AddressCloud;
+  let watch: AddressWatch;
+  let old: number;
+
+  before(async function () {
+    requireLab(this);
+    lab = await openLab({ program: cloudProgram() });
+    cloud = new AddressCloud(lab);
+  });
+
+  beforeEach(async () => {
+    await lab.settle();
+    watch = await watchLab(lab);
+    old = await masterWithAddress(lab, watch);
+  });
+
+  afterEach(async () => {
+    await watch?.stop();
+    cloud.mend();
+    await lab.restore();
+  });
+
+  after(() => lab?.close());
+
+  /** Waits until another host has the master and takes writes. Returns the number of that host. */
+  const successor = async (limitMs = 10_000): Promise<number> => {
+    let found = 0;
+    await lab.waitFor(
+      'another master that takes writes',
+      async () => {
+        const [asked = 0] = lab.others(old);
+        const { master } = await documentOf(lab.host(asked));
+        found = lab.hosts.find(({ address }) => address === master)?.number ?? 0;
+        if (found === old || found === 0) return `the master is ${master}`;
+        const refusal = await lab.host(found).ask('redis', 'SET', 'successor', 'here').catch(String);
+        return refusal === 'OK' ? null : String(refusal);
+      },
+      limitMs,
+    );
+    return found;
+  };
+  const expectAt = async (host: number) => {
+    await watch.waitForAnswers(host);
+    // The host has the address a moment before the cloud records that host as the owner.
+    const missing = () => (cloud.owner() === host ? null : `it says host ${cloud.owner()}`);
+    await lab.waitFor(`the cloud to name host ${host}`, missing);
+    expectOneHolder(watch);
+  };
+  const noteOf = (host: number, words: string) =>
+    lab.waitFor(`a note "${words}"`, async () => {
+      const notes = (await documentOf(lab.host(host))).notes.map(({ text }) => text);
+      return notes.some((note) => note.includes(words)) ? null : notes.join(' ');
+    });
+
+  it('goes to the next host when the process of the master is killed', async () => {
+    const killedMs = lab.signalServer(old, 'SIGKILL');
+    const { atMs } = await watch.answeredElsewhere(old, killedMs);
+    expect(atMs - killedMs).to.be.below(SOON_MS);
+    await expectAt(await successor());
+  });
+
+  it('is released by the old host before the new one claims it in a planned move', async () => {
+    const before = cloud.calls().length;
+    await moveAway(lab, old);
+    const next = await successor();
+    await expectAt(next);
+    expect(cloud.calls().slice(before, before + 2)).to.deep.equal([
+      { host: old, verb: 'release' },
+      { host: next, verb: 'claim' },
+    ]);
+  });
+
+  it('is taken from a host that is cut off from all others and from the cloud', async () => {
+    cloud.isolate(old);
+    lab.cut(between([old], lab.others(old)));
+    const next = await successor();
+    await expectAt(next);
+    cloud.mend();
+    lab.heal();
+    await lab.settle();
+    await expectAt(next);
+  });
+
+  it('is taken from a host on which server and monitor were killed', async () => {
+    lab.host(old).monitor.kill('SIGKILL');
+    lab.signalServer(old, 'SIGKILL');
+    await expectAt(await successor());
+  });
+
+  it('is released when the monitor gets SIGTERM', async () => {
+    lab.host(old).monitor.kill('SIGTERM');
+    await lab.host(old).monitor.ended();
+    await watch.waitFor(null, 3000);
+    expect(cloud.owner()).to.equal(null);
+    await lab.mend();
+    await lab.settle();
+    await expectAt(old);
+  });
+
+  it('is claimed repeatedly while the claim fails; a note has the reason, and the new master takes writes', async () => {
+    for (const host of [1, 2, 3]) if (host !== old) cloud.let('claim', host, 'fails');
+    lab.signalServer(old, 'SIGKILL');
+    const next = await successor();
+    await noteOf(next, 'claim is refused: over the quota');
+    expect(watch.holders()).to.deep.equal([]);
+    cloud.mend();
+    await expectAt(next);
+    await lab.mend();
+    await lab.settle();
+  });
+
+  it('moves even if its release fails; the old host reports the reason until the release succeeds', async () => {
+    cloud.let('release', old, 'fails');
+    await moveAway(lab, old);
+    await expectAt(await successor(5000));
+    const [address] = await addressesOf(old);
+    expect(address).to.include({ is_here: false });
+    expect(address?.problem).to.include('release is refused: over the quota');
+    cloud.mend();
+    await lab.waitFor('the release to succeed', async () => (await addressesOf(old))[0]?.problem ?? null);
+  });
+
+  for (const [verb, way] of [
+    ['claim', 'a failover'],
+    ['release', 'a planned move'],
+  ] as const) {
+    it(`does not delay ${way} when its ${verb} hangs`, async () => {
+      for (const host of [1, 2, 3]) if (verb === 'release' || host !== old) cloud.let(verb, host, 'hangs');
+      if (verb === 'claim') lab.signalServer(old, 'SIGKILL');
+      else await moveAway(lab, old);
+      const next = await successor(5000);
+      cloud.mend();
+      if (verb === 'release') return await expectAt(next);
+      // The claim that hangs is cancelled when the host may no longer have the address.
+      await lab.mend();
+      await lab.settle();
+      const askedMs = await moveAway(lab, next);
+      await lab.settle();
+      await expectAt((await lab.master()).number);
+      expect(sharedNowMs() - askedMs).to.be.below(SOON_MS);
+    });
+  }
+
+  async function addressesOf(host: number): Promise<readonly VirtualAddressDocument[]> {
+    const path = `/api/v1/groups/${LAB_GROUP}/addresses`;
+    return ((await getDocument(lab.host(host).socket('http'), path)) as VirtualAddressesDocument).addresses;
+  }
+});

@@ -1,0 +1,143 @@
+import { expect } from 'chai';
+import { Fleet, HOSTS, type GroupKeys } from '../../kit/fleet/fleet.js';
+import { MONGOD_BIN, startMongods } from '../../kit/fleet/mongo-set.js';
+import { RabbitCluster } from '../../kit/fleet/rabbit-cluster.js';
+import { startWebMembers } from '../../kit/fleet/web-members.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { pause, systemTimers } from '../../../src/platform/timers.js';
+
+const GROUP = 'broker';
+const LIMIT_MS = 90_000;
+
+describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', function () {
+  this.timeout(300_000);
+  let fleet: Fleet;
+  let rabbit: RabbitCluster;
+  let broker: GroupKeys;
+  before(async function () {
+    requireLab(this);
+    rabbit = new RabbitCluster((fleet = new Fleet('namespaces')));
+    await rabbit.start();
+    await rabbit.declare(1, 'orders', 'quorum');
+    for (const port of [80, 8000]) await startWebMembers(fleet, port);
+    if (MONGOD_BIN !== undefined) await startMongods(fleet, MONGOD_BIN);
+    const [ui, core, found, documents] = fleet.profile('active-active') as [GroupKeys, GroupKeys, GroupKeys, GroupKeys];
+    broker = { ...found, rabbitmq: { look_every: '2s', cluster_name: 'exchange' } };
+    const groups = [ui, core, broker, ...(MONGOD_BIN === undefined ? [] : [{ ...documents, auth: undefined }])];
+    await fleet.startMonitors(groups);
+    for (const { name } of groups) await fleet.settle(name, LIMIT_MS);
+  });
+  beforeEach(() => fleet.settle(GROUP, LIMIT_MS));
+  afterEach(function () {
+    fleet?.explain(this.currentTest);
+  });
+  after(() => fleet?.close());
+
+  it('shows all nodes at work, and answers balancers', async () => {
+    await fleet.shows(1, GROUP, /(?:\.\d active - - ok.*\n){3}\nMembers working: 3\/3. 1 more may fail/);
+    for (const n of HOSTS) expect(await fleet.get(n, '/v2/ping/net/broker/se/')).to.equal('ok 200');
+  });
+
+  it('is not ok while it accepts no new client', async () => {
+    await rabbit.api(1, 'PUT', 'vhost-limits/%2F/max-connections', { value: 0 });
+    await fleet.shows(1, GROUP, /(?:\.\d active - - canary fails.*\n){3}/);
+    await rabbit.api(1, 'DELETE', 'vhost-limits/%2F/max-connections');
+  });
+
+  it('tells of an alarm, which blocks the canary on all nodes', async () => {
+    await rabbit.ctl(2, 'set_vm_memory_high_watermark', '0');
+    await fleet.shows(
+      1,
+      GROUP,
+      /^no-writes[^]*\.5 active - - blocked.*\n\.6 active - - memory alarm[^]*publishers wait on all nodes/,
+    );
+    await rabbit.ctl(2, 'set_vm_memory_high_watermark', '0.4');
+  });
+
+  it('tells of a queue on one node and of a mirror that is not synchronised, and does not drain that node', async () => {
+    await rabbit.declare(3, 'alone', 'classic');
+    await rabbit.api(3, 'POST', 'exchanges/%2F/amq.default/publish', {
+      properties: {},
+      routing_key: 'alone',
+      payload: 'x',
+      payload_encoding: 'string',
+    });
+    await fleet.shows(1, GROUP, /These queues stop if one more node fails: alone/);
+    await rabbit.api(3, 'PUT', 'policies/%2F/mirror', { pattern: '^alone$', definition: { 'ha-mode': 'all' } });
+    await fleet.shows(3, GROUP, /mirrors that are not synchronised: alone/);
+    const refused = await fleet.ts(1, 'drain', fleet.address(3));
+    expect(refused.said).to.include('these queues would stop or lose messages: alone');
+    await rabbit.api(3, 'DELETE', 'queues/%2F/alone');
+  });
+
+  it('drains a node, takes it back, and spreads the leaders', async () => {
+    expect((await fleet.ts(2, 'drain', fleet.address(1))).said).to.match(
+      /maintenance mode; its clients and 1 queue leaders[^]*is safe to restart/,
+    );
+    await fleet.shows(2, GROUP, /\.5 active - - maintenance/);
+    await waitFor('another leader', async () =>
+      /"leader":"rabbit@10.0.0.[67]"/.test(await rabbit.api(2, 'GET', 'queues/%2F/orders')),
+    );
+    expect(await fleet.get(1, '/readiness?group=broker')).to.match(/503$/);
+    await fleet.order(2, 'undrain', fleet.address(1));
+    await fleet.settle(GROUP, LIMIT_MS);
+    expect((await fleet.ts(2, 'rebalance', '--group', GROUP)).said).to.include('has begun to spread');
+  });
+
+  it('shows a node that is cut off as paused on its side, and recovers without a command', async () => {
+    fleet.network?.cut(between([3], [1, 2]));
+    await fleet.shows(
+      1,
+      GROUP,
+      /^degraded[^]*\.7 active - - down[^]*No more may fail[^]*does not see rabbit@\.7 running/,
+      LIMIT_MS,
+    );
+    await fleet.shows(3, GROUP, /^no-writes[^]*\.7 active - - paused/, LIMIT_MS);
+    fleet.network?.cut([]);
+  });
+
+  it('tells which queues hang on the last nodes when one is killed', async () => {
+    rabbit.nodes.get(2)?.kill('SIGKILL');
+    await fleet.shows(
+      1,
+      GROUP,
+      /\.6 active - - down \(refused\)[^]*These queues stop if one more node fails: orders/,
+      LIMIT_MS,
+    );
+    expect((await fleet.ts(1, 'drain', fleet.address(1))).said).to.include('NOT safe to restart');
+    await rabbit.nodes.get(2)?.restart();
+  });
+
+  it('needs no more rights to watch than the guide gives', async () => {
+    await rabbit.api(1, 'PUT', 'users/watcher', { password: 'few rights', tags: 'monitoring' });
+    await rabbit.api(1, 'PUT', 'permissions/%2F/watcher', {
+      configure: '^quorate\\.canary\\.',
+      write: '^amq\\.default$',
+      read: '^quorate\\.canary\\.',
+    });
+    await fleet.startMonitors([{ ...broker, auth: { user: 'watcher', password: 'few rights' } }]);
+    await fleet.settle(GROUP);
+    await pause(systemTimers, 5000);
+    expect(await fleet.table(1, GROUP)).to.match(/^ok\n/);
+    expect((await fleet.ts(1, 'rebalance')).said).to.include('needs the tag administrator');
+  });
+
+  it('tells of another name, other members, a wrong password, a wrong port and a failing canary', async () => {
+    const cases = [
+      [{ rabbitmq: { cluster_name: 'orders' } }, /other cluster[^]*has the name exchange, not orders/],
+      [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*these are not the 2 servers/],
+      [{ auth: { user: 'quorate', password: 'expired' } }, /wrong password/],
+      [{ rabbitmq: { management_port: 80 } }, /other engine/],
+    ] as const;
+    for (const n of [2, 3]) await fleet.monitors.get(n)?.stop(3000);
+    for (const [keys, shown] of cases) {
+      await fleet.startMonitors([{ ...broker, ...keys }], [1]);
+      await fleet.shows(1, GROUP, shown);
+      expect((await fleet.ts(1, 'rebalance')).said).to.include('E_NOT_STEERED');
+    }
+    await fleet.startMonitors([{ ...broker, rabbitmq: { vhost: 'missing' } }], [1]);
+    await fleet.shows(1, GROUP, /canary fails[^]*A canary message does not come through/);
+  });
+});

@@ -1,0 +1,39 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { serverId } from '../../../sentinel/index.js';
+import { createRedisEngine } from '../../../src/engines/redis/engine.js';
+import { createFencer } from '../../../src/host/fence/fencer.js';
+import { createLimitsFile } from '../../../src/host/fence/limits-file.js';
+import { createPortBlock } from '../../../src/host/fence/port-block.js';
+import { createAskedPrograms } from '../../../src/platform/processes/asked-programs.js';
+import { systemTimers } from '../../../src/platform/timers.js';
+import { listLog } from '../../kit/list-log.js';
+
+/** A program that fences the server in its argument once, and prints the result of each rung. */
+const server = serverId(process.argv[2] ?? '');
+const directory = mkdtempSync(join(tmpdir(), 'quorate-fence-once-'));
+const log = listLog([]);
+const programs = createAskedPrograms({ timers: systemTimers, log });
+const engine = createRedisEngine({
+  auth: { user: null, password: null },
+  tls: null,
+  replicaTimeoutSeconds: 10,
+  clientName: 'quorate-test',
+  timers: systemTimers,
+});
+const toServer = engine.attach(server);
+const fencer = createFencer({
+  limitsFile: await createLimitsFile({ directory, group: 'telemetry', log }),
+  engine,
+  portBlock: createPortBlock(() => programs('quorate-block')),
+  timers: systemTimers,
+  log,
+  onRung: ({ rung, result }) => console.log(`${rung} ${result}`),
+  openProcesses: () => programs('quorate-process'),
+});
+fencer.watch(toServer);
+console.log(JSON.stringify(await fencer.fence(server, { askMs: 900, limitMs: 2000 })));
+await fencer.close();
+await toServer.close();
+rmSync(directory, { recursive: true });

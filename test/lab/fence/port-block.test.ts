@@ -1,0 +1,221 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { serverId, type WatchdogOrder } from '../../../sentinel/index.js';
+import { createPortBlock, type PortBlock } from '../../../src/host/fence/port-block.js';
+import { prepareWatchdogs, Watchdog } from '../../../src/host/fence/watchdog.js';
+import { openAskedProgram, type AskedProgram } from '../../../src/platform/processes/asked-program.js';
+import { wayTo } from '../../../src/platform/processes/program-way.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { listLog } from '../../kit/list-log.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { Wire } from '../../kit/lab/namespace.js';
+
+const LIMIT_MS = 5000;
+const SERVERS = [serverId('10.99.0.1:6379'), serverId('[fd99::1]:6379')] as const;
+const [SERVER4, SERVER6] = SERVERS;
+/** Not the user of the monitor. */
+const NOBODY = 65_534;
+const CONNECT = 'exec 3<>/dev/tcp/10.99.0.1/6379';
+const BLOCKED = { result: 'done', detail: 'is cut off from everybody but this monitor' };
+
+describe('the block of a port', function () {
+  let wire: Wire;
+  let directory: string;
+  let portBlock: PortBlock;
+  const opened: AskedProgram[] = [];
+
+  before(async function () {
+    if (!(await Wire.isPossible())) this.skip();
+  });
+
+  beforeEach(async () => {
+    wire = new Wire();
+    await wire.open();
+    directory = await mkdtemp(join(tmpdir(), 'quorate-block-'));
+    const listen = ['--bind', '10.99.0.1', 'fd99::1', '--port', '6379', '--protected-mode', 'no'];
+    wire.start(wire.near, ['redis-server', ...listen, '--save', '', '--dir', directory, '--lua-time-limit', '20']);
+    await waitFor('the server answers', () => reaches(wire.near, '10.99.0.1'));
+    portBlock = createPortBlockOn(wire.near);
+  });
+
+  afterEach(async () => {
+    await Promise.all(opened.splice(0).map((program) => program.close()));
+    await wire.close();
+    await rm(directory, { recursive: true });
+  });
+
+  const openOn = (host: string): AskedProgram => {
+    const way = wayTo('quorate-block');
+    const program = openAskedProgram({
+      way: { ...way, command: ['ip', 'netns', 'exec', host, ...way.command] },
+      timers,
+    });
+    opened.push(program);
+    return program;
+  };
+  const createPortBlockOn = (host: string): PortBlock => {
+    const program = openOn(host);
+    return createPortBlock(() => program);
+  };
+  const cli = (address: string, ...words: string[]): string[] => {
+    return ['timeout', '0.5', 'redis-cli', '-h', address, '-p', '6379', ...words];
+  };
+  const reaches = async (host: string, address: string, userId = 0): Promise<boolean> => {
+    const { output } = await wire.start(host, cli(address, 'PING'), userId).ended;
+    return output.trim() === 'PONG';
+  };
+  const whoReaches = async (address: string): Promise<string[]> => {
+    const all = [
+      ['monitor', await reaches(wire.near, address)],
+      ['other user', await reaches(wire.near, address, NOBODY)],
+      ['other host', await reaches(wire.far, address)],
+    ] as const;
+    return all.filter(([, does]) => does).map(([who]) => who);
+  };
+  const EVERYBODY = ['monitor', 'other user', 'other host'];
+
+  for (const [server, address, other] of [
+    [SERVER4, '10.99.0.1', 'fd99::1'],
+    [SERVER6, 'fd99::1', '10.99.0.1'],
+  ] as const) {
+    it(`lets only the monitor connect to ${server}, until it is removed`, async () => {
+      expect(await whoReaches(address)).to.deep.equal(EVERYBODY);
+      expect(await portBlock.block(server, LIMIT_MS)).to.deep.equal(BLOCKED);
+      expect(portBlock.isBlocked(server)).to.equal(true);
+      expect(await whoReaches(address)).to.deep.equal(['monitor']);
+      expect(await whoReaches(other)).to.deep.equal(EVERYBODY);
+      expect((await portBlock.unblock(server, LIMIT_MS)).result).to.equal('done');
+      expect(await whoReaches(address)).to.deep.equal(EVERYBODY);
+      expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
+    });
+  }
+
+  for (const [who, isFar, userId] of [
+    ['another host', true, 0],
+    ['another user', false, NOBODY],
+  ] as const) {
+    it(`disconnects ${who} at once: a pending write gets no answer, even after the block is removed`, async () => {
+      const ask = async (...words: string[]) => (await wire.start(wire.near, cli('10.99.0.1', ...words)).ended).output;
+      const monitor = wire.start(wire.near, ['bash', '-c', `${CONNECT}; echo SUBSCRIBE news >&3; cat <&3`]);
+      await ask('CLIENT', 'PAUSE', '60000', 'WRITE');
+      // Unlike redis-cli, this client does not retry.
+      const write = ['bash', '-c', `${CONNECT}; echo SET key x >&3; timeout 20 head -n 1 <&3`];
+      const writer = wire.start(isFar ? wire.far : wire.near, write, userId);
+      await waitFor('the write waits', async () => / flags=b .* cmd=set /.test(await ask('CLIENT', 'LIST')));
+      await portBlock.block(SERVER4, LIMIT_MS);
+      expect((await writer.ended).output).to.include('Connection reset by peer');
+      await ask('CLIENT', 'UNPAUSE');
+      expect(await ask('PUBLISH', 'news', 'of today')).to.equal('1\n');
+      process.kill(monitor.pid, 'SIGKILL');
+    });
+  }
+
+  it('works for several servers, and can be requested twice', async () => {
+    for (const server of [...SERVERS, ...SERVERS]) await portBlock.block(server, LIMIT_MS);
+    await portBlock.unblock(SERVER4, LIMIT_MS);
+    expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+    expect(await whoReaches('fd99::1')).to.deep.equal(['monitor']);
+    expect(await portBlock.unblock(SERVER4, LIMIT_MS)).to.deep.equal({ result: 'done', detail: 'was not cut off' });
+  });
+
+  it('stays when its monitor ends; the next monitor keeps it for its own servers and removes it from others', async () => {
+    for (const server of SERVERS) await portBlock.block(server, LIMIT_MS);
+    const next = createPortBlockOn(wire.near);
+    expect((await next.retain([SERVER6], LIMIT_MS)).detail).to.equal(`still cut off: ${SERVER6}`);
+    expect([next.isBlocked(SERVER4), next.isBlocked(SERVER6)]).to.deep.equal([false, true]);
+    expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+    expect(await whoReaches('fd99::1')).to.deep.equal(['monitor']);
+    await next.retain([], LIMIT_MS);
+    expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
+  });
+
+  it('does not change other tables', async () => {
+    await wire.run(wire.near, ['nft', 'add', 'table', 'inet', 'of-the-operator']);
+    await portBlock.block(SERVER4, LIMIT_MS);
+    await portBlock.unblock(SERVER4, LIMIT_MS);
+    expect(await wire.run(wire.near, ['nft', 'list', 'ruleset']))
+      .to.include('of-the-operator')
+      .and.not.include('quorate');
+  });
+
+  describe('by the watchdog', () => {
+    const server = SERVER4;
+    const forMs = (ms: number): WatchdogOrder => ({ kind: 'renew', server, untilMs: timers.nowMs() + ms });
+    const start = async (servers = [server]) => {
+      const options = { program: openOn(wire.near), timers, log: listLog([]) };
+      expect(await prepareWatchdogs(options, servers)).to.equal(true);
+      const watchdog = new Watchdog(options);
+      return async (order: WatchdogOrder): Promise<Watchdog> => {
+        watchdog.follow(order);
+        await watchdog.settled();
+        expect(watchdog.concerns(server)).to.deep.equal([]);
+        return watchdog;
+      };
+    };
+    const expiry = () => waitFor('the lease to end', async () => !(await reaches(wire.far, '10.99.0.1')));
+
+    it('comes by itself at every address, lets a live monitor in, and ends when it is disarmed', async () => {
+      const follow = await start();
+      await follow(forMs(60_000));
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+      await follow(forMs(100));
+      await expiry();
+      expect(await whoReaches('fd99::1')).to.deep.equal([]);
+      await follow({ kind: 'expire', server });
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(['monitor']);
+      await follow({ kind: 'disarm', server });
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+    });
+
+    it('comes at once for a lease that is too short for the clock of the kernel, also after a reload of the firewall', async () => {
+      const follow = await start();
+      await wire.run(wire.near, ['nft', 'flush', 'ruleset']);
+      await follow(forMs(3));
+      expect(await reaches(wire.far, '10.99.0.1')).to.equal(false);
+      await follow(forMs(60_000));
+      expect(await reaches(wire.far, '10.99.0.1')).to.equal(true);
+    });
+
+    it('never lets a client get the answer that it has held back', async () => {
+      const follow = await start();
+      const write = ['bash', '-c', `${CONNECT}; echo BLPOP list 0 >&3; timeout 20 head -n 1 <&3`];
+      const ask = async (...words: string[]) => (await wire.start(wire.near, cli('10.99.0.1', ...words)).ended).output;
+      const client = wire.start(wire.far, write);
+      await waitFor('the client waits', async () => (await ask('CLIENT', 'LIST')).includes('cmd=blpop'));
+      await follow(forMs(0));
+      await follow({ kind: 'disarm', server });
+      await ask('LPUSH', 'list', 'late');
+      expect((await client.ended).output).to.include('Connection reset by peer');
+    });
+
+    it('outlives its monitor; the next one lifts it only if the server has no watchdog any more', async () => {
+      await (await start())(forMs(0));
+      const next = await (await start())({ kind: 'expire', server });
+      expect(next.hasExpired()).to.equal(true);
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(['monitor']);
+      await start([]);
+      expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
+    });
+  });
+
+  it('fences a server that answers but refuses the fence, as part of the whole ladder', async () => {
+    const script = 'redis.call("set", "other", "x") while true do end';
+    const busy = wire.start(wire.far, ['redis-cli', '-h', '10.99.0.1', 'EVAL', script, '0']);
+    await waitFor('the script runs', async () => {
+      return (await wire.start(wire.near, cli('10.99.0.1', 'GET', 'key')).ended).output.includes('BUSY');
+    });
+    const program = new URL('fence-once.ts', import.meta.url).pathname;
+    const output = await wire.run(wire.near, [process.execPath, '--import', 'tsx', program, SERVER4]);
+    expect(output.trim().split('\n')).to.deep.equal([
+      'refuse failed',
+      'disconnect failed',
+      'block done',
+      '{"isDone":true,"position":null}',
+    ]);
+    expect(await reaches(wire.far, '10.99.0.1')).to.equal(false);
+    // The block has reset its connection.
+    await busy.ended;
+  });
+});

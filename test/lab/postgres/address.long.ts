@@ -1,0 +1,59 @@
+import { expect } from 'chai';
+import { POSTGRES_PORT } from '../../../tools/local-hosts/postgres/postgres-host.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { PGBOUNCER, POOLED, VIRTUAL_ADDRESS, startPgbouncer } from '../../kit/lab/postgres/pgbouncer.js';
+import { CLIENT_HOST, tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+
+describe('PostgreSQL behind a virtual address', () => {
+  let lab: PostgresLab;
+  let master: PostgresLabHost;
+  usePostgresLab(POOLED, (opened, found) => ([lab, master] = [opened, found]));
+
+  it('shows no error to the clients of PgBouncer in three planned moves', async () => {
+    await startPgbouncer(lab);
+    const names = ['following', 'second', 'third'];
+    for (const name of names) await lab.writers.start(name, { on: CLIENT_HOST, servers: [PGBOUNCER] });
+    for (const name of names) await lab.writers.acknowledged(name);
+    for (let moves = 0; moves < 3; moves += 1) {
+      const sinceMs = sharedNowMs();
+      expect((await tsOn(master, 'failover')).code).to.equal(0);
+      await replaced(lab, master, sinceMs);
+      master = await lab.settle();
+    }
+    const { total, acknowledged, lost } = await expectSound(lab);
+    expect([acknowledged, lost]).to.deep.equal([total, []]);
+  });
+
+  for (const [what, befall] of [
+    ['is killed', () => master.server.signal('SIGKILL')],
+    ['is cut off', () => void lab.cutOff(master)],
+  ] as const) {
+    it(`takes writes at the same address after the master ${what}`, async () => {
+      const address = { host: VIRTUAL_ADDRESS, port: POSTGRES_PORT };
+      // With two entries the writer gives up a connection that hangs.
+      await lab.writers.start('following', { on: CLIENT_HOST, servers: [address, address] });
+      await lab.writers.acknowledged('following');
+      const sinceMs = lab.noteLapse(master);
+      befall();
+      await replaced(lab, master, sinceMs);
+      await expectSound(lab);
+    });
+  }
+
+  it('passes ts check access on every host, also on that which has the address', async () => {
+    for (const host of lab.hosts) {
+      const { code, stdout } = await tsOn(host, 'check', 'access', VIRTUAL_ADDRESS);
+      expect(code, stdout).to.equal(0);
+    }
+  });
+
+  it('is found by libpq in a list of hosts', async () => {
+    const conninfo = `host=${lab.hosts.map(({ address }) => address).join(',')} user=app dbname=app target_session_attrs=read-write`;
+    const said = await master.server.run(
+      ['psql', '-XAtc', 'show lab.server', conninfo],
+      ['ip', ...lab.network.inside(CLIENT_HOST)],
+    );
+    expect(said.trim()).to.equal(master.name);
+  });
+});

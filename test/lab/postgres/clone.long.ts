@@ -1,0 +1,285 @@
+import {
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  statSync,
+  statfsSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { pause, systemTimers } from '../../../src/platform/timers.js';
+import { answered } from '../../kit/contract/engine-contract.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { requireLab } from '../../kit/lab/hosts/permission.js';
+import { runTool } from '../../kit/lab/hosts/system-tool.js';
+import { useAgentGroups, type AgentGroup } from '../../kit/lab/postgres/agent-group.js';
+import type { AgentHost } from '../../kit/lab/postgres/agent-host.js';
+
+const MB = 1024 * 1024;
+const slowly = (rate: string) => ({ pg_basebackup: `set -- --no-sync --max-rate=${rate} "$@"` });
+
+/** About 60 MB that stay as they are, and a table that a test changes all the time. */
+const TABLES = `create table public.still as select n, repeat(md5(n::text), 30) as text from generate_series(1, 60000) as n;
+  create table public.busy as select n, 0 as count from generate_series(1, 20000) as n;
+  create index on public.busy (count, n);
+  create table public.doomed as select n from generate_series(1, 1000) as n;
+  create extension amcheck;`;
+
+const SUMS = `select (select sum(hashtext(n || text)) from public.still) as still, (select sum(hashtext(n || ' ' || count)) from public.busy) as busy,
+  (select count(bt_index_check(indexrelid, true)) from pg_index join pg_class on oid = indexrelid where relpersistence = 'p') as indexes`;
+
+describe('a clone of PostgreSQL', () => {
+  const groupOf = useAgentGroups();
+  const inWorkDir = ({ files }: AgentHost, name: string): string => join(`${files.dataDir}.quorate`, name);
+  const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  const fileOf = async ({ files }: AgentHost, table: string): Promise<string> =>
+    (await files.sql(`select pg_relation_filepath('public.${table}') as path`))[0]?.['path'] ?? '';
+  const amountOf = (host: AgentHost, name: 'reusedBytes' | 'fetchedBytes'): number =>
+    Number(new RegExp(`${name}\\D+(\\d+)`).exec(host.agentLog())?.[1]);
+
+  /** Kills the agent of the second host when it has 40 MB of the large table. `pg_basebackup` is left running. */
+  async function interruptClone(group: AgentGroup): Promise<readonly [AgentHost, AgentHost]> {
+    const master = await group.startMaster(TABLES);
+    await master.files.sql('vacuum freeze');
+    const [standby, file] = [await group.beginClone(group.hosts[1], master), await fileOf(master, 'still')];
+    await waitFor('most of the table', () => sizeOf(inWorkDir(standby, `clone/${file}`)) > 40 * MB, 30_000);
+    await standby.killAgent();
+    expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
+    return [master, standby];
+  }
+
+  async function expectSameData(master: AgentHost, standby: AgentHost): Promise<void> {
+    await standby.answers();
+    await master.files.sql("insert into public.keys values ('last')");
+    await waitFor('the last row', () => standby.has('last'));
+    expect(await standby.files.sql(SUMS)).to.deep.equal(await master.files.sql(SUMS));
+  }
+
+  /** Changes rows, makes and drops tables, and writes checkpoints, until the returned function is called. */
+  function keepBusy({ files }: AgentHost): () => Promise<void> {
+    const control = new AbortController();
+    const work = (async () => {
+      for (let round = 0; !control.signal.aborted; round += 1) {
+        await files.sql(`update public.busy set count = count + 1 where n % 20 = ${round % 20};
+          drop table if exists public.brief; create table public.brief as select generate_series(1, 5000)`);
+        await files.sql(round % 2 === 0 ? 'vacuum public.busy' : 'checkpoint');
+        await pause(systemTimers, 300);
+      }
+    })();
+    return () => (control.abort(), work);
+  }
+
+  it('goes on where it was after its agent was killed, while the master is busy', async () => {
+    const group = groupOf({ before: slowly('20M') });
+    const [master, standby] = await interruptClone(group);
+    const stop = keepBusy(master);
+    await group.beginClone(standby, master);
+    await standby.answers().then(stop);
+    await expectSameData(master, standby);
+    expect(amountOf(standby, 'reusedBytes')).to.be.above(38 * MB);
+  });
+
+  it('does not trust what it has: damaged, changed and dropped files are mended', async () => {
+    const group = groupOf({ before: slowly('20M') });
+    const [master, standby] = await interruptClone(group);
+    const [still, doomed] = [await fileOf(master, 'still'), await fileOf(master, 'doomed')];
+    const damaged = inWorkDir(standby, `clone/${still}`);
+    writeFileSync(damaged, readFileSync(damaged).fill(0, 3 * MB, 3 * MB + 8192), { flag: 'r+' });
+    writeFileSync(inWorkDir(standby, `clone/${doomed}`), 'left over');
+    await master.files.sql("update public.still set text = 'changed' where n = 1; drop table public.doomed");
+    await master.files.sql('checkpoint');
+    await group.beginClone(standby, master);
+    await expectSameData(master, standby);
+    expect(existsSync(join(standby.files.dataDir, doomed))).to.equal(false);
+  });
+
+  it('tells the monitors how far it is', async () => {
+    const group = groupOf({ before: slowly('20M') });
+    const server = (await group.beginClone(group.hosts[1], await group.startMaster(TABLES))).attach();
+    await waitFor('the progress', async () => {
+      const copy = answered(await server.probe(1000)).upstream?.copy;
+      return copy?.way === 'cloning' && Number(copy.percent) > 10 && Number(copy.percent) < 90;
+    }).finally(() => void server.close());
+  });
+
+  it('goes on with another master', async () => {
+    const group = groupOf({ before: slowly('20M') });
+    const [master, standby] = await interruptClone(group);
+    const successor = await group.beginClone(group.hosts[2], master);
+    await successor.answers();
+    await master.close();
+    for (const kind of ['promote', 'unfence'] as const)
+      expect(await successor.ask({ kind })).to.deep.equal({ kind: 'done' });
+    await group.beginClone(standby, successor);
+    await expectSameData(successor, standby);
+    expect(amountOf(standby, 'reusedBytes')).to.be.above(38 * MB);
+  });
+
+  it('fetches only the differences after a rewind was interrupted', async () => {
+    const group = groupOf();
+    const master = await group.startMaster(TABLES);
+    await master.files.sql('vacuum freeze');
+    const standby = await group.beginClone(group.hosts[1], master);
+    await standby.answers();
+    await standby.close();
+    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    await master.files.sql('update public.busy set count = 1');
+    await group.beginClone(standby, master);
+    await expectSameData(master, standby);
+    expect(amountOf(standby, 'fetchedBytes')).to.be.below(15 * MB);
+  });
+
+  for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
+    it(`goes on with the successor if the master gets ${signal} while the differences are fetched`, async () => {
+      const group = groupOf();
+      const master = await group.startMaster(TABLES);
+      const [standby, successor] = [group.hosts[1], await group.beginClone(group.hosts[2], master)];
+      await successor.answers();
+      const file = inWorkDir(standby, `clone/${await fileOf(master, 'still')}`);
+      mkdirSync(inWorkDir(standby, 'clone'), { recursive: true });
+      const { uid, gid } = statSync(standby.files.dataDir);
+      for (const name of ['.', 'clone']) chownSync(inWorkDir(standby, name), uid, gid);
+      await master.killAgent();
+      await group.beginClone(standby, master);
+      await waitFor('a part of the table', () => sizeOf(file) > 2 * MB, 30_000);
+      master.files.signal(signal);
+      expect(readdirSync(standby.files.dataDir)).to.deep.equal([]);
+      for (const kind of ['promote', 'unfence'] as const)
+        expect(await successor.ask({ kind })).to.deep.equal({ kind: 'done' });
+      await standby.ask({ kind: 'follow', master: successor.id, mayDiscard: false });
+      await expectSameData(successor, standby);
+      expect(amountOf(standby, 'reusedBytes')).to.be.above(MB);
+      master.files.signal('SIGKILL');
+    });
+  }
+
+  it('works if pg_wal is a link on both hosts, and leaves the files behind its own link alone', async () => {
+    const group = groupOf();
+    const master = await group.startMaster(TABLES);
+    const linkWal = async (host: AgentHost): Promise<string> => {
+      await host.close();
+      const [link, target] = [join(host.files.dataDir, 'pg_wal'), `${host.files.dataDir}.wal`];
+      renameSync(link, target);
+      symlinkSync(target, link);
+      return target;
+    };
+    await linkWal(master);
+    await master.startAgent();
+    await master.answers();
+    for (const kind of ['promote', 'unfence'] as const)
+      expect(await master.ask({ kind })).to.deep.equal({ kind: 'done' });
+    const standby = await group.beginClone(group.hosts[1], master);
+    await expectSameData(master, standby);
+    const target = await linkWal(standby);
+    const names = readdirSync(target);
+    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    await master.files.sql('delete from public.keys; update public.busy set count = 1');
+    await group.beginClone(standby, master);
+    await expectSameData(master, standby);
+    expect(amountOf(standby, 'reusedBytes')).to.be.above(0);
+    expect(readdirSync(target)).to.deep.equal(names);
+  });
+
+  it('begins again if the role lacks the rights to go on', async () => {
+    const group = groupOf({ before: slowly('20M') });
+    const [master, standby] = await interruptClone(group);
+    await master.killAgent();
+    await master.files.sql('revoke execute on function pg_stat_file(text, boolean) from quorate');
+    await group.beginClone(standby, master);
+    await expectSameData(master, standby);
+    expect(standby.agentLog()).to.include('permission denied for function pg_stat_file');
+  });
+
+  it('begins again if the master has a loop of links', async () => {
+    const [master, standby] = await groupOf().startPair();
+    await standby.close();
+    writeFileSync(inWorkDir(standby, 'unusable'), '');
+    symlinkSync('.', join(master.files.dataDir, 'pg_twophase', 'loop'));
+    await standby.startAgent();
+    await standby.ask({ kind: 'follow', master: master.id, mayDiscard: false });
+    await standby.answers();
+    expect(standby.agentLog()).to.include('the clone cannot use the data on this host');
+  });
+
+  it('can be promoted although an index of an unlogged table was being built meanwhile', async () => {
+    const group = groupOf();
+    const master = await group.startMaster(`create unlogged table public.cache as select 1 as n;
+      create function public.late(int) returns int immutable language sql as 'select $1 from pg_advisory_xact_lock(1)'`);
+    const holder = master.connect();
+    await holder.query('select pg_advisory_lock(1)');
+    const building = master.files.sql('create index on public.cache (public.late(n))');
+    const standby = await group.beginClone(group.hosts[1], master);
+    await standby.answers().finally(() => holder.close());
+    await building;
+    await master.write('last');
+    await waitFor('the last row', () => standby.has('last'));
+    await master.close();
+    for (const kind of ['promote', 'unfence'] as const)
+      expect(await standby.ask({ kind })).to.deep.equal({ kind: 'done' });
+    expect(await standby.write('next')).to.equal(true);
+  });
+
+  it('does not keep a disk full that is too small, says what is missing, and goes on when there is room', async function () {
+    requireLab(this);
+    const group = groupOf();
+    const [, standby] = group.hosts;
+    const { home } = standby.files;
+    runTool('cp', ['-a', home, `${home}.copy`]);
+    runTool('mount', ['-t', 'tmpfs', '-o', 'size=50m', 'tmpfs', home]);
+    try {
+      runTool('cp', ['-aT', `${home}.copy`, home]);
+      const master = await group.startMaster(TABLES);
+      await group.beginClone(standby, master);
+      await waitFor('the advice', () => /lacks [\d.]+ M\w+: make room/.test(standby.agentLog()));
+      const { bavail, bsize } = statfsSync(home);
+      expect(bavail * bsize).to.be.above(45 * MB);
+      runTool('mount', ['-o', 'remount,size=300m', home]);
+      await expectSameData(master, standby);
+    } finally {
+      await standby.close();
+      runTool('umount', ['--lazy', home]);
+    }
+  });
+
+  it('is removed if it is not needed any more', async () => {
+    const [, standby] = await groupOf().startPair();
+    await standby.killAgent();
+    mkdirSync(inWorkDir(standby, 'clone'));
+    await standby.startAgent();
+    await waitFor('the removal', () => !existsSync(inWorkDir(standby, 'clone')));
+  });
+
+  it('does not write into a tablespace that has other files', async () => {
+    const group = groupOf();
+    const master = await group.startMaster();
+    const location = join(master.files.home, 'tablespace');
+    mkdirSync(location);
+    chownSync(location, master.files.owner.uid, master.files.owner.gid);
+    await master.files.sql(`create tablespace fast location '${location}'`);
+    // All hosts of this test share their files, so the standby finds those of the master there.
+    const standby = await group.beginClone(group.hosts[1], master);
+    await waitFor('the refusal', () => standby.agentLog().includes(`the tablespace ${location} is not empty`));
+    mkdirSync(inWorkDir(standby, 'clone'));
+    chownSync(inWorkDir(standby, 'clone'), master.files.owner.uid, master.files.owner.gid);
+    const refusals = (): number => standby.agentLog().split('is not empty').length;
+    const before = refusals();
+    await waitFor('a refusal to go on', () => refusals() > before + 1);
+    expect(readdirSync(inWorkDir(standby, 'clone'))).to.deep.equal([]);
+  });
+
+  it('acknowledges no commit while it is not whole', async () => {
+    const group = groupOf({ before: slowly('1M'), postgres: { acknowledgements: 1 } });
+    const master = await group.startMaster();
+    const standby = await group.beginClone(group.hosts[1], master);
+    const streams = () =>
+      master.files.sql("select application_name from pg_stat_replication where state = 'streaming'");
+    await waitFor('the stream of the clone', async () => (await streams()).length > 0);
+    // PostgreSQL knows its synchronous standbys only by this name.
+    expect(await streams()).to.not.deep.include({ application_name: standby.id });
+  });
+});

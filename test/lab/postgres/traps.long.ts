@@ -1,0 +1,279 @@
+import { spawn } from 'node:child_process';
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { APP } from '../../../tools/local-hosts/postgres/postgres-host.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';
+import { between } from '../../kit/lab/hosts/cut.js';
+import { signalOne } from '../../kit/lab/postgres/faults.js';
+import { tsOn, type PostgresLab, type PostgresLabHost } from '../../kit/lab/postgres/postgres-lab.js';
+import { agentLogDuring, expectSound, replaced, usePostgresLab } from '../../kit/lab/postgres/use-postgres-lab.js';
+
+describe('the traps of PostgreSQL', () => {
+  let lab: PostgresLab;
+  let master: PostgresLabHost;
+  usePostgresLab(
+    { lines: ['max_wal_size = 48MB', 'min_wal_size = 32MB'] },
+    (opened, found) => ([lab, master] = [opened, found]),
+  );
+
+  const valueOf = async ({ server }: PostgresLabHost, query: string, database = APP): Promise<string> =>
+    Object.values((await server.sql(query, database))[0] ?? {})[0] ?? '';
+  const timelineOf = (host: PostgresLabHost) =>
+    valueOf(host, 'select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)');
+  const isRunning = (host: PostgresLabHost, text: string) => async () =>
+    (await valueOf(
+      host,
+      `select count(*) from pg_stat_activity where query like '%${text}%' and pid <> pg_backend_pid()`,
+    )) !== '0';
+  const writable = async (host: PostgresLabHost): Promise<void> =>
+    waitFor(`${host.name} to take writes`, async () => (await valueOf(host, 'select pg_is_in_recovery()')) === 'f');
+
+  it('a statement that computes commits nothing after only the postmaster was killed', async () => {
+    await lab.startWriters(master, { isHostile: true });
+    const busy =
+      "do $$ begin while clock_timestamp() < statement_timestamp() + '3 s' loop end loop; insert into public.writes values ('late', 1); end $$";
+    const outcome = master.server.sql(busy, APP).then(
+      () => 'acknowledged',
+      () => 'ended',
+    );
+    await waitFor('the statement', isRunning(master, 'clock_timestamp'));
+    const sinceMs = lab.noteLapse(master);
+    signalOne(master, 'SIGKILL');
+    await replaced(lab, master, sinceMs);
+    expect(await outcome).to.equal('ended');
+    await expectSound(lab);
+  });
+
+  it('the workers of a subscription end with the lease, although they pass no pg_hba.conf', async () => {
+    const subscription = "create subscription feed connection 'host=/nowhere' publication p with (connect = false)";
+    for (const query of [subscription, 'alter subscription feed enable']) await master.server.sql(query, APP);
+    await lab.startWriters(master, { isHostile: false });
+    const [postmaster] = master.server.pids();
+    const { next } = await replaced(lab, master, lab.cutOff(master));
+    expect(master.server.pids()).not.to.include(postmaster);
+    for (const step of ['disable', 'set (slot_name = none)'])
+      await next.server.sql(`alter subscription feed ${step}`, APP);
+    await next.server.sql('drop subscription feed', APP);
+    await expectSound(lab);
+  });
+
+  it('a WAL receiver that hangs does not keep its server from being promoted', async () => {
+    await lab.startWriters(master, { isHostile: false });
+    const sinceMs = lab.noteLapse(master);
+    for (const standby of lab.others(master)) signalOne(standby, 'SIGSTOP', /walreceiver/);
+    await master.agent.stop(3000);
+    master.server.signal('SIGKILL');
+    await replaced(lab, master, sinceMs);
+    await expectSound(lab);
+  });
+
+  it('two standbys that are promoted from the same place get different timelines, and one is rewound', async () => {
+    const [first, second] = lab.others(master);
+    await lab.awaitSameRows(master);
+    // The second standby hears nothing of the first promotion, and the old master stays down.
+    await Promise.all([master, second].map(({ agent }) => agent.stop(3000)));
+    second.server.signal('SIGKILL');
+    await master.server.run(['pg_ctl', 'stop', '-D', master.server.dataDir]);
+    await writable(first);
+    await first.server.sql("insert into public.writes select 'first', generate_series(1, 50)", APP);
+    const ofFirst = await timelineOf(first);
+    await first.server.sql('checkpoint');
+    await first.agent.stop(3000);
+    first.server.signal('SIGKILL');
+    await second.agent.restart();
+    await lab.shows(second, new RegExp(`${second.address} (?!down|suspect|no agent)`));
+    await tsOn(second, 'failover', '--accept-loss', '100000000');
+    await writable(second);
+    await second.server.sql("insert into public.writes select 'other', generate_series(1, 50)", APP);
+    expect(await timelineOf(second)).not.to.equal(ofFirst);
+    const said = await agentLogDuring(first, () => lab.mend().then(() => lab.settle()));
+    expect(said).to.include('the server is rewound');
+    await lab.awaitSameRows(second);
+    expect(await valueOf(first, "select string_agg(distinct client, ',') from public.writes")).to.equal('other');
+    expect((await tsOn(first, 'lost', 'list')).stdout).to.include(`${first.address}-5432`);
+  });
+
+  it('a twin that was promoted by hand is cloned, because pg_rewind would see no difference', async () => {
+    const [twin] = lab.others(master);
+    const first = Number.parseInt(await timelineOf(master), 16);
+    await twin.agent.stop(3000);
+    twin.monitor.kill('SIGSTOP');
+    await twin.server.run(['pg_ctl', 'stop', '-D', twin.server.dataDir]);
+    expect((await tsOn(master, 'failover')).code).to.equal(0);
+    const next = await lab.master(master);
+    await writable(next);
+    const wanted = Number.parseInt(await timelineOf(next), 16);
+    lab.network.cut(between([twin.number], [master.number, next.number]));
+    await twin.server.start(twin.inside);
+    for (let number = first + 1; number < wanted; number += 1) {
+      const file = join(twin.server.dataDir, 'pg_wal', `${number.toString(16).toUpperCase().padStart(8, '0')}.history`);
+      if (!existsSync(file)) writeFileSync(file, '1\t0/1\tx\n');
+    }
+    await twin.server.sql('select pg_promote()');
+    await twin.server.sql("insert into public.writes values ('twin', 1)", APP);
+    expect(await timelineOf(twin)).to.equal(await timelineOf(next));
+    expect(await agentLogDuring(twin, () => lab.mend().then(() => lab.settle()))).to.include('the server is cloned');
+    await lab.awaitSameRows(next);
+  });
+
+  it('a reader on the successor does not hold up the promotion', async () => {
+    await master.server.sql("insert into public.writes select 'old', generate_series(1, 1000)", APP);
+    await lab.awaitSameRows(master);
+    await lab.startWriters(master, { isHostile: false });
+    const reading = 'begin isolation level repeatable read; select count(*) from public.writes; select pg_sleep(60)';
+    for (const standby of lab.others(master)) {
+      void standby.server.sql(reading, APP).catch(() => undefined);
+      await waitFor('the reader', isRunning(standby, 'pg_sleep'));
+    }
+    await master.server.sql("delete from public.writes where client = 'old'", APP);
+    await master.server.sql('vacuum (truncate off) public.writes', APP);
+    const waits = "select wait_event from pg_stat_activity where backend_type = 'startup'";
+    for (const standby of lab.others(master))
+      await waitFor('the conflict', async () => (await valueOf(standby, waits)).includes('Conflict'));
+    const sinceMs = lab.noteLapse(master);
+    master.server.signal('SIGKILL');
+    // PostgreSQL by itself would wait for 30 s.
+    expect((await replaced(lab, master, sinceMs)).afterMs).to.be.below(10_000);
+    for (const { server } of lab.others(master))
+      await server.sql("select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
+    await expectSound(lab);
+  });
+
+  it('a standby that is ahead of the new master is rewound, and its rows are kept', async () => {
+    const [behind, ahead] = lab.others(master);
+    await behind.server.run(['pg_ctl', 'stop', '-D', behind.server.dataDir]);
+    await master.server.sql("insert into public.writes values ('ahead', 1)", APP);
+    await waitFor(
+      'the row',
+      async () => (await valueOf(ahead, "select count(*) from public.writes where client = 'ahead'")) === '1',
+    );
+    await Promise.all([master, ahead].map(({ agent }) => agent.stop(3000)));
+    for (const { server } of [ahead, master]) server.signal('SIGKILL');
+    await behind.server.start(behind.inside);
+    await writable(behind);
+    expect(await agentLogDuring(ahead, () => lab.mend().then(() => lab.settle()))).to.match(
+      /the server is (rewound|cloned)/,
+    );
+    await lab.awaitSameRows(behind);
+    const { lost } = JSON.parse((await tsOn(ahead, 'lost', 'list', '--json')).stdout);
+    const { id } = lost.find(({ server }: { server: string }) => server === ahead.name);
+    expect((await tsOn(ahead, 'lost', 'show', id, '--csv', 'writes')).stdout).to.include('ahead,1');
+  });
+
+  it('a client that has connected before the fence cannot log in after it', async () => {
+    const socket = connect(join(master.server.home, '.s.PGSQL.5432'))
+      .on('error', () => undefined)
+      .resume();
+    const before = master.server.pids().length;
+    await waitFor('its process', () => master.server.pids().length >= before);
+    for (const { monitor } of lab.others(master)) monitor.kill('SIGKILL');
+    await waitFor('its end', () => socket.destroyed, 8000);
+  });
+
+  it('a mistake in pg_hba.conf, with which the server would ignore the fence, does not leave two masters', async () => {
+    await lab.startWriters(master, { isHostile: true });
+    const { hbaFile } = master.server;
+    appendFileSync(hbaFile, 'nonsense\n');
+    lab.untilMended(() => writeFileSync(hbaFile, readFileSync(hbaFile, 'utf8').replace('nonsense\n', '')));
+    expect((await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr).to.include(
+      'pg_hba.conf has mistakes',
+    );
+    await replaced(lab, master, lab.cutOff(master));
+    await expectSound(lab);
+  });
+
+  it('a transaction that began before the fork is kept whole, with its subtransactions, and deletions are counted', async () => {
+    await master.server.sql(
+      "create table public.odd (id int primary key, note text, twice int generated always as (2 * id) stored); insert into public.odd values (1, 'gone'), (2, 'old')",
+      APP,
+    );
+    const script = [
+      "begin; insert into public.odd values (3, e'a,\"b\"\\n''c\\\\'); select pg_switch_wal();",
+      "savepoint s; insert into public.odd values (4, null); savepoint t; insert into public.odd values (5, 'undone'); rollback to t; update public.odd set note = '' where id = 2; delete from public.odd where id = 1; commit;",
+    ];
+    const { uid, gid } = master.server.owner;
+    const psql = spawn('psql', ['-qX', '-h', master.server.home, APP], {
+      uid,
+      gid,
+      cwd: '/',
+      stdio: ['pipe', 'ignore', 'inherit'],
+    });
+    psql.stdin.write(`${script[0]}\n`);
+    await waitFor('the transaction', isRunning(master, 'pg_switch_wal'));
+    await waitFor(
+      'the standbys',
+      async () =>
+        (await valueOf(
+          master,
+          'select count(*) from pg_stat_replication where flush_lsn = pg_current_wal_flush_lsn()',
+        )) === '2',
+    );
+    lab.cutOff(master);
+    psql.stdin.end(`${script[1]}\n`);
+    await lab.shows(lab.others(master)[0], new RegExp(`master (?!${master.address})\\d`));
+    await lab.mend();
+    await lab.settle();
+    const [{ id, tables }] = JSON.parse((await tsOn(master, 'lost', 'list', '--json')).stdout).lost;
+    expect(tables[0]).to.include({ table: 'public.odd', rows: 3, deleted: 1 });
+    expect((await tsOn(master, 'lost', 'show', id, '--csv', 'odd')).stdout).to.equal(
+      'id,note\n3,"a,""b""\n\'c\\"\n4,\n2,""\n',
+    );
+  });
+
+  it('a planned move lets a transaction end, and goes back for one that does not', async () => {
+    const writing = (seconds: number) =>
+      master.server.sql(
+        `begin; insert into public.writes values ('slow', ${seconds}); select pg_sleep(${seconds}); commit`,
+        APP,
+      );
+    const endless = writing(8);
+    await waitFor('the transaction', isRunning(master, 'pg_sleep'));
+    const refused = await tsOn(master, 'failover');
+    expect(refused.stderr).to.match(/has a transaction that does not end \(process \d+ of user postgres\)/);
+    await endless;
+    await lab.settle();
+    const short = writing(2);
+    await waitFor('the transaction', isRunning(master, 'pg_sleep'));
+    expect((await tsOn(master, 'failover')).code).to.equal(0);
+    await short;
+    expect(await valueOf(await lab.settle(), "select count(*) from public.writes where client = 'slow'")).to.equal('2');
+  });
+
+  it('a standby whose WAL is gone on the master is cloned, and its slot has not filled the disk', async () => {
+    const [away] = lab.others(master);
+    await away.server.run(['pg_ctl', 'stop', '-D', away.server.dataDir]);
+    for (let files = 0; files < 18; files += 1)
+      await master.server.sql(`insert into public.writes values ('wal', ${files}); select pg_switch_wal()`, APP);
+    await master.server.sql('checkpoint');
+    const said = await agentLogDuring(away, () => away.server.start(away.inside).then(() => lab.settle()));
+    expect(said).to.include('no longer has the WAL');
+    await lab.awaitSameRows(master);
+  });
+
+  it('a rewind that is interrupted ends as a clone, and the half-rewound data are never served', async () => {
+    await lab.startWriters(master, { isHostile: true });
+    await replaced(lab, master, lab.cutOff(master));
+    await lab.mend();
+    await waitFor('the rewind', () => existsSync(`${master.server.dataDir}.quorate/unusable`));
+    master.agent.kill('SIGKILL');
+    await master.agent.ended();
+    expect(await agentLogDuring(master, () => expectSound(lab))).to.include('the server is cloned');
+  });
+
+  it('a standby follows a master with a higher max_connections', async () => {
+    await master.server.sql('alter system set max_connections = 120');
+    await Promise.all(lab.others(master).map(({ monitor }) => monitor.stop(3000)));
+    await master.server.run(
+      ['pg_ctl', 'restart', '-s', '-D', master.server.dataDir, '-l', master.server.logFile],
+      master.inside,
+    );
+    const sinceMs = sharedNowMs();
+    await lab.mend();
+    await lab.startWriters(await lab.settle(), { isHostile: false });
+    await lab.writers.acknowledged('following', ({ endedMs }) => endedMs > sinceMs);
+    await expectSound(lab);
+  });
+});

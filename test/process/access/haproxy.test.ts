@@ -1,0 +1,144 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { Redis } from 'ioredis';
+import { askRedis } from '../../../tools/local-hosts/redis-client.js';
+import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { runCommand } from '../../kit/run-command.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { Site } from '../../kit/process/site.js';
+
+const HAPROXY = '/usr/sbin/haproxy';
+const BALANCER = '127.0.94.9';
+const PORTS = { master: 5000, replicas: 5001 };
+
+describe('HAProxy with the file that ts prints', () => {
+  let site: Site;
+  let haproxy: ProcessHandle | null = null;
+  /** It connects only through HAProxy, again and again. */
+  const client = new Redis({
+    host: BALANCER,
+    port: PORTS.master,
+    lazyConnect: true,
+    retryStrategy: () => 50,
+    maxRetriesPerRequest: null,
+    reconnectOnError: ({ message }) => (/^(?:READONLY|NOREPLICAS)/.test(message) ? 2 : false),
+  }).on('error', () => undefined);
+
+  before(async () => {
+    site = new Site(94);
+    await site.startServers();
+    await site.startMonitors();
+    await site.settle();
+    haproxy = await startHaproxy();
+  });
+  after(async () => {
+    client.disconnect();
+    await haproxy?.stop(1000);
+    await site.close();
+  });
+
+  async function startHaproxy(): Promise<ProcessHandle> {
+    const { code, stdout, stderr } = await site.ts(1, 'print', 'haproxy', '--config', site.writeConfig(1));
+    expect(code, stderr).to.equal(0);
+    const file = join(site.dir, 'haproxy.cfg');
+    const text = stdout
+      .replaceAll('bind 127.0.0.1:', `bind ${BALANCER}:`)
+      // On a busy machine a monitor may need more than 3 s to restart.
+      .replace('fall 6', 'fall 60')
+      // Only root can change the user.
+      .replace(process.getuid?.() === 0 ? '' : /^ +(?:user|group|chroot) .*\n/gm, '');
+    writeFileSync(file, text);
+    await runCommand(HAPROXY, ['-c', '-dW', '-f', file]);
+    const args = ['-db', '-f', file];
+    const launch = { name: 'haproxy', command: HAPROXY, args, cwd: site.dir, logFile: join(site.dir, 'haproxy.log') };
+    return await startProcess({ launch, timers });
+  }
+
+  /** The address of the server that each of some new connections leads to. */
+  async function serversAt(port: number): Promise<readonly string[]> {
+    const ask = () =>
+      askRedis({ address: BALANCER, port, command: ['CONFIG', 'GET', 'bind'], limitMs: 2000 }) as Promise<string[]>;
+    return (await Promise.all([ask(), ask(), ask(), ask(), ask()])).map(([, address = '']) => address);
+  }
+
+  async function waitForMaster(n: number): Promise<void> {
+    const isThere = async () => (await serversAt(PORTS.master)).every((address) => address === site.address(n));
+    await waitFor(`new connections to server ${n} only`, isThere, 5000);
+  }
+
+  it('leads writers to the master, and all readers of a host to one replica', async () => {
+    await waitForMaster(1);
+    // HAProxy sends readers to the master until it has found the first replica.
+    const isAtReplica = async () => !(await serversAt(PORTS.replicas)).includes(site.address(1));
+    await waitFor('new connections of readers to replicas only', isAtReplica, 5000);
+    expect(new Set(await serversAt(PORTS.replicas))).to.have.property('size', 1);
+  });
+
+  it('passes ts check access, which warns of the port for readers and of the address of one server', async () => {
+    for (const [address, code, text] of [
+      [`${BALANCER}:${PORTS.master}`, 0, `leads to the master ${site.address(1)}:6379`],
+      [`${BALANCER}:${PORTS.replicas}`, 1, 'leads to the replica'],
+      [site.address(1), 1, 'does not follow a failover'],
+      [`${BALANCER}:5002`, 2, 'refuses the connection'],
+      [`${BALANCER}:0`, 64, 'is not an address'],
+    ] as const) {
+      const checked = await site.ts(1, 'check', 'access', address, '--json', '--config', site.writeConfig(1));
+      expect(checked.stdout + checked.stderr).to.include(text);
+      expect(checked.code, address).to.equal(code);
+    }
+  });
+
+  it('keeps the connections to the master while its monitor restarts', async () => {
+    const id = await client.client('ID');
+    await site.monitor(1).stop(3000);
+    await site.monitor(1).restart();
+    await site.settle();
+    await waitForMaster(1);
+    expect(await client.client('ID')).to.equal(id);
+  });
+
+  it('follows a planned move and a failover, and never hears of two masters', async () => {
+    const masters = new MasterWatch(site.addresses);
+    await client.set('before', 'the move');
+    const moved = await site.ts(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
+    expect(moved.code, moved.stderr).to.equal(0);
+    await client.set('after', 'the move');
+    await waitForMaster(2);
+    await site.settle();
+
+    await site.server(2).kill('SIGKILL');
+    await client.set('after', 'the failover');
+    expect(await client.mget('before', 'after')).to.deep.equal(['the move', 'the failover']);
+    const { master } = await site.document(1);
+    expect(await masters.close()).to.deep.equal([site.address(1), site.address(2), master]);
+  });
+});
+
+/** Asks one monitor after the other, without a pause, whether its server is the master. */
+class MasterWatch {
+  readonly #found: string[] = [];
+  readonly #end: Promise<void>;
+  #isClosed = false;
+
+  constructor(addresses: readonly string[]) {
+    this.#end = this.#watch(addresses);
+  }
+
+  /** @returns every master that differs from the one before */
+  async close(): Promise<readonly string[]> {
+    this.#isClosed = true;
+    await this.#end;
+    return this.#found;
+  }
+
+  async #watch(addresses: readonly string[]): Promise<void> {
+    while (!this.#isClosed) {
+      for (const address of addresses) {
+        const { status } = await fetch(`http://${address}:8379/primary`, { method: 'HEAD' });
+        if (status === 200 && this.#found.at(-1) !== address) this.#found.push(address);
+      }
+    }
+  }
+}

@@ -1,0 +1,35 @@
+import { redisKind } from '../../../src/engines/redis/redis-kind.js';
+import { systemTimers } from '../../../src/platform/timers.js';
+import { freshHost } from '../../kit/servers/loopback.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
+import { describeEngine, type ContractServer, type EngineFixture } from '../../kit/contract/engine-contract.js';
+import { describeFence } from '../../kit/contract/fence-contract.js';
+import { throughKeeper } from '../../kit/contract/through-keeper.js';
+
+const fixture: EngineFixture = {
+  createEngine: () =>
+    redisKind.open(
+      { auth: null, tls: null, engineKeys: { replica_timeout: 10_000 } },
+      { clientName: 'quorate-test', timers: systemTimers },
+    ),
+  startMaster: async () => contractServer(await startRedis({ host: freshHost(), port: 6379 })),
+  startReplica: async ({ id }) => {
+    const [host = '', port] = id.split(':');
+    return contractServer(await startRedis({ host: freshHost(), port: 6379, replicaOf: { host, port: Number(port) } }));
+  },
+  stopAll: stopAllRedis,
+};
+
+describeEngine(redisKind, fixture);
+describeEngine({ ...redisKind, name: 'redis, asked through the monitor on its host' }, throughKeeper(fixture));
+describeFence(redisKind, fixture);
+
+function contractServer(server: RedisProcess): ContractServer {
+  return {
+    id: server.id,
+    kill: (signal) => server.kill(signal),
+    restart: () => server.restart(),
+    write: async (key) => (await server.cli('SET', key, 'value')) === 'OK',
+    has: async (key) => (await server.cli('EXISTS', key)) === '1',
+  };
+}

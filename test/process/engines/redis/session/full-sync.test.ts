@@ -1,0 +1,53 @@
+import { expect } from 'chai';
+import { freshHost } from '../../../../kit/servers/loopback.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
+import { waitFor } from '../../../../kit/wait-for.js';
+import { copyInto } from '../../../../kit/servers/copy-bed.js';
+import { LIMIT_MS, attach, closeAttached } from '../../../../kit/servers/redis-engine.js';
+
+const FOR_EVER = '2147483647';
+const OPEN = { limitMs: LIMIT_MS, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 10 } };
+
+describe('full copies of a Redis server in a group with leases', () => {
+  afterEach(async () => {
+    await closeAttached();
+    await stopAllRedis();
+  });
+
+  const start = (...args: string[]) => startRedis({ host: freshHost(), port: 6379, args });
+  const startFenced = () => start('min-replicas-to-write 1000000', 'repl-diskless-sync-delay 5');
+  const led = ({ id }: RedisProcess) => attach(id, { hasLeases: true });
+  const delayOf = async (server: RedisProcess) =>
+    (await server.cli('CONFIG', 'GET', 'repl-diskless-sync-delay')).split('\n')[1];
+
+  it('are withheld by a master that starts fenced until it is opened, and from the start of its next process', async () => {
+    const server = await startFenced();
+    const toServer = led(server);
+    await toServer.probe(LIMIT_MS);
+    await waitFor('an endless delay', async () => (await delayOf(server)) === FOR_EVER);
+    expect(await toServer.unfence(OPEN)).to.include({ isDone: true });
+    expect(await delayOf(server)).to.equal('0');
+    await server.restart();
+    expect(await delayOf(server)).to.equal(FOR_EVER);
+    expect(await server.cli('SET', 'k', 'v')).to.include('NOREPLICAS');
+  });
+
+  it('are given by a replica once it is linked, and by a successor at once, but not by its next process', async () => {
+    const [master, server] = await Promise.all([start(), start()]);
+    const toServer = led(server);
+    await toServer.follow(master.id, { keepsClients: true, limitMs: LIMIT_MS });
+    expect(await delayOf(server)).to.equal(FOR_EVER);
+    await waitFor('no delay', async () => (await toServer.probe(LIMIT_MS)) && (await delayOf(server)) === '0');
+    expect(await toServer.promote({ ...OPEN, opens: false })).to.include({ isDone: true });
+    expect(await delayOf(server)).to.equal('0');
+    await server.restart();
+    expect(await delayOf(server)).to.equal(FOR_EVER);
+  });
+
+  it('are withheld again after the data were saved for the lost-and-found', async () => {
+    const server = await start(`repl-diskless-sync-delay ${FOR_EVER}`);
+    await server.cli('SET', 'k', 'v');
+    expect(await copyInto(new Map(), led(server))).to.include({ kind: 'copied' });
+    expect(await delayOf(server)).to.equal(FOR_EVER);
+  });
+});

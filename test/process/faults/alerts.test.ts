@@ -1,0 +1,66 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { AlertTrial } from '../../unit/ports/metrics/alert-trial.js';
+import { Site } from '../../kit/process/site.js';
+
+const SCRAPE_SECONDS = 1;
+
+describe('the alerts for real monitors', () => {
+  let site: Site;
+  const trial = new AlertTrial(SCRAPE_SECONDS);
+
+  before(async () => {
+    site = new Site(91);
+    await site.startServers();
+    await site.startMonitors();
+    await site.settle();
+  });
+  after(() => site.close());
+
+  /** Scrapes at any moment, also during a change, as Prometheus does. */
+  const scrapeDuring = async (event: Promise<unknown>, seconds: number): Promise<void> => {
+    for (let n = 0; n < seconds; n++) {
+      const texts = await Promise.all(site.addresses.map(metricsOf));
+      trial.scrape(Object.fromEntries(site.addresses.map((address, place) => [address, texts[place] ?? null])));
+      trial.expectFiring([]);
+      await pause(SCRAPE_SECONDS * 1000);
+    }
+    await event;
+  };
+
+  it('do not fire during planned moves', async () => {
+    const [a, b, c] = [site.address(1), site.address(2), site.address(3)];
+    for (const order of [
+      [b, a, c],
+      [c, a, b],
+      [a, b, c],
+    ]) {
+      await scrapeDuring(site.ts(1, 'add', 'server', ...order), 4);
+    }
+    await trial.judge();
+  });
+
+  it('do not fire during a successful failover', async () => {
+    await scrapeDuring(site.server(1).kill('SIGKILL'), 6);
+    await site.waitForMaster(2, 2);
+    await trial.judge();
+  });
+
+  it('fire when the monitor beside the master is lost', async () => {
+    site.monitor(2).kill('SIGKILL');
+    await scrapeDuring(
+      site.waitFor('the loss of the monitor', 3, ({ monitors }) => monitors[1]?.is_live === false),
+      5,
+    );
+    trial.stay(15);
+    trial.expectFiring(['QuorateUnguarded']);
+    await trial.judge();
+  });
+});
+
+async function metricsOf(address: string): Promise<string | null> {
+  try {
+    return await (await fetch(`http://${address}:8379/metrics`, { signal: AbortSignal.timeout(900) })).text();
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,35 @@
+import { expect } from 'chai';
+import { waitFor } from '../../kit/wait-for.js';
+import { ROOT } from '../../kit/process/programs.js';
+import { Site } from '../../kit/process/site.js';
+
+const HOSTS = [1, 2, 3];
+
+describe('a master that is back from its snapshot before any monitor has missed it', function () {
+  this.timeout(60_000);
+  let site: Site;
+
+  afterEach(() => site.close());
+
+  it('gives its replicas no copy, and is replaced by one that has the writes since the snapshot', async () => {
+    site = new Site(107);
+    await site.startServers({ args: [`include ${ROOT}/conf/redis-managed.conf`] });
+    await site.startMonitors();
+    await site.settle();
+    const master = site.server(1);
+    await waitFor('a write', async () => (await master.cli('SET', 'saved', 'x')) === 'OK');
+    await master.cli('SAVE');
+    await master.cli('SET', 'unsaved', 'x');
+    await waitFor('the write on a replica', async () => (await site.server(2).cli('GET', 'unsaved')) === 'x');
+    for (const n of HOSTS) site.monitor(n).kill('SIGSTOP');
+    await master.restart();
+    await waitFor('both replicas wait for a copy', async () => {
+      return (await master.cli('INFO', 'replication')).match(/state=wait_bgsave/g)?.length === 2;
+    });
+    expect(await master.cli('CONFIG', 'GET', 'repl-diskless-sync-delay')).to.include('2147483647');
+    for (const n of HOSTS) site.monitor(n).kill('SIGCONT');
+    await site.waitForMaster(2, 2);
+    expect(await site.server(2).cli('GET', 'unsaved')).to.equal('x');
+    await waitFor('the write on the old master', async () => (await master.cli('GET', 'unsaved')) === 'x', 15_000);
+  });
+});

@@ -1,0 +1,80 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { EngineServer } from '../../../src/engines/contract/engine.js';
+import { createRedisEngine } from '../../../src/engines/redis/engine.js';
+import { createFencer, type Fencer } from '../../../src/host/fence/fencer.js';
+import { createLimitsFile } from '../../../src/host/fence/limits-file.js';
+import { createPortBlock } from '../../../src/host/fence/port-block.js';
+import type { RungReport } from '../../../src/host/fence/rung.js';
+import { createAskedPrograms } from '../../../src/platform/processes/asked-programs.js';
+import type { AskedProgram } from '../../../src/platform/processes/asked-program.js';
+import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
+import { systemTimers } from '../../../src/platform/timers.js';
+import type { RedisProcess } from '../../kit/servers/redis-server.js';
+import { listLog } from '../../kit/list-log.js';
+
+const WITHOUT_NFTABLES: AskedProgram = {
+  ask: async () => ({ isAnswered: true, line: 'skipped nftables (the program nft) is not installed' }),
+  close: async () => undefined,
+};
+
+/** Fencers as monitors run them, without nftables, each with its connection to one server. */
+export class FencerBed {
+  readonly reports: RungReport[] = [];
+  readonly lines: string[] = [];
+  readonly #servers: EngineServer[] = [];
+  #directory = '';
+
+  async open(): Promise<void> {
+    this.#directory = await mkdtemp(join(tmpdir(), 'quorate-fencer-'));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#servers.map((server) => server.close()));
+    // The new limits of a server may still be on their way to the disk.
+    await rm(this.#directory, { recursive: true, maxRetries: 5 });
+  }
+
+  /** A monitor that starts: it knows the limits on disk, and has connected to the server once. */
+  async start(
+    server: RedisProcess,
+    fs: FileSystem = nodeFileSystem,
+    nftables: AskedProgram = WITHOUT_NFTABLES,
+  ): Promise<{ fencer: Fencer; toServer: EngineServer }> {
+    const log = listLog(this.lines);
+    const engine = createRedisEngine({
+      auth: { user: null, password: null },
+      tls: null,
+      replicaTimeoutSeconds: 13,
+      clientName: 'quorate-test',
+      timers: systemTimers,
+    });
+    const toServer = engine.attach(server.id);
+    this.#servers.push(toServer);
+    const fencer = createFencer({
+      limitsFile: await createLimitsFile({ directory: this.#directory, group: 'telemetry', fs, log }),
+      engine,
+      portBlock: createPortBlock(() => nftables),
+      timers: systemTimers,
+      log,
+      onRung: (report) => this.reports.push(report),
+      openProcesses: () => createAskedPrograms({ timers: systemTimers, log })('quorate-process'),
+    });
+    fencer.watch(toServer);
+    await toServer.probe(5000);
+    return { fencer, toServer };
+  }
+
+  /** The rungs that were tried, as `rung result`. */
+  rungs(): string[] {
+    return this.reports.map(({ rung, result }) => `${rung} ${result}`);
+  }
+}
+
+/** `min-replicas-to-write/min-replicas-max-lag` of a server. */
+export async function limitsOf(server: RedisProcess): Promise<string> {
+  const names = ['min-replicas-to-write', 'min-replicas-max-lag'];
+  const replies = await Promise.all(names.map((name) => server.cli('CONFIG', 'GET', name)));
+  return replies.map((reply) => reply.split('\n')[1]).join('/');
+}

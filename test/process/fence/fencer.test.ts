@@ -1,0 +1,316 @@
+import { expect } from 'chai';
+import { Redis } from 'ioredis';
+import { serverId } from '../../../sentinel/index.js';
+import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
+import { systemTimers } from '../../../src/platform/timers.js';
+import { answered, done, notDone } from '../../kit/contract/engine-contract.js';
+import { freshHost } from '../../kit/servers/loopback.js';
+import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
+import { ROOT } from '../../kit/source/source-tree.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { FencerBed, limitsOf } from './fencer-bed.js';
+
+const LIMIT_MS = 2000;
+const FENCE = { askMs: LIMIT_MS / 2, limitMs: LIMIT_MS };
+
+describe('the fencer', () => {
+  let bed: FencerBed;
+
+  beforeEach(async () => {
+    bed = new FencerBed();
+    await bed.open();
+  });
+
+  afterEach(async () => {
+    await bed.close();
+    await stopAllRedis();
+  });
+
+  const startServer = (...args: string[]): Promise<RedisProcess> => startRedis({ host: freshHost(), port: 6379, args });
+
+  it("restores the operator's limits, also those that were changed later", async () => {
+    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const { fencer } = await bed.start(server);
+    done(await fencer.fence(server.id, FENCE));
+    expect(await limitsOf(server)).to.equal('1000000/7');
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(await limitsOf(server)).to.equal('3/7');
+    await server.cli('CONFIG', 'SET', 'min-replicas-to-write', '2');
+    await server.cli('CONFIG', 'SET', 'min-replicas-max-lag', '0');
+    done(await fencer.fence(server.id, FENCE));
+    expect(await limitsOf(server)).to.equal('1000000/10');
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(await limitsOf(server)).to.equal('2/0');
+  });
+
+  it("restores the operator's limits after a crash between fence and unfence", async () => {
+    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const before = await bed.start(server);
+    done(await before.fencer.fence(server.id, FENCE));
+    await before.toServer.close();
+    const { fencer } = await bed.start(server);
+    done(await fencer.fence(server.id, FENCE));
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(await limitsOf(server)).to.equal('3/7');
+  });
+
+  it("does not change the operator's limits when a restarted monitor finds its master open", async () => {
+    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const { fencer } = await bed.start(server);
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(await limitsOf(server)).to.equal('3/7');
+    done(await fencer.fence(server.id, FENCE));
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(await limitsOf(server)).to.equal('3/7');
+  });
+
+  it("changes the number of replicas on an open server, and never mistakes it for the operator's limit", async () => {
+    const server = await startServer();
+    const { fencer } = await bed.start(server);
+    const openWith = async (leastReplicas: number): Promise<string> => {
+      fencer.require(leastReplicas);
+      done(await fencer.unfence(server.id, LIMIT_MS));
+      return await limitsOf(server);
+    };
+    expect([await openWith(1), await openWith(2)]).to.deep.equal(['1/13', '2/13']);
+    fencer.require(1);
+    done(await fencer.fence(server.id, FENCE));
+    expect(await openWith(1)).to.equal('1/13');
+    await server.cli('CONFIG', 'SET', 'min-replicas-to-write', '3');
+    expect([await openWith(2), await openWith(4)]).to.deep.equal(['3/13', '4/13']);
+    expect(await openWith(1)).to.equal('3/13');
+  });
+
+  it('does not mistake the limits that it set before a restart for those of the operator', async () => {
+    const server = await startServer();
+    const before = await bed.start(server);
+    before.fencer.require(2);
+    done(await before.fencer.unfence(server.id, LIMIT_MS));
+    await before.fencer.close();
+    const { fencer } = await bed.start(server);
+    fencer.require(1);
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(await limitsOf(server)).to.equal('1/13');
+  });
+
+  it("opens a server that started fenced with the limits of the group's configuration", async () => {
+    const server = await startServer(`include ${ROOT}/conf/redis-managed.conf`);
+    const { fencer, toServer } = await bed.start(server);
+    expect(answered(await toServer.probe(LIMIT_MS)).isFenced).to.equal(true);
+    expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
+    done(await fencer.fence(server.id, FENCE));
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(await limitsOf(server)).to.equal('0/13');
+    await server.restart();
+    expect(answered(await toServer.probe(LIMIT_MS)).isFenced).to.equal(true);
+  });
+
+  it('fences once for all requests at the same time', async () => {
+    const server = await startServer();
+    const { fencer } = await bed.start(server);
+    const both = await Promise.all([fencer.fence(server.id, FENCE), fencer.fence(server.id, FENCE)]);
+    both.forEach(done);
+    expect(bed.rungs()).to.deep.equal(['refuse done', 'disconnect done']);
+  });
+
+  it('ends in the state of the latest request', async () => {
+    const server = await startServer();
+    const { fencer, toServer } = await bed.start(server);
+    const requests = [
+      fencer.fence(server.id, FENCE),
+      fencer.unfence(server.id, LIMIT_MS),
+      fencer.fence(server.id, FENCE),
+      fencer.unfence(server.id, LIMIT_MS),
+    ];
+    expect((await Promise.all(requests)).map(({ isDone }) => isDone)).to.deep.equal([true, false, true, true]);
+    expect(answered(await toServer.probe(LIMIT_MS)).isFenced).to.equal(false);
+    const opposite = [fencer.unfence(server.id, LIMIT_MS), fencer.fence(server.id, FENCE)];
+    expect((await Promise.all(opposite))[1]?.isDone).to.equal(true);
+    expect(answered(await toServer.probe(LIMIT_MS)).isFenced).to.equal(true);
+  });
+
+  it('leaves the clients connected on request', async () => {
+    const server = await startServer();
+    const { fencer } = await bed.start(server);
+    const client = new Redis({ host: server.host, port: server.port, retryStrategy: null });
+    client.on('error', () => undefined);
+    await client.ping();
+    done(await fencer.fence(server.id, { ...FENCE, keepsClients: true }));
+    expect(await client.set('key', 'x').then(String, String)).to.include('NOREPLICAS');
+    done(await fencer.fence(server.id, FENCE));
+    await waitFor('the client is disconnected', () => client.status === 'end');
+  });
+
+  it('kills a server that hangs within the time limit, and the server does not take writes when it is back', async () => {
+    const server = await startServer();
+    const { fencer, toServer } = await bed.start(server);
+    const client = new Redis({ host: server.host, port: server.port, retryStrategy: null });
+    client.on('error', () => undefined);
+    await client.ping();
+    await server.kill('SIGSTOP');
+    const written = client.set('key', 'x').then(String, () => 'lost');
+    const beganAtMs = systemTimers.nowMs();
+    done(await fencer.fence(server.id, { askMs: 135, limitMs: 300 }));
+    expect(systemTimers.nowMs() - beganAtMs).to.be.below(300);
+    expect(bed.rungs()).to.deep.equal(['refuse failed', 'stop done']);
+    await server.kill('SIGCONT');
+    expect(await written).to.equal('lost');
+    expect((await toServer.probe(LIMIT_MS)).kind).to.equal('refused');
+    await server.restart();
+    expect(await server.cli('EXISTS', 'key')).to.equal('0');
+  });
+
+  for (const [what, words] of [
+    ['script', ['EVAL', 'while true do end', '0']],
+    ['function', ['FCALL', 'spin', '0']],
+  ] as const) {
+    it(`ends a long ${what} that has not written, and needs no harder rung`, async () => {
+      const server = await startServer('lua-time-limit 20');
+      await server.cli(
+        'FUNCTION',
+        'LOAD',
+        '#!lua name=a\nredis.register_function("spin", function() while true do end end)',
+      );
+      const { fencer } = await bed.start(server);
+      const script = server.cli(...words).catch(String);
+      await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
+      done(await fencer.fence(server.id, { askMs: LIMIT_MS, limitMs: LIMIT_MS }));
+      expect(bed.rungs()).to.deep.equal(['refuse failed', 'refuse done', 'disconnect done']);
+      expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
+      await script;
+    });
+  }
+
+  it('names and renews the block of a server without CONFIG, and lifts it when the server may be open', async () => {
+    const asked: string[] = [];
+    const ask = async (line: string) => {
+      asked.push(line.split(' ')[0] ?? '');
+      return { isAnswered: true, line: 'done as asked' } as const;
+    };
+    const server = await startServer('rename-command CONFIG ""');
+    const { fencer, toServer } = await bed.start(server, nodeFileSystem, { ask, close: async () => undefined });
+    const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(LIMIT_MS)));
+    done(await fencer.fence(server.id, { askMs: LIMIT_MS, limitMs: LIMIT_MS }));
+    expect((await look()).concerns?.[0]?.text).to.include(`Quorate has blocked ${server.id}`);
+    await waitFor('the block is set again', async () => (await look()).isFenced === true && asked.length > 1);
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect([...new Set(asked)]).to.deep.equal(['block', 'unblock']);
+    expect((await look()).concerns).to.equal(undefined);
+  });
+
+  it('kills a server that runs a long script which has written', async () => {
+    const server = await startServer('lua-time-limit 20');
+    const { fencer, toServer } = await bed.start(server);
+    const script = server.cli('EVAL', 'redis.call("set", "other", "x") while true do end', '0').catch(String);
+    await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
+    done(await fencer.fence(server.id, FENCE));
+    expect(bed.rungs()).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'stop done']);
+    expect((await toServer.probe(LIMIT_MS)).kind).to.equal('refused');
+    await script;
+  });
+
+  it('gives the reason for each rung that failed', async () => {
+    const server = await startServer();
+    const { fencer } = await bed.start(server);
+    await server.cli('ACL', 'SETUSER', 'default', '-config');
+    await server.cli('SET', 'key', 'x');
+    const busy = bed.reports.length;
+    done(await fencer.fence(server.id, FENCE));
+    const details = bed.reports.slice(busy).map(({ rung, detail }) => `${rung}: ${detail}`);
+    expect(details[0]).to.match(/^refuse: \S+ answered CONFIG GET with "NOPERM/);
+    expect(details[2]).to.equal('block: nftables (the program nft) is not installed');
+    expect(details[3]).to.equal(`stop: process ${server.pid} was killed`);
+  });
+
+  for (const [what, command] of [
+    ['can be asked to refuse writes', ['ACL', 'SETUSER', 'default', '+config']],
+    ['is a replica', ['REPLICAOF', '127.0.0.1', '1']],
+  ] as const) {
+    it(`blocks a server that it cannot ask, and unblocks it when it ${what}`, async () => {
+      const asked: string[] = [];
+      const nftables = {
+        ask: async (line: string) => {
+          asked.push(line.split(' ')[0] ?? '');
+          return { isAnswered: true, line: 'done as asked' } as const;
+        },
+        close: async () => undefined,
+      };
+      const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+      const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftables);
+      const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(LIMIT_MS)));
+      await server.cli('ACL', 'SETUSER', 'default', '-config');
+      done(await fencer.fence(server.id, FENCE));
+      expect(await look()).to.include({ role: 'master', isFenced: true });
+      expect([...new Set(asked)]).to.deep.equal(['block']);
+      await server.cli(...command);
+      await waitFor('the block is removed', async () => {
+        await look();
+        return !fencer.isBlocked(server.id);
+      });
+      expect([...new Set(asked)]).to.deep.equal(['block', 'unblock']);
+      expect(await server.cli('SET', 'key', 'x')).to.match(/^(NOREPLICAS|READONLY)/);
+      await server.cli('REPLICAOF', 'NO', 'ONE');
+      await server.cli('ACL', 'SETUSER', 'default', '+config');
+      done(await fencer.unfence(server.id, LIMIT_MS));
+      expect(await limitsOf(server)).to.equal('3/7');
+    });
+  }
+
+  it('names and lifts the block of a master, also if the request for it got no answer', async () => {
+    const server = await startServer();
+    let isInForce = false;
+    const nftables = {
+      ask: async (line: string) => {
+        const wasInForce = isInForce;
+        if (line !== 'list') isInForce = line.startsWith('block');
+        if (isInForce && !wasInForce) return { isAnswered: false, reason: 'does not answer' } as const;
+        return { isAnswered: true, line: `done ${isInForce ? server.id : ''}` } as const;
+      },
+      close: async () => undefined,
+    };
+    const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftables);
+    const look = async () => JSON.stringify(fencer.completeProbe(server.id, await toServer.probe(LIMIT_MS)));
+    await server.cli('ACL', 'SETUSER', 'default', '-config');
+    await fencer.fence(server.id, FENCE);
+    expect(bed.rungs()).to.include('block failed');
+    await server.restart();
+    await waitFor('the note', async () => (await look()).includes('Quorate has blocked'));
+    await waitFor('the block is removed', () => !isInForce);
+    expect(await server.cli('SET', 'key', 'x')).to.match(/^NOREPLICAS/);
+  });
+
+  it('does nothing if no process listens', async () => {
+    const server = await startServer();
+    const { fencer } = await bed.start(server);
+    await server.kill('SIGKILL');
+    done(await fencer.fence(server.id, FENCE));
+    expect(bed.rungs()).to.deep.equal(['refuse done']);
+    expect(notDone(await fencer.unfence(server.id, LIMIT_MS))).to.include('does not listen');
+  });
+
+  it('does not wait for a disk that hangs', async () => {
+    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const hanging = { ...nodeFileSystem, writeDurably: () => new Promise<void>(() => undefined) };
+    const { fencer } = await bed.start(server, hanging);
+    const beganAtMs = systemTimers.nowMs();
+    done(await fencer.fence(server.id, FENCE));
+    expect(systemTimers.nowMs() - beganAtMs).to.be.below(LIMIT_MS / 4);
+    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(await limitsOf(server)).to.equal('3/7');
+  });
+
+  it('reports that it could not save the limits, and still fences', async () => {
+    const server = await startServer();
+    const full = { ...nodeFileSystem, writeDurably: () => Promise.reject(new Error('full')) };
+    const { fencer } = await bed.start(server, full);
+    done(await fencer.fence(server.id, FENCE));
+    expect(bed.lines).to.include('warn: the limits of the operator are not on disk');
+  });
+
+  it('does nothing for a server that was not attached', async () => {
+    const { fencer } = await bed.start(await startServer());
+    const stranger = serverId('127.0.0.1:1');
+    expect(notDone(await fencer.fence(stranger, FENCE))).to.include('not among');
+    expect(notDone(await fencer.unfence(stranger, LIMIT_MS))).to.include('not among');
+  });
+});

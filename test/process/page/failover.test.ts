@@ -1,0 +1,51 @@
+import { expect } from 'chai';
+import type { Browser, Page } from 'playwright-core';
+import { Bed } from '../../kit/process/bed.js';
+import { startBrowser } from '../../kit/browser.js';
+
+/** Times are measured, and the machine may be busy. On an idle machine the page needs less than 200 ms. */
+const LIMIT_MS = 1000;
+
+describe('a failover, watched on the live page of another host', () => {
+  let bed: Bed;
+  let browser: Browser;
+  let page: Page;
+  before(async () => {
+    bed = new Bed(97);
+    await bed.start({ hasSecret: true });
+    browser = await startBrowser();
+    page = await browser.newPage();
+    await page.goto(`http://${bed.address(3)}:8379/`);
+    await page.waitForSelector('.reach');
+  });
+  after(async () => {
+    await browser.close();
+    await bed.close();
+  });
+
+  const showsMaster = (address: string) => page.locator('.servers .master th', { hasText: address }).waitFor();
+
+  it('is on the screen as soon as the monitors have decided, with each step', async () => {
+    await page.waitForSelector('text=telemetry: All is well');
+    await bed.server(1).kill('SIGKILL');
+    await showsMaster(bed.address(2));
+    const shownAtMs = Date.now();
+    const { last_changed_at } = await bed.document(3);
+    expect(shownAtMs - Date.parse(last_changed_at ?? '')).to.be.below(LIMIT_MS);
+    await page.waitForSelector('text=The failover is complete');
+    expect(await page.innerText('.servers')).to.match(/down \(refused\)/);
+  });
+
+  it('ends well when the old master is back, and a move by hand works, too', async () => {
+    await bed.server(1).restart();
+    await bed.settle();
+    await page.waitForSelector('text=telemetry: All is well');
+    await page.click('summary');
+    await page.click(`text=Make ${bed.address(1)} the master`);
+    await page.fill('[name=user]', 'alice');
+    await page.fill('[name=secret]', 'correct horse battery');
+    await page.keyboard.press('Enter');
+    await page.waitForSelector('text=/Done: .* is the master now/');
+    await showsMaster(bed.address(1));
+  });
+});

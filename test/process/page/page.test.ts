@@ -1,0 +1,136 @@
+import { expect } from 'chai';
+import type { Browser, Page } from 'playwright-core';
+import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { samplePicture, sampleServer, sampleView } from '../../kit/monitor/sample-picture.js';
+import { startBrowser } from '../../kit/browser.js';
+
+describe('the live page', () => {
+  let browser: Browser;
+  let bed: HttpBed;
+  let page: Page;
+  let complaints: string[];
+
+  before(async () => {
+    browser = await startBrowser();
+  });
+  after(() => browser.close());
+  beforeEach(async () => {
+    bed = await startHttpBed();
+    page = await browser.newPage();
+    complaints = [];
+    page.on('console', (message) => complaints.push(message.text()));
+    page.on('pageerror', (error) => complaints.push(error.message));
+  });
+  afterEach(async () => {
+    await page.close();
+    await bed.server.close();
+  });
+
+  const open = async (path = '') => {
+    await page.goto(`http://${bed.host}:${bed.server.port}/${path}`);
+    await page.waitForSelector('h1');
+  };
+  const title = () => page.textContent('h1');
+
+  it('says at once that all is well, and nothing is wrong with the page itself', async () => {
+    await open();
+    expect(await title()).to.equal('telemetry: All is well');
+    expect(await page.innerText('.servers tbody')).to.include('10.0.0.5\tmaster\t✓ ok');
+    expect(complaints).to.deep.equal([]);
+  });
+
+  it('shows first the group that has a problem, and one click says what it is', async () => {
+    const note = { kind: 'onlyServerDown', server: sampleServer().server } as const;
+    const broken = samplePicture({ group: 'billing', master: null, notes: [note] });
+    bed.supervisor.pictures = [samplePicture(), broken];
+    await open();
+    expect(await page.title()).to.equal('✕ billing: No server is master');
+    await page.click('h2 a');
+    await page.waitForSelector('.notes');
+    expect(await page.innerText('.notes')).to.include('10.0.0.5:6379 is down');
+  });
+
+  it('shows where the network is cut', async () => {
+    const lost = { evidence: 'silent', isDown: true } as const;
+    const { monitors, servers } = samplePicture();
+    bed.supervisor.pictures = [
+      samplePicture({
+        monitors: monitors.map((each, place) => ({ ...each, isLive: place < 2 })),
+        servers: servers.map((each, place) => ({
+          ...each,
+          views: each.views.slice(0, 2).map((seen) => ({ ...seen, view: sampleView(place < 2 ? {} : lost) })),
+        })),
+      }),
+    ];
+    await open();
+    await page.waitForSelector('.reach');
+    expect(await page.innerText('.reach tbody')).to.equal('10.0.0.5\t\tyes\tno\n10.0.0.6\tyes\t\tno\n10.0.0.7\t?\t?\t');
+    expect(await page.locator('.reach th.cut').allInnerTexts()).to.deep.equal(['10.0.0.7']);
+  });
+
+  it('shows on every host when the virtual address ends', async () => {
+    const { lease, monitors } = samplePicture();
+    const keeper = monitors[1]!.monitor;
+    bed.supervisor.pictures = [samplePicture({ lease: { ...lease, isOn: true, keeper, heldMs: 3600 } })];
+    const away = { isHere: false, heldForMs: null, kernelSeconds: null, seenAt: null, problem: null };
+    bed.supervisor.addresses = async () => [{ address: '10.0.0.100/24', interfaceName: 'eth0', ...away }];
+    await open();
+    await page.waitForSelector(
+      'text="10.0.0.100/24 belongs on 10.0.0.6. If nobody renews the lease, it ends in 3.6 s."',
+    );
+  });
+
+  it('never takes a text from a server for HTML', async () => {
+    bed.supervisor.pictures = [samplePicture({ group: '<img src=x onerror=alert(1)>' })];
+    await open();
+    expect(await title()).to.equal('<img src=x onerror=alert(1)>: All is well');
+  });
+
+  it('says that it is old when the monitor does not answer, and is live again when it does', async () => {
+    await open();
+    const { port } = bed.server;
+    await bed.server.close();
+    const warning = await page.waitForSelector('.silence');
+    expect(await page.title()).to.equal('? 127.0.0.1 does not answer');
+    expect(await warning.innerText()).to.match(/^127.0.0.1 does not answer. This is what it said \d seconds ago/);
+    expect(await warning.$$eval('a', (links) => links.map((link) => link.textContent))).to.include('10.0.0.6');
+    bed = await startHttpBed({ port });
+    await page.waitForSelector('text=live from 127.0.0.1');
+    await page.waitForSelector('.silence', { state: 'detached' });
+  });
+
+  it('says what an act will do, and does it for an operator who knows the secret', async () => {
+    await bed.server.close();
+    bed = await startHttpBed({ secret: 'correct horse battery' });
+    const [former, master] = samplePicture().order;
+    bed.supervisor.preview = () => ({ kind: 'move', former: former!, master: master!, limitMs: 2000 });
+    await open();
+    await page.click('summary');
+    await page.click('text=Make 10.0.0.6 the master');
+    await page.waitForSelector('text=/10.0.0.6:6379 would become the master .* none would be lost/');
+    const act = async (secret: string) => {
+      await page.fill('[name=user]', 'alice');
+      await page.fill('[name=secret]', secret);
+      await page.keyboard.press('Enter');
+    };
+    await act('a wrong one');
+    await page.waitForSelector('text=/Not done: .* has another secret/');
+    expect(bed.supervisor.requests).to.deep.equal([]);
+    await act('correct horse battery');
+    await page.waitForSelector('text=Done: the order is set');
+    const order = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'];
+    expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
+    expect(bed.reception.entries.at(-1)).to.include({ user: 'alice', outcome: 'done' });
+  });
+
+  it('asks for the reason of a pause', async () => {
+    await open();
+    await page.click('summary');
+    await page.click('button:has-text("Pause")');
+    await page.fill('[name=reason]', 'new disks');
+    await page.fill('[name=user]', 'alice');
+    await page.keyboard.press('Enter');
+    await page.waitForSelector('text=/^. Done:/');
+    expect(bed.supervisor.requests[0]?.change).to.have.nested.property('pause.reason', 'new disks');
+  });
+});

@@ -1,0 +1,245 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { monitorId, serverId } from '../../../sentinel/index.js';
+import type { RefusalCode } from '../../../src/texts/refusals.js';
+import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { sampleMonitor, samplePicture, sampleView } from '../../kit/monitor/sample-picture.js';
+import { ts } from './ts-bed.js';
+
+const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
+  ['E_UNKNOWN_SERVER', 64],
+  ['E_DOUBLED_SERVER', 64],
+  ['E_MISSING_SERVER', 64],
+  ['E_BUSY', 1],
+  ['E_NO_REPLICA', 1],
+  ['E_NOT_ELIGIBLE', 1],
+  ['E_IS_MASTER', 1],
+  ['E_NOT_READY', 1],
+  ['E_NOT_MEMBER', 1],
+  ['E_ONLY_WATCHED', 1],
+  ['E_WENT_BACK', 1],
+  ['E_NO_QUORUM', 2],
+  ['E_NO_MASTER', 2],
+  ['E_TIMEOUT', 3],
+];
+
+describe('ts', () => {
+  let bed: HttpBed;
+  let at: readonly string[];
+  const addServer = ['add', 'server', '10.0.0.6', '10.0.0.5:6379', '10.0.0.7'];
+
+  const start = async (options: { secret?: string } = {}) => {
+    bed = await startHttpBed(options);
+    at = ['--monitor', `127.0.0.1:${bed.server.port}`];
+  };
+
+  beforeEach(() => start());
+  afterEach(() => bed.server.close());
+
+  it('changes the order with add server, and prints what was done', async () => {
+    const text = '10.0.0.6 is master now (was 10.0.0.5); 10.0.0.5, 10.0.0.7 follow.';
+    bed.supervisor.answer = { isDone: true, text };
+    const { exitCode, stdout, stderr } = await ts([...addServer, ...at]);
+    expect([exitCode, stdout, stderr]).to.deep.equal([0, `${text}\n`, '']);
+    const order = ['10.0.0.6:6379', '10.0.0.5:6379', '10.0.0.7:6379'];
+    expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
+  });
+
+  it('changes nothing for a host name, and says that an address is required', async () => {
+    const { exitCode, stderr } = await ts(['add', 'server', 'ts02', '10.0.0.5', ...at]);
+    expect(exitCode).to.equal(64);
+    expect(stderr).to.match(/^ts: "ts02" is not an IP address \[E_HOST_NAME\]\nGive addresses such as 10\.0\.0\.5 /);
+    expect(bed.supervisor.requests).to.deep.equal([]);
+  });
+
+  describe('changes nothing if the order names other servers than the group has, and suggests the right command:', () => {
+    const TABLE: readonly (readonly [given: string, code: string, text: string])[] = [
+      [
+        '10.0.0.5 10.0.0.6 10.0.0.8',
+        'E_UNKNOWN_SERVER',
+        `10.0.0.8 is not a server of this group [E_UNKNOWN_SERVER]
+To replace 10.0.0.7 with it: ts replace host 10.0.0.7 10.0.0.8`,
+      ],
+      [
+        '10.0.0.5 10.0.0.6 10.0.0.7 10.0.0.8:6379 10.0.0.9',
+        'E_UNKNOWN_SERVER',
+        `10.0.0.8:6379 and 10.0.0.9 are not servers of this group [E_UNKNOWN_SERVER]
+To add 10.0.0.8:6379: ts add host 10.0.0.8:6379
+To add 10.0.0.9: ts add host 10.0.0.9`,
+      ],
+      [
+        '10.0.0.8',
+        'E_UNKNOWN_SERVER',
+        `10.0.0.8 is not a server of this group [E_UNKNOWN_SERVER]
+To add 10.0.0.8: ts add host 10.0.0.8`,
+      ],
+      [
+        '10.0.0.5 10.0.0.6 10.0.0.7:6380',
+        'E_UNKNOWN_SERVER',
+        `10.0.0.7:6380 is not a server of this group [E_UNKNOWN_SERVER]
+The servers are 10.0.0.5, 10.0.0.6, 10.0.0.7.`,
+      ],
+      [
+        '10.0.0.6 10.0.0.5',
+        'E_MISSING_SERVER',
+        `the order must name every server of the group; missing: 10.0.0.7 [E_MISSING_SERVER]
+To set the order: ts add server 10.0.0.6 10.0.0.5 10.0.0.7
+To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
+      ],
+    ];
+    for (const [given, code, text] of TABLE) {
+      it(given, async () => {
+        bed.supervisor.answer = { isDone: false, code: code as RefusalCode, text: 'a refusal' };
+        const { exitCode, stderr } = await ts(['add', 'server', ...given.split(' '), ...at]);
+        expect([exitCode, stderr]).to.deep.equal([64, `ts: ${text}\n`]);
+      });
+    }
+
+    it('does the same on a host that is not a member yet, and knows only its own file', async () => {
+      const newcomer = await startHttpBed({ host: '127.0.0.2' });
+      const order = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.8:6379'].map(serverId);
+      newcomer.supervisor.pictures = [samplePicture({ order, master: null, sinceUnixMs: null, hasQuorum: false })];
+      newcomer.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: '0 of 4 monitors are present' };
+      const outside = ['--monitor', `127.0.0.2:${newcomer.server.port}`];
+      const [[given, , text]] = TABLE as [(typeof TABLE)[number]];
+      const { stderr } = await ts(['add', 'server', ...given.split(' '), ...outside, ...at]);
+      const alone = await ts(['add', 'server', ...given.split(' '), ...outside]);
+      await newcomer.server.close();
+      expect(stderr).to.equal(`ts: ${text}\n`);
+      expect(alone.stderr).to.equal('ts: 0 of 4 monitors are present [E_NO_QUORUM]\n');
+    });
+  });
+
+  it('changes nothing while the future master still copies its data, and says that this takes time', async () => {
+    bed.supervisor.answer = { isDone: false, code: 'E_NOT_ELIGIBLE', text: '10.0.0.6:6379 cannot be master' };
+    const { servers } = samplePicture();
+    const copying = servers.map((server) =>
+      server.server === '10.0.0.6:6379'
+        ? { ...server, views: [{ monitor: monitorId('10.0.0.6:26379'), view: sampleView({ isSyncing: true }) }] }
+        : server,
+    );
+    bed.supervisor.pictures = [samplePicture({ servers: copying })];
+    const { exitCode, stderr } = await ts([...addServer, ...at]);
+    expect(exitCode).to.equal(1);
+    expect(stderr).to.equal(`ts: 10.0.0.6:6379 cannot be master [E_NOT_ELIGIBLE]
+10.0.0.6 is still copying the data of the master: wait until \`ts show server\` calls it ok, then repeat the command.
+`);
+  });
+
+  for (const [code, expected] of REFUSALS) {
+    it(`changes nothing on ${code}, and exits with ${expected}`, async () => {
+      bed.supervisor.answer = { isDone: false, code, text: 'this is why' };
+      const { exitCode, stdout, stderr } = await ts([...addServer, ...at]);
+      expect([exitCode, stdout, stderr]).to.deep.equal([expected, '', `ts: this is why [${code}]\n`]);
+    });
+  }
+
+  it('moves the master with failover', async () => {
+    await ts(['failover', ...at]);
+    await ts(['failover', '--group', 'telemetry', '--accept-loss', '2048', ...at]);
+    expect(bed.supervisor.requests.map(({ change }) => change)).to.deep.equal([
+      { kind: 'failover', acceptLossBytes: 0 },
+      { kind: 'failover', acceptLossBytes: 2048 },
+    ]);
+  });
+
+  for (const loss of ['-1', '1.5', '1KB', '']) {
+    it(`refuses "${loss}" as the accepted loss`, async () => {
+      const { exitCode } = await ts(['failover', `--accept-loss=${loss}`, ...at]);
+      expect([exitCode, bed.supervisor.requests]).to.deep.equal([64, []]);
+    });
+  }
+
+  it('changes nothing if several groups are possible', async () => {
+    bed.supervisor.pictures = [samplePicture(), samplePicture({ group: 'billing' })];
+    const { exitCode, stderr } = await ts([...addServer, ...at]);
+    expect(exitCode).to.equal(64);
+    expect(stderr).to.equal(
+      'ts: this monitor has 2 groups; say which one is meant [E_USAGE]\nAdd --group, one of: telemetry, billing.\n',
+    );
+    expect((await ts([...addServer, '--group', 'billing', ...at])).exitCode).to.equal(0);
+    expect(bed.supervisor.requests.map(({ group }) => group)).to.deep.equal(['billing']);
+  });
+
+  describe('changes with a secret', () => {
+    let directory: string;
+
+    beforeEach(async () => {
+      await bed.server.close();
+      await start({ secret: 'correct horse battery' });
+      directory = mkdtempSync(join(tmpdir(), 'ts secret '));
+      writeFileSync(
+        join(directory, 'quorate.yaml'),
+        `monitor:\n  address: 127.0.0.1\n  http_port: ${bed.server.port}\n  secret_file: secret\n`,
+      );
+    });
+
+    afterEach(() => rmSync(directory, { recursive: true }));
+
+    it('are signed when ts can read the secret of the configuration', async () => {
+      writeFileSync(join(directory, 'secret'), 'correct horse battery\n');
+      expect((await ts(addServer, { configFile: join(directory, 'quorate.yaml') })).exitCode).to.equal(0);
+      expect((await ts([...addServer, '--config', join(directory, 'quorate.yaml')])).exitCode).to.equal(0);
+    });
+
+    it('can be any request of the HTTP interface', async () => {
+      writeFileSync(join(directory, 'secret'), 'correct horse battery\n');
+      const request = ['request', 'post', '/api/v1/groups/telemetry/failover', '--data', '{"accept_loss_bytes": 7}'];
+      const { exitCode, stdout } = await ts(request, { configFile: join(directory, 'quorate.yaml') });
+      expect([exitCode, JSON.parse(stdout)])
+        .to.deep.include(0)
+        .and.to.have.nested.property('[1].done', true);
+      expect(bed.supervisor.requests[0]?.change).to.deep.equal({ kind: 'failover', acceptLossBytes: 7 });
+      const looking = await ts(['request', 'GET', '/api/v1/groups', ...at]);
+      expect(JSON.parse(looking.stdout)).to.have.nested.property('groups[0].group', 'telemetry');
+    });
+
+    for (const words of [
+      ['GET', 'api'],
+      ['DELETE', '/api'],
+      ['GET', '/api', '--data', '{}'],
+      ['POST', '/api', '--data', 'x'],
+    ]) {
+      it(`are not sent for ts request ${words.join(' ')}`, async () => {
+        expect((await ts(['request', ...words, ...at])).exitCode).to.equal(64);
+      });
+    }
+
+    it('are refused without the secret, and ts says what to do', async () => {
+      const { exitCode, stderr } = await ts(addServer, { configFile: join(directory, 'quorate.yaml') });
+      expect(exitCode).to.equal(3);
+      expect(stderr).to.include('only when they are signed with its secret').and.to.include('secret_file');
+      expect(bed.supervisor.requests).to.deep.equal([]);
+    });
+  });
+});
+
+describe('ts check quorum', () => {
+  let bed: HttpBed;
+
+  beforeEach(async () => {
+    bed = await startHttpBed();
+  });
+
+  afterEach(() => bed.server.close());
+
+  const ids = ['10.0.0.5:26379', '10.0.0.6:26379', '10.0.0.7:26379'].map(monitorId);
+  const TABLE: readonly (readonly [number, boolean, number, string])[] = [
+    [3, true, 0, 'telemetry: quorum, and 1 more monitor may fail: 3 of 3 monitors vote, 2 needed\n'],
+    [2, true, 1, 'telemetry: quorum, but no further monitor may fail: 2 of 3 monitors vote, 2 needed\n'],
+    [1, false, 2, 'telemetry: no quorum: 1 of 3 monitors vote, 2 needed; a lost master is not replaced\n'],
+  ];
+
+  for (const [live, hasQuorum, expected, text] of TABLE) {
+    it(`exits with ${expected} when ${live} of 3 monitors are live`, async () => {
+      const monitors = ids.map((monitor, index) =>
+        sampleMonitor({ monitor, isSelf: index === 0, isLive: index < live }),
+      );
+      bed.supervisor.pictures = [samplePicture({ monitors, hasQuorum })];
+      const { exitCode, stdout } = await ts(['check', 'quorum', '--monitor', `127.0.0.1:${bed.server.port}`]);
+      expect([exitCode, stdout]).to.deep.equal([expected, text]);
+    });
+  }
+});

@@ -1,0 +1,32 @@
+import { expect } from 'chai';
+import type { ProbeResult } from '../../../../../sentinel/index.js';
+import { judgeAccess, type Access } from '../../../../../src/cli/commands/cluster/judge-access.js';
+import { S, reportOf } from '../../../../kit/worlds/lab.js';
+
+const master = reportOf('master');
+const stranger = reportOf('master', { instance: 'other' });
+const servers = new Map<string, ProbeResult>([[S(5), master]]);
+
+const CASES: readonly (readonly [what: string, change: Partial<Access>, results: string, text: string])[] = [
+  ['leads to the master', {}, 'pass', 'leads to the master 10.0.0.5:6379'],
+  ['is a name of one server', { resolved: [S(5)] }, 'warn pass', 'does not follow a failover'],
+  ['is the own server by loopback', { resolved: ['127.0.0.1:6379'] }, 'warn pass', 'does not follow a failover'],
+  ['leads to the master only at times', { answers: [master, stranger, master] }, 'fail pass', 'not in this group'],
+  ['leads to one of two masters', { servers: new Map([...servers, [S(6), stranger]]) }, 'fail', 'takes writes, too'],
+  ['is an unknown name', { resolved: [] }, 'fail', 'cannot be resolved'],
+  ['is silent', { answers: [{ kind: 'silent' }] }, 'fail', 'does not answer'],
+  ['leads to a fenced master', { answers: [{ ...master, isFenced: true }] }, 'fail', 'refuses writes'],
+  ['leads to a full master', { answers: [{ ...master, refusal: 'memory-full' }] }, 'fail', 'refuses writes'],
+  ['leads to another group', { answers: [stranger] }, 'fail', 'not in this group'],
+  ['may lead to a silent server', { servers: new Map([[S(5), { kind: 'silent' }]]) }, 'unverified', 'none of the'],
+];
+
+describe('an address for clients', () => {
+  for (const [what, change, results, text] of CASES) {
+    it(`that ${what}: ${results}`, () => {
+      const found = judgeAccess({ address: 'db:6379', resolved: [S(20)], answers: [master], servers, ...change });
+      expect(found.map(({ result }) => result).join(' ')).to.equal(results);
+      expect(found[0]?.text).to.include(text);
+    });
+  }
+});

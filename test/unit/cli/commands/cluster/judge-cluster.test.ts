@@ -1,0 +1,95 @@
+import { expect } from 'chai';
+import type { CheckDocument } from '../../../../../src/api/diagnosis/check-document.js';
+import { judgeCluster } from '../../../../../src/cli/commands/cluster/judge-cluster.js';
+import { AppError } from '../../../../../src/platform/errors.js';
+import { sampleCheck } from '../../../../kit/monitor/sample-diagnosis.js';
+
+type Change = Partial<CheckDocument> | AppError;
+const [A, B, C] = ['10.0.0.5', '10.0.0.6', '10.0.0.7'] as const;
+const SILENT = new AppError('E_UNREACHABLE', 'no answer within 2s');
+
+/** A healthy cluster with these changes: its results but `pass`, each as one text, or all results. */
+function judge(changes: Readonly<Record<string, Change>>, { isWhole = false } = {}): readonly string[] {
+  const answers = [A, B, C].map((monitor) => {
+    const change = changes[monitor] ?? {};
+    const timed = { sentAtMs: 0, receivedAtMs: 0 };
+    const answer = change instanceof AppError ? change : { document: { ...sampleCheck(monitor), ...change }, ...timed };
+    return { monitor, answer };
+  });
+  return judgeCluster(answers)
+    .filter(({ result }) => isWhole || result !== 'pass')
+    .map(({ result, hosts, text }) => `${result} ${hosts.join(' ')}: ${text}`);
+}
+
+/** Without the link between these hosts. */
+function unlinked(host: string, other: string, problem: string): Partial<CheckDocument> {
+  const links = sampleCheck(host).links.map((link) =>
+    link.monitor.startsWith(other) ? { ...link, linked_seconds: null, problem } : link,
+  );
+  return { links };
+}
+
+const at = (time: string) => ({ asked_at: `2027-01-15T${time}Z`, answered_at: `2027-01-15T${time}Z` });
+
+describe('the check of a cluster', () => {
+  it('passes when every monitor finds nothing wrong and all say the same', () => {
+    expect(judge({}, { isWhole: true })).to.deep.equal([
+      `pass ${A} ${B} ${C}: linked with all other monitors`,
+      `pass ${A} ${B} ${C}: reaches every server`,
+      `pass ${A} ${B} ${C}: the same secret`,
+      `pass ${A} ${B} ${C}: Quorate 0.1.0`,
+      `pass ${A} ${B} ${C}: the same settings of the group`,
+      `pass ${A} ${B} ${C}: the same time on all clocks`,
+      `pass ${A} ${B} ${C}: its configuration, rights and server are right`,
+    ]);
+  });
+
+  it('never passes a host that did not answer', () => {
+    const results = judge({ [C]: SILENT }, { isWhole: true });
+    expect(results[0]).to.equal(`unverified ${C}: not checked: no answer within 2s`);
+    expect(results.slice(1).join()).to.not.include(C);
+    expect(judge({ [A]: SILENT, [B]: SILENT, [C]: SILENT }, { isWhole: true })).to.have.length(1);
+  });
+
+  it('names a missing link once, with the reason of the monitor that opens it', () => {
+    const caller = unlinked(A, C, 'the secrets differ');
+    const called = unlinked(C, A, 'has not connected yet');
+    const secret = `unverified ${A} ${B} ${C}: monitors without a link cannot prove that they have the same secret`;
+    expect(judge({ [A]: caller, [C]: called })).to.deep.equal([
+      `fail ${A}: no link to the monitor ${C}:26379: the secrets differ`,
+      secret,
+    ]);
+    expect(judge({ [A]: SILENT, [C]: called })[0]).to.equal(
+      `fail ${C}: no link to the monitor ${A}:26379: has not connected yet`,
+    );
+  });
+
+  it('puts together what several hosts have in common', () => {
+    const servers = [{ server: `${C}:6379`, problem: 'does not answer', hint: null }];
+    expect(judge({ [A]: { servers }, [B]: { servers } })).to.deep.equal([
+      `fail ${A} ${B}: does not reach the server ${C}:6379: does not answer`,
+    ]);
+  });
+
+  it('warns of different versions and settings', () => {
+    expect(judge({ [B]: { version: '0.2.0', settings: { down_after: 8, lease: 5 } } })).to.deep.equal([
+      `warn ${A} ${B} ${C}: different versions of Quorate: 0.1.0 on ${A}, ${C}; 0.2.0 on ${B}`,
+      `warn ${A} ${B} ${C}: down_after differs: 5 on ${A}, ${C}; 8 on ${B}`,
+    ]);
+  });
+
+  it('warns of clocks that show different times', () => {
+    const clocks = { [A]: at('08:00:01.000'), [B]: at('08:00:00.000'), [C]: at('08:00:03.200') };
+    expect(judge(clocks)).to.deep.equal([`warn ${B} ${C}: the clock of ${C} is 3.2 s ahead of that of ${B}`]);
+  });
+
+  it('fails for an obstacle on a host, warns of a mistake, and says when a host was not checked', () => {
+    const finding = (text: string, is_obstacle: boolean) => ({ text, hint: '', is_obstacle });
+    const findings = [finding('no such interface', true), finding('is slow', false)];
+    expect(judge({ [A]: { findings }, [B]: { findings: null } })).to.deep.equal([
+      `fail ${A}: no such interface`,
+      `unverified ${B}: its server and its rights could not be checked in time`,
+      `warn ${A}: is slow`,
+    ]);
+  });
+});

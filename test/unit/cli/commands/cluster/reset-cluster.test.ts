@@ -1,0 +1,96 @@
+import { expect } from 'chai';
+import { monitorId, type GroupPicture } from '../../../../../sentinel/index.js';
+import { startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
+import { sampleMonitor, samplePicture, sampleView } from '../../../../kit/monitor/sample-picture.js';
+import { M, S } from '../../../../kit/worlds/lab.js';
+import { ts } from '../../ts-bed.js';
+
+/** The group while these monitors and these servers do not answer. */
+function pictureWithout(monitors: readonly string[], servers: readonly string[]): GroupPicture {
+  const picture = samplePicture();
+  const isIn = (hosts: readonly string[], id: string) => hosts.some((host) => id.startsWith(host));
+  return {
+    ...picture,
+    monitors: picture.monitors.map((each) => ({ ...each, isLive: !isIn(monitors, each.monitor) })),
+    servers: picture.servers.map((each) => {
+      const view = sampleView({ evidence: isIn(servers, each.server) ? 'silent' : null });
+      return { ...each, views: [{ monitor: picture.self, view }] };
+    }),
+  };
+}
+
+describe('ts reset-cluster', () => {
+  let bed: HttpBed;
+  beforeEach(async () => {
+    bed = await startHttpBed();
+  });
+  afterEach(() => bed.server.close());
+
+  const reset = (...words: readonly string[]) =>
+    ts(['reset-cluster', ...words, '--monitor', `127.0.0.1:${bed.server.port}`]);
+
+  it('removes each host whose monitor and server do not answer, after a confirmation', async () => {
+    bed.supervisor.pictures = [pictureWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.7'])];
+    bed.supervisor.answer = { isDone: true, text: '10.0.0.7 is removed' };
+    const effect = 'With 2 voters the group survives no more failures than with 1: add an arbiter, or remove a voter.';
+    expect(await reset()).to.include({
+      exitCode: 64,
+      stderr: `ts: these hosts would be removed from telemetry: 10.0.0.7 [E_USAGE]
+${effect}
+To confirm, repeat the command with --yes.
+`,
+    });
+    expect(await reset('--dry-run')).to.deep.equal({
+      exitCode: 0,
+      stdout: `Hosts that do not answer, and would be removed one by one: 10.0.0.7\n${effect}\n`,
+      stderr: '',
+    });
+    expect(bed.supervisor.requests).to.deep.equal([]);
+    expect(await reset('--yes')).to.deep.equal({ exitCode: 0, stdout: '10.0.0.7 is removed\n', stderr: '' });
+    expect(bed.supervisor.requests.map(({ change }) => change)).to.deep.equal([
+      { kind: 'remove', monitor: '10.0.0.7:26379', server: '10.0.0.7:6379' },
+    ]);
+  });
+
+  it('says with --dry-run which removals would be refused', async () => {
+    bed.supervisor.pictures = [pictureWithout(['10.0.0.5'], ['10.0.0.5'])];
+    expect(
+      (await reset('--dry-run')).stdout,
+    ).to.equal(`Hosts that do not answer, and would be removed one by one: 10.0.0.5
+The removal of 10.0.0.5 would be refused: it is the master.
+`);
+  });
+
+  it('resets nothing without --yes when the majority is lost', async () => {
+    const [lost, voters] = [[M(6), M(7)], [M(5)]];
+    bed.supervisor.pictures = [{ ...samplePicture(), hasQuorum: false }];
+    bed.supervisor.preview = () => ({ kind: 'reset', lost, voters, master: S(5), promotion: null, waitMs: 12_000 });
+    const { exitCode, stderr } = await reset();
+    expect([exitCode, stderr.includes('there will be two masters')]).to.deep.equal([64, true]);
+    const dryRun: unknown = JSON.parse((await reset('--dry-run', '--yes', '--json')).stdout);
+    expect(dryRun).to.deep.nested.include({ done: false, 'previews[0].lost': lost });
+    expect(bed.supervisor.requests).to.deep.equal([]);
+  });
+
+  it('removes an arbiter that does not answer', async () => {
+    const picture = samplePicture();
+    const arbiter = sampleMonitor({ monitor: monitorId('10.0.0.9:26379'), isLive: false });
+    bed.supervisor.pictures = [{ ...picture, monitors: [...picture.monitors, arbiter] }];
+    expect((await reset('--dry-run')).stdout).to.match(/: 10\.0\.0\.9\n$/);
+  });
+
+  it('ends with the first refusal', async () => {
+    bed.supervisor.pictures = [pictureWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.6', '10.0.0.7'])];
+    bed.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: 'too few monitors' };
+    expect(await reset('--yes')).to.include({ exitCode: 2, stderr: 'ts: too few monitors [E_NO_QUORUM]\n' });
+    expect(bed.supervisor.requests).to.have.length(1);
+  });
+
+  it('does nothing when every host answers', async () => {
+    expect(await reset('--yes')).to.include({
+      exitCode: 0,
+      stdout: 'Every host of telemetry answers: there is nothing to remove.\n',
+    });
+    expect(bed.supervisor.requests).to.deep.equal([]);
+  });
+});

@@ -1,0 +1,18 @@
+import type { GroupPicture } from '../../../../../sentinel/index.js';
+import { groupDocument } from '../../../../../src/api/documents/group.js';
+import { groupSummary } from '../../../../../src/api/documents/group-summary.js';
+import { firstState, type Seen, type WatchState } from '../../../../../src/cli/commands/watch/watch-state.js';
+import { NOW_UNIX_MS, samplePicture } from '../../../../kit/monitor/sample-picture.js';
+
+/** What a monitor with these groups answers about the first one. */
+export function seenGroups(...changes: readonly Partial<GroupPicture>[]): Seen {
+  const documents = changes.map((each) =>
+    groupDocument({ picture: samplePicture(each), engine: 'redis', nowUnixMs: NOW_UNIX_MS }),
+  );
+  return { monitor: '10.0.0.5:8379', atMs: 0, groups: documents.map(groupSummary), group: documents[0]!, history: [] };
+}
+
+/** The state of `ts watch` after its first answer. */
+export function watching(...changes: readonly Partial<GroupPicture>[]): WatchState {
+  return firstState(seenGroups(...changes));
+}

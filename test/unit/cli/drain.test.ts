@@ -1,0 +1,36 @@
+import { expect } from 'chai';
+import type { Answer } from '../../../src/texts/refusals.js';
+import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { ts } from './ts-bed.js';
+
+describe('ts drain', () => {
+  let bed: HttpBed;
+  let marks: boolean[];
+
+  beforeEach(async () => {
+    bed = await startHttpBed();
+    marks = [];
+    const { host } = bed.supervisor;
+    const idle = host.check();
+    host.check = () => ({ ...idle, groups: [{ group: 'telemetry', engine: 'redis', leads: false, obstacle: null }] });
+    host.mark = async (isDrained) => void marks.push(isDrained);
+  });
+
+  afterEach(() => bed.server.close());
+
+  function drain(...answers: Answer[]) {
+    bed.supervisor.host.drain = async () => answers.shift() ?? { isDone: true, text: 'moved' };
+    const address = `127.0.0.1:${bed.server.port}`;
+    return ts(['drain', address, '--monitor', address]);
+  }
+
+  it('repeats a move that a late answer has undone', async () => {
+    const { exitCode } = await drain({ isDone: false, code: 'E_WENT_BACK', text: 'too late' });
+    expect([exitCode, marks]).to.deep.equal([0, [true]]);
+  });
+
+  it('leaves no mark if a group refuses', async () => {
+    const { exitCode } = await drain({ isDone: false, code: 'E_NOT_STEERED', text: 'no rights' });
+    expect([exitCode, marks]).to.deep.equal([1, [true, false]]);
+  });
+});

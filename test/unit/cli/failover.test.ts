@@ -1,0 +1,138 @@
+import { expect } from 'chai';
+import { previewOf } from '../../../sentinel/index.js';
+import { readTime } from '../../../src/cli/commands/change/wait-until.js';
+import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { Lab, S } from '../../kit/worlds/lab.js';
+import { ts } from './ts-bed.js';
+
+const MOVE_TEXT =
+  /^10\.0\.0\.6:6379 would become the master in the place of 10\.0\.0\.5:6379\. No write would be taken /;
+
+describe('ts failover', () => {
+  let bed: HttpBed;
+  let asked: readonly string[];
+
+  beforeEach(async () => {
+    bed = await startHttpBed();
+    const { state } = Lab.well({ self: 5 });
+    bed.supervisor.preview = (_group, change) => previewOf(state, change);
+    asked = ['--monitor', `127.0.0.1:${bed.server.port}`];
+  });
+
+  afterEach(() => bed.server.close());
+
+  it('ADDRESS puts that server first in the order', async () => {
+    expect((await ts(['failover', '10.0.0.7', ...asked])).exitCode).to.equal(0);
+    const order = [7, 5, 6].map(S);
+    expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
+  });
+
+  it('ADDRESS changes nothing for an unknown server, or if a loss is accepted', async () => {
+    const unknown = await ts(['failover', '10.0.0.9', ...asked]);
+    expect(unknown.stderr).to.match(/^ts: 10\.0\.0\.9 is not a server here \[E_UNKNOWN_SERVER\]/);
+    expect((await ts(['failover', '10.0.0.7', '--accept-loss', '5', ...asked])).exitCode).to.equal(64);
+    expect(bed.supervisor.requests).to.deep.equal([]);
+  });
+
+  it('--here moves only the masters of the first monitor, and reports each move that is refused', async () => {
+    const leading = (leads: boolean) => () => ({
+      monitor: '10.0.0.5:26379',
+      is_drained: false,
+      drain: null,
+      is_safe: !leads,
+      groups: [{ group: 'telemetry', engine: 'redis', leads, obstacle: null }],
+    });
+    bed.supervisor.host.check = leading(false);
+    expect((await ts(['failover', '--here', ...asked])).stdout).to.equal('No master is beside 10.0.0.5:26379.\n');
+    bed.supervisor.host.check = leading(true);
+    expect((await ts(['failover', '--here', ...asked])).stdout, 'without a lease').to.match(/^No master/);
+    const picture = bed.supervisor.picture('telemetry') ?? expect.fail('no group');
+    bed.supervisor.picture = () => ({ ...picture, lease: { ...picture.lease, isOn: true } });
+    expect((await ts(['failover', '--here', '--monitor', '127.0.0.1:1', ...asked])).exitCode).to.equal(3);
+    expect(bed.supervisor.requests).to.deep.equal([]);
+    expect((await ts(['failover', '--here', ...asked])).exitCode).to.equal(0);
+    expect(bed.supervisor.requests.map(({ change }) => change.kind)).to.deep.equal(['failover']);
+    bed.supervisor.request = async () => ({ isDone: false, code: 'E_NO_REPLICA', text: 'no replica' });
+    const refused = await ts(['failover', '--here', ...asked]);
+    expect([refused.exitCode, refused.stderr]).to.deep.equal([
+      1,
+      'telemetry: the master stays: no replica [E_NO_REPLICA]\n',
+    ]);
+  });
+
+  for (const command of ['failover', 'failover 10.0.0.6', 'add server 10.0.0.6 10.0.0.5 10.0.0.7']) {
+    it(`changes nothing with --dry-run, and says what would happen: ${command}`, async () => {
+      const lastWords: string[] = [];
+      const setLastWords = (text: string): void => void lastWords.push(text);
+      const { exitCode, stdout } = await ts([...command.split(' '), '--dry-run', ...asked], { setLastWords });
+      expect(exitCode).to.equal(0);
+      expect(stdout).to.match(MOVE_TEXT);
+      expect([bed.supervisor.requests, lastWords]).to.deep.equal([[], []]);
+    });
+  }
+
+  it('--force shows what may be lost, and promotes only with --yes', async () => {
+    const loss = { master: S(6), data: 'unknown', missingBytes: null, others: [] } as const;
+    bed.supervisor.preview = () => ({ kind: 'forcedPromotion', former: S(5), ...loss });
+    const force = (...more: string[]) => ts(['failover', '10.0.0.6', '--force', ...more, ...asked]);
+    const unconfirmed = await force();
+    expect(unconfirmed.exitCode).to.equal(64);
+    expect(unconfirmed.stderr).to.match(/data of unknown age[^]*--yes/);
+    const dryRun: unknown = JSON.parse((await force('--dry-run', '--yes', '--json')).stdout);
+    expect(dryRun).to.nested.include({ done: false, 'preview.data': 'unknown' });
+    expect((await ts(['failover', '--force', '--yes', ...asked])).exitCode).to.equal(64);
+    expect(bed.supervisor.requests).to.deep.equal([]);
+    expect((await force('--yes')).exitCode).to.equal(0);
+    expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'force', server: S(6) } }]);
+  });
+
+  it('exits with --dry-run as the real command would', async () => {
+    bed.supervisor.preview = () => ({ kind: 'answered', outcome: { kind: 'onlyServer', server: S(5) } });
+    const { exitCode, stderr } = await ts(['failover', '--dry-run', ...asked]);
+    expect([exitCode, stderr]).to.deep.equal([1, 'ts: 10.0.0.5:6379 is the only server of the group [E_NO_REPLICA]\n']);
+  });
+
+  it('--at does not wait if the user may not make changes', async () => {
+    await bed.server.close();
+    bed = await startHttpBed({ secret: 'a secret that this user cannot read' });
+    bed.supervisor.preview = (_group, change) => previewOf(Lab.well({ self: 5 }).state, change);
+    const { stderr } = await ts(['failover', '--at', '03:00', '--monitor', `127.0.0.1:${bed.server.port}`]);
+    expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('ts waits');
+  });
+
+  it('--at says at once what would happen, waits, and moves the master then', async () => {
+    const timers = createManualTimers();
+    let told = '';
+    const stderr = { write: (text: string) => (told += text), columns: 80 };
+    const at = new Date(Date.now() + 90_000).toISOString();
+    const run = ts(['failover', '--at', at, ...asked], { timers, stderr });
+    await waitFor('the countdown', () => told.includes('left'));
+    expect(told).to.match(/^ts waits until [^]*\r1m:\d\ds left/);
+    expect(bed.supervisor.requests).to.deep.equal([]);
+    timers.advance(100_000);
+    const { exitCode, stdout } = await run;
+    expect(exitCode).to.equal(0);
+    expect(stdout).to.match(MOVE_TEXT);
+    expect(bed.supervisor.requests).to.have.length(1);
+  });
+});
+
+describe('the time of --at', () => {
+  const now = new Date(2027, 0, 15, 8, 0).getTime();
+  const rows: readonly (readonly [string, number])[] = [
+    ['08:01', now + 60_000],
+    ['08:00', new Date(2027, 0, 16, 8, 0).getTime()],
+    ['03:00', new Date(2027, 0, 16, 3, 0).getTime()],
+    ['2027-01-15T09:00', now + 3_600_000],
+    ['2027-02-01T03:00:00Z', Date.UTC(2027, 1, 1, 3)],
+  ];
+  for (const [text, expected] of rows) {
+    it(`is the next one that ${text} can mean`, () => expect(readTime(text, now)).to.equal(expected));
+  }
+
+  for (const text of ['24:00', '3:00', 'tomorrow', '2027-13-01T03:00', '2027-02-30T03:00', '2027-01-15T07:59', '']) {
+    it(`is refused: "${text}"`, () => expect(() => readTime(text, now)).to.throw(/^--at: /));
+  }
+});

@@ -1,0 +1,116 @@
+import { expect } from 'chai';
+import { monitorId, serverId } from '../../../sentinel/index.js';
+import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { samplePicture, sampleServer } from '../../kit/monitor/sample-picture.js';
+import { ts } from './ts-bed.js';
+
+const S8 = serverId('10.0.0.8:6379');
+const FORMER = { monitor: monitorId('10.0.0.7:26379'), server: serverId('10.0.0.7:6379'), atUnixMs: 1_767_225_600_000 };
+
+describe('ts', () => {
+  let bed: HttpBed;
+  let at: readonly string[];
+
+  beforeEach(async () => {
+    bed = await startHttpBed();
+    at = ['--monitor', `127.0.0.1:${bed.server.port}`];
+    bed.supervisor.answer = { isDone: true, text: 'done so' };
+  });
+  afterEach(() => bed.server.close());
+
+  const kinds = () => bed.supervisor.requests.map(({ change }) => change.kind);
+  /** Adds server 8 to the group, with this status. It replaces no other server. */
+  const withServer8 = (kind: 'ok' | 'syncing'): void => {
+    const { servers, ...rest } = samplePicture();
+    const all = [...servers, sampleServer({ server: S8, role: 'replica', status: { kind } })];
+    bed.supervisor.pictures = [{ ...rest, order: all.map(({ server }) => server), servers: all }];
+  };
+
+  for (const [words, kind] of [
+    [['add', 'host', '10.0.0.8'], 'add'],
+    [['add', 'arbiter', '10.0.0.8'], 'add'],
+    [['remove', 'host', '10.0.0.7'], 'remove'],
+  ] as const) {
+    it(`changes the members with ${words.join(' ')}, and prints what was done, as JSON if requested`, async () => {
+      expect(await ts([...words, ...at])).to.deep.equal({ exitCode: 0, stdout: 'done so\n', stderr: '' });
+      const { stdout } = await ts([...words, '--json', ...at]);
+      expect(JSON.parse(stdout)).to.deep.equal({ done: true, text: 'done so' });
+      expect(kinds()).to.deep.equal([kind, kind]);
+    });
+  }
+
+  it('refuses host names', async () => {
+    expect((await ts(['add', 'host', 'ts04', ...at])).stderr).to.include('E_HOST_NAME');
+    expect(kinds()).to.deep.equal([]);
+  });
+
+  it('adds the new host at the same place with replace host, and removes the old one when the copy is complete', async () => {
+    withServer8('ok');
+    const { exitCode, stdout } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', ...at]);
+    expect([exitCode, stdout]).to.deep.equal([0, 'done so\n']);
+    const [added, removed] = bed.supervisor.requests.map(({ change }) => change);
+    expect(added).to.include({ kind: 'add', server: S8, before: '10.0.0.7:6379' });
+    expect(removed).to.include({ kind: 'remove', server: '10.0.0.7:6379' });
+  });
+
+  it('removes nothing with replace host while the copy is not complete', async () => {
+    withServer8('syncing');
+    const { exitCode, stderr } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', '--wait', '0', ...at]);
+    expect([exitCode, stderr]).to.satisfy(([code, text]: [number, string]) => code === 3 && text.includes('syncing'));
+    expect(kinds()).to.deep.equal(['add']);
+  });
+
+  for (const [what, hosts, text] of [
+    ['the master', ['10.0.0.5', '10.0.0.8'], 'E_IS_MASTER'],
+    ['an unknown host', ['10.0.0.9', '10.0.0.8'], 'E_UNKNOWN_SERVER'],
+    ['a host by itself', ['10.0.0.7', '10.0.0.7'], 'E_USAGE'],
+    ['three hosts', ['10.0.0.7', '10.0.0.8', '10.0.0.9'], 'too many arguments'],
+    ['one host', ['10.0.0.7'], "missing required argument 'new'"],
+  ] as const) {
+    it(`refuses replace host of ${what}`, async () => {
+      const { stderr } = await ts(['replace', 'host', ...hosts, ...at]);
+      expect(stderr).to.include(text);
+      expect(kinds()).to.deep.equal([]);
+    });
+  }
+
+  it('continues a replacement that was interrupted before its last step', async () => {
+    withServer8('ok');
+    const { order, servers, monitors, ...rest } = samplePicture();
+    const left = [...servers.slice(0, 2), sampleServer({ server: S8, role: 'replica' })];
+    bed.supervisor.pictures = [
+      {
+        ...rest,
+        monitors: monitors.slice(0, 2),
+        order: left.map(({ server }) => server),
+        servers: left,
+        former: [FORMER],
+      },
+    ];
+    expect(order).to.have.length(3);
+    expect((await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', ...at])).exitCode).to.equal(0);
+    expect(kinds()).to.deep.equal(['remove']);
+  });
+
+  it('asks the next monitor when one is not a member', async () => {
+    const other = await startHttpBed({ host: '127.0.0.2' });
+    other.supervisor.answer = { isDone: false, code: 'E_NOT_MEMBER', text: 'not one of us' };
+    const outside = ['--monitor', `127.0.0.2:${other.server.port}`];
+    const { exitCode, stdout } = await ts(['remove', 'host', '10.0.0.7', ...outside, ...at]);
+    const alone = await ts(['remove', 'host', '10.0.0.7', ...outside]);
+    await other.server.close();
+    expect([exitCode, stdout]).to.deep.equal([0, 'done so\n']);
+    expect([alone.exitCode, alone.stderr]).to.deep.equal([1, 'ts: not one of us [E_NOT_MEMBER]\n']);
+  });
+
+  it('shows when a host was removed, and how to add it', async () => {
+    const servers = samplePicture().servers.slice(0, 2);
+    const order = servers.map(({ server }) => server);
+    bed.supervisor.pictures = [samplePicture({ order, servers, former: [FORMER] })];
+    const { exitCode, stderr } = await ts(['show', 'server', '10.0.0.7', ...at]);
+    expect(exitCode).to.equal(64);
+    expect(stderr).to.equal(
+      'ts: 10.0.0.7 was removed from telemetry at 2026-01-01T00:00:00.000Z [E_UNKNOWN_SERVER]\nTo add it again: ts add host 10.0.0.7\n',
+    );
+  });
+});

@@ -1,0 +1,97 @@
+import { expect } from 'chai';
+import type { ChannelDocument, ChannelTest } from '../../../src/api/documents/events/notifications.js';
+import type { EventDocument } from '../../../src/api/documents/events/event.js';
+import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { ts } from './ts-bed.js';
+
+const MAIL: ChannelDocument = {
+  channel: 'mail ops@example.org',
+  waiting: 0,
+  sender: '10.0.0.5:26379',
+  last_sent_at: '2027-01-15T08:00:00.000Z',
+  problem: null,
+};
+const PROGRAM: ChannelDocument = {
+  channel: 'program /etc/quorate/hook',
+  waiting: 2,
+  sender: null,
+  last_sent_at: null,
+  problem: '10.0.0.6:26379: /etc/quorate/hook: ended with 1',
+};
+
+describe('the receivers of events', () => {
+  let bed: HttpBed;
+  let channels: readonly ChannelDocument[] = [];
+  let tests: readonly ChannelTest[] = [];
+  const samples: EventDocument[] = [];
+  beforeEach(async () => {
+    samples.length = 0;
+    bed = await startHttpBed();
+    bed.supervisor.notifications = () => channels;
+    bed.supervisor.testNotifications = async (sample) => {
+      samples.push(sample);
+      return tests;
+    };
+  });
+  afterEach(() => bed.server.close());
+
+  const run = (...words: readonly string[]) => ts([...words, '--monitor', `${bed.host}:${bed.server.port}`]);
+
+  it('are shown with what waits and who sends', async () => {
+    channels = [MAIL];
+    const { exitCode, stdout } = await run('show', 'events');
+    expect(exitCode).to.equal(0);
+    expect(stdout).to.match(/^Channel +Waiting +Sent By +Last Sent +Problem\n/);
+    expect(stdout).to.match(/\nmail ops@example\.org +0 +10\.0\.0\.5:26379 +2027-01-15 \d\d:00:00 +-\n$/);
+    expect(JSON.parse((await run('show', 'events', '--json')).stdout)).to.deep.equal({
+      groups: [{ group: 'telemetry', monitor: '10.0.0.5:26379', channels }],
+    });
+  });
+
+  it('are shown with their problems', async () => {
+    channels = [MAIL, PROGRAM];
+    const { exitCode, stdout } = await run('show', 'events');
+    expect(exitCode).to.equal(1);
+    expect(stdout).to.match(/\nprogram \S+ +2 +every monitor +- +10\.0\.0\.6:26379: \S+ ended with 1\n$/);
+    channels = [];
+    expect(await run('show', 'events')).to.deep.include({ exitCode: 0, stdout: 'Events are not sent anywhere.\n' });
+  });
+
+  it('get a sample', async () => {
+    tests = [{ channel: 'mail ops@example.org', problem: null }];
+    expect(await run('test', 'events')).to.deep.include({
+      exitCode: 0,
+      stdout: 'mail ops@example.org: 10.0.0.5:26379 has sent a sample\n',
+    });
+    expect(samples.map(({ event, group, told_by }) => [event, group, told_by])).to.deep.equal([
+      ['test', 'telemetry', '10.0.0.5:26379'],
+    ]);
+  });
+
+  it('are named if they cannot be reached', async () => {
+    tests = [{ channel: 'webhook example.org', problem: 'the receiver answered 500' }];
+    expect(await run('test', 'events')).to.deep.include({
+      exitCode: 1,
+      stdout: 'webhook example.org: 10.0.0.5:26379 cannot send: the receiver answered 500\n',
+    });
+    tests = [];
+    const { exitCode, stderr } = await run('test', 'events');
+    expect(exitCode).to.equal(64);
+    expect(stderr).to.contain('sends events nowhere [E_USAGE]');
+  });
+
+  it('leave a failed test in the history as failed', async () => {
+    for (const problem of [null, 'no route']) {
+      tests = [{ channel: 'mail', problem }];
+      await run('test', 'events');
+    }
+    const outcomes = bed.reception.entries.map(({ outcome, text }) => `${outcome} ${text ?? ''}`);
+    expect(outcomes).to.deep.equal(['done ', 'failed mail: no route']);
+  });
+
+  it('get no sample from a stranger', async () => {
+    await bed.server.close();
+    bed = await startHttpBed({ secret: 'sixteen characters and more' });
+    expect((await run('test', 'events')).stderr).to.contain('[E_UNAUTHORIZED]');
+  });
+});

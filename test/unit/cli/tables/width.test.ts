@@ -1,0 +1,78 @@
+import { expect } from 'chai';
+import stringWidth from 'fast-string-width';
+import { monitorId, serverId } from '../../../../sentinel/index.js';
+import { groupDocument } from '../../../../src/api/documents/group.js';
+import { groupSummary } from '../../../../src/api/documents/group-summary.js';
+import { renderGroupTable } from '../../../../src/cli/tables/group-table.js';
+import { renderHistory } from '../../../../src/cli/tables/history-table.js';
+import { renderLeaseTables } from '../../../../src/cli/tables/lease-table.js';
+import { renderMonitorTables } from '../../../../src/cli/tables/monitor-table.js';
+import { renderServerDetail } from '../../../../src/cli/tables/server-detail.js';
+import { renderServerTable } from '../../../../src/cli/tables/server-table.js';
+import { renderVirtualAddressTable } from '../../../../src/cli/tables/virtual-address-table.js';
+import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
+import { NOW_UNIX_MS, sampleMonitor, samplePicture, sampleServer } from '../../../kit/monitor/sample-picture.js';
+
+const HOSTS = ['192.168.100.101', '192.168.100.102', '[2001:db8:1234:5678:9abc:def0:1234:5678]'];
+
+/** Long addresses, every status, and monitors with long reasons. */
+function crowdedGroup() {
+  const order = HOSTS.map((host) => serverId(`${host}:16379`));
+  const monitors = HOSTS.map((host) => monitorId(`${host}:26379`));
+  const [keeper = null] = monitors;
+  const picture = samplePicture({
+    order,
+    servers: EVERY_STATUS.map((status, place) =>
+      sampleServer({ server: order[place % order.length]!, role: place === 0 ? 'master' : 'replica', status }),
+    ),
+    monitors: monitors.map((monitor) =>
+      sampleMonitor({ monitor, votedFor: keeper, muted: { kind: 'diskFailed', reason: 'EACCES /var/lib/quorate' } }),
+    ),
+    lease: {
+      isOn: true,
+      keeper,
+      heldMs: 3600,
+      promises: monitors.map((monitor) => ({ monitor, keeper: keeper!, leftMs: 4200 })),
+    },
+  });
+  return groupDocument({ picture, engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+}
+
+const ADDRESS = {
+  group: 'telemetry',
+  address: '192.168.100.100/32',
+  should_be_at: HOSTS[0]!,
+  is_at: HOSTS.slice(0, 2),
+  held_seconds: 50,
+  kernel_seconds: 3,
+  confirmed_by: HOSTS,
+  is_ok: false,
+  problems: [],
+};
+
+const CHANGE = {
+  id: 'telemetry-7-12-master-changed',
+  at: '2027-01-15T08:00:00.000Z',
+  event: 'master-changed',
+  text: `${HOSTS[0]} is the master now, in the place of ${HOSTS[2]}, which did not answer.`,
+  details: [],
+};
+
+describe('in a terminal with 80 columns', () => {
+  const group = crowdedGroup();
+  const style = { width: 80 };
+  for (const [name, table] of [
+    ['servers', renderServerTable(group, { ...style, isWide: true })],
+    ['groups', renderGroupTable([groupSummary(group)], style)],
+    ['monitors', renderMonitorTables([group], style)],
+    ['leases', renderLeaseTables([group], style)],
+    ['changes', renderHistory([CHANGE], style)],
+    ['virtual addresses', renderVirtualAddressTable([ADDRESS], style)],
+    ['views of a server', renderServerDetail(group, group.servers[0]!, style)],
+  ] as const) {
+    it(`the table of ${name} fits, with whole addresses`, () => {
+      expect(table.split('\n').filter((line) => stringWidth(line) > 80)).to.deep.equal([]);
+      expect(table).to.match(/192\.168\.100\.101\b/);
+    });
+  }
+});

@@ -1,0 +1,44 @@
+import { expect } from 'chai';
+import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { ts } from '../ts-bed.js';
+
+describe('colours of ts', () => {
+  let bed: HttpBed;
+  before(async () => {
+    bed = await startHttpBed();
+    bed.supervisor.pictures = [samplePicture({ hasQuorum: false })];
+  });
+  after(() => bed.server.close());
+
+  /** The standard output of `ts show group`. */
+  async function shown(isTTY: boolean, env: Readonly<Record<string, string>>, argv: readonly string[]) {
+    let text = '';
+    const stdout = { isTTY, write: (part: string) => (text += part) };
+    await ts(['show', 'group', '--monitor', `127.0.0.1:${bed.server.port}`, ...argv], { stdout, env });
+    return text;
+  }
+
+  for (const [where, isTTY, env, argv, hasColor] of [
+    ['in a terminal', true, {}, [], true],
+    ['in a terminal with NO_COLOR', true, { NO_COLOR: '1' }, [], false],
+    ['in a terminal that knows none', true, { TERM: 'dumb' }, [], false],
+    ['with --color never', true, {}, ['--color', 'never'], false],
+    ['in a pipe', false, {}, [], false],
+    ['in a pipe with --color always', false, { NO_COLOR: '1' }, ['--color', 'always'], true],
+  ] as const) {
+    it(`are ${hasColor ? 'there' : 'left out'} ${where}`, async () => {
+      const text = await shown(isTTY, env, argv);
+      expect(text).to.include(hasColor ? '\u001B[31mno-quorum\u001B[39m' : '  no-quorum  ');
+      expect(text.includes('\u001B')).to.equal(hasColor);
+    });
+  }
+
+  it('cannot have another name', async () => {
+    const { exitCode, stderr } = await ts(['show', 'group', '--color', 'red']);
+    expect([exitCode, stderr.split('\n')[0]]).to.deep.equal([
+      64,
+      'ts: --color needs auto, always or never, not "red" [E_USAGE]',
+    ]);
+  });
+});

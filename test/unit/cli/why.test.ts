@@ -1,0 +1,81 @@
+import { expect } from 'chai';
+import { forecast } from '../../../sentinel/index.js';
+import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
+import { samplePicture } from '../../kit/monitor/sample-picture.js';
+import { Lab, at, recordOf } from '../../kit/worlds/lab.js';
+import { ts } from './ts-bed.js';
+
+describe('ts why', () => {
+  let bed: HttpBed;
+  let asked: readonly string[];
+
+  beforeEach(async () => {
+    bed = await startHttpBed();
+    bed.supervisor.forecast = () => forecast(Lab.well().state);
+    asked = ['why', '--monitor', `127.0.0.1:${bed.server.port}`];
+  });
+
+  afterEach(() => bed.server.close());
+
+  it('prints who would take over, what the loss of each host does, and how long a failover may take', async () => {
+    const { exitCode, stdout, stderr } = await ts(asked);
+    expect(`\n${stdout}`).to.equal(`
+No change of the master is known.
+
+Server         If the Master Were Lost
+-------------  -------------------------
+10.0.0.5:6379  is the master
+10.0.0.6:6379  would take over
+10.0.0.7:6379  is number 2 in line
+
+Lost Host    What Would Follow
+-----------  ------------------------------
+10.0.0.5     10.0.0.6:6379 takes over
+10.0.0.6     10.0.0.5:6379 stays the master
+10.0.0.7     10.0.0.5:6379 stays the master
+
+Failover    At Most    Last Time
+----------  ---------  -----------
+notice      1.4 s      -
+fence       60 ms      -
+vote        700 ms     -
+promote     600 ms     -
+address     -          -
+total       2.7 s      -
+`);
+    expect([exitCode, stderr]).to.deep.equal([0, '']);
+  });
+
+  it('says by how much a replica is too far behind', async () => {
+    const { state } = Lab.well({ record: recordOf({ floor: at(9000) }) });
+    bed.supervisor.forecast = () => forecast(state);
+    const { stdout } = await ts(asked);
+    expect(stdout).to.include('cannot take over: it lacks 8 KB of the writes, and max_lag allows 1 KB\n');
+    expect(stdout).to.match(/^10\.0\.0\.5 +nobody can write: 10\.0\.0\.6:6379 cannot take over: it lacks 8 KB/m);
+    expect(stdout).not.to.include('At Most');
+  });
+
+  it('prints the notes of the group, and exits as ts show server does', async () => {
+    const notes = [{ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'eth0 is down' }] as const;
+    bed.supervisor.pictures = [samplePicture({ notes }), samplePicture({ group: 'billing', hasQuorum: false })];
+    const { exitCode, stdout } = await ts(asked);
+    expect(stdout).to.match(/^Group: telemetry\n[^]*\nOn 10\.0\.0\.5 eth0 is down\.\n[^]*\n\nGroup: billing\n/);
+    expect(exitCode).to.equal(2);
+    expect((await ts([...asked, '--group', 'telemetry'])).exitCode).to.equal(1);
+  });
+
+  it('says that it cannot know what servers do that elect their master themselves', async () => {
+    bed.supervisor.forecast = () => null;
+    expect((await ts(asked)).stdout).to.equal(`No change of the master is known.
+
+The servers elect their master themselves, so Quorate cannot say what would happen.
+`);
+  });
+
+  it('prints the same as JSON', async () => {
+    const { stdout } = await ts([...asked, '--json']);
+    const group: unknown = JSON.parse(stdout);
+    expect(group).to.have.nested.property('groups[0].state', 'ok');
+    expect(group).to.have.nested.property('groups[0].hosts[0].master', '10.0.0.6:6379');
+  });
+});

@@ -1,0 +1,42 @@
+import { expect } from 'chai';
+import { loadConfig } from '../../../src/config/load.js';
+import { allowanceOf } from '../../../src/config/allowance.js';
+
+const AROUND = { hostName: 'ts01', readSideFile: () => ({ text: '', isOpenToOthers: false }) };
+const GROUPS = `
+  - name: a
+    engine: redis
+    servers: [10.0.0.5, 10.0.0.6]
+    virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }, { address: 'fd00::100', interface: eth1 }]
+  - name: b
+    engine: redis
+    servers: ['[fd00::5]:6380', 10.0.0.7]
+  - name: c
+    engine: redis
+    servers: [10.0.0.5:6381]
+    virtual_addresses: [{ address: 10.0.0.101/32, interface: eth0 }]
+    address_mode: hooks
+    address_hooks: { claim: [/a], release: [/b], verify: [/c] }
+`;
+
+describe('the servers and addresses that programs with rights may touch', () => {
+  const entry = { netmask: '', mac: '', internal: false, cidr: null, scopeid: 0 };
+  const interfaces = { eth1: [{ ...entry, family: 'IPv6' as const, address: 'fd00::5' }] };
+  const allowedOn = (own: string) =>
+    allowanceOf(loadConfig(`monitor: { address: ${own} }\ngroups:${GROUPS}`, 'quorate.yaml', AROUND), interfaces);
+
+  it('are those of the configuration on this host', () => {
+    expect(allowedOn('10.0.0.5')).to.equal(`server 10.0.0.5:6379
+address eth0 10.0.0.100/32
+address eth1 fd00::100/128
+server [fd00::5]:6380
+server 10.0.0.5:6381
+`);
+  });
+
+  it('are none on the host of an arbiter', () => {
+    expect(allowanceOf(loadConfig(`monitor: { address: 10.0.0.9 }\ngroups:${GROUPS}`, 'q.yaml', AROUND), {})).to.equal(
+      '',
+    );
+  });
+});

@@ -1,0 +1,35 @@
+import { expect } from 'chai';
+import { allowanceOf } from '../../../../src/config/allowance.js';
+import { loadConfig } from '../../../../src/config/load.js';
+
+const AROUND = { hostName: 'ts01', readSideFile: () => ({ text: '', isOpenToOthers: false }) };
+const load = (lines: string) =>
+  loadConfig(
+    `monitor: { address: 10.0.0.5 }
+groups:
+  - name: cache
+    engine: redis
+    watch_only: true
+    servers: [10.0.0.5, 10.0.0.6]
+${lines}`,
+    'q.yaml',
+    AROUND,
+  );
+
+describe('the configuration of a group that is only watched', () => {
+  it('has no leases, and allows no program to touch a server', () => {
+    const config = load('    down_after: 2s\n    auth: { password: secret }\n');
+    expect(config.groups[0]).to.include({ isWatched: true, lease: null, downAfterMs: 2000 });
+    expect(allowanceOf(config, {})).to.equal('');
+  });
+
+  for (const line of ['lease: 5s', 'quorum: 1', 'replica_timeout: 5s', 'failback: manual', 'virtual_addresses: []']) {
+    it(`refuses ${line}, and lists the allowed keys`, () => {
+      const [key] = line.split(':');
+      const only = 'name, engine, watch_only, servers, down_after, reboot_after, depends_on, labels, auth, tls';
+      expect(() => load(`    ${line}\n`)).to.throw(
+        new RegExp(`groups\\[0\\]\\.${key}: has no meaning, because Quorate only watches this group .*only ${only}$`),
+      );
+    });
+  }
+});

@@ -1,0 +1,41 @@
+import { expect } from 'chai';
+import { loadConfig } from '../../../src/config/load.js';
+import { AppError } from '../../../src/platform/errors.js';
+
+/** The problems in the configuration of a monitor with this line. */
+function problemsWith(line: string): string {
+  const text = `monitor:
+  address: 10.0.0.5
+  ${line}
+groups:
+  - { name: telemetry, engine: redis, servers: [10.0.0.5, 10.0.0.6] }
+`;
+  const readSideFile = () => ({ text: 'sixteen characters', isOpenToOthers: false });
+  try {
+    loadConfig(text, 'q.yaml', { hostName: 'ts01', readSideFile });
+  } catch (error) {
+    expect(error).to.be.instanceOf(AppError).with.property('code', 'E_CONFIG');
+    return (error as AppError).message;
+  }
+  return '';
+}
+
+describe('a configuration without a secret', () => {
+  it('is refused if a peer is on another host, with the command that creates a secret', () => {
+    expect(problemsWith('peers: [127.0.0.6, 10.0.0.6]')).to.equal(
+      'q.yaml:2:3  monitor.secret_file: is missing, though there are peers on other hosts; run (umask 077; head -c 32 ' +
+        '/dev/urandom | base64 > /etc/quorate/secret) on one host, copy that file to the others, and name it here on all',
+    );
+  });
+
+  for (const line of [
+    'peers: [127.0.0.6, "[::1]:26380"]',
+    'peers: []',
+    'without_secret: anybody-may-command\n  peers: [10.0.0.6]',
+    'secret_file: secret\n  peers: [10.0.0.6]',
+  ]) {
+    it(`is accepted with ${line.replace('\n ', ',')}`, () => {
+      expect(problemsWith(line)).to.equal('');
+    });
+  }
+});

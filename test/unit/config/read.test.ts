@@ -1,0 +1,113 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { readConfig } from '../../../src/config/read.js';
+import { AppError } from '../../../src/platform/errors.js';
+
+const BASE = `monitor:
+  address: 10.0.0.5
+  peers: [10.0.0.6, 10.0.0.7]
+  secret_file: secret
+groups:
+  - {name: t, engine: redis, servers: [10.0.0.5, 10.0.0.6], auth: {password_file: pw}, tls: {ca_file: ca.pem}}
+`;
+
+const DAEMON = 1;
+const NOBODY = 65_534;
+
+describe('readConfig', () => {
+  let directory = '';
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-config-'));
+    put('quorate.yaml', BASE, 0o600);
+    put('secret', '  0123456789abcdef\n', 0o600);
+    put('pw', 'pass word\n', 0o600);
+    put('ca.pem', '-----BEGIN CERTIFICATE-----\n', 0o644);
+  });
+  afterEach(() => rmSync(directory, { recursive: true }));
+
+  const put = (name: string, text: string, mode: number) => {
+    writeFileSync(join(directory, name), text);
+    chmodSync(join(directory, name), mode);
+  };
+  const read = (name = 'quorate.yaml') => readConfig(join(directory, name), { hostName: 'ts01' });
+  const errorOf = (run: () => unknown): AppError => {
+    try {
+      run();
+    } catch (error) {
+      if (error instanceof AppError) return error;
+      throw error;
+    }
+    throw new Error('nothing was refused');
+  };
+
+  it('reads the files named in it, relative to its own directory', () => {
+    const config = read();
+    expect(config.secrets).to.deep.equal(['0123456789abcdef']);
+    expect(config.groups[0]?.auth).to.deep.equal({ user: null, password: 'pass word' });
+    expect(config.groups[0]?.tls).to.deep.equal({
+      ca: '-----BEGIN CERTIFICATE-----\n',
+      cert: null,
+      key: null,
+      isVerified: true,
+    });
+    expect(config.warnings).to.deep.equal([]);
+  });
+
+  it('accepts a configuration that every user can read, if it only names the file of a password', () => {
+    chmodSync(join(directory, 'quorate.yaml'), 0o644);
+    expect(read().warnings).to.deep.equal([]);
+  });
+
+  it('warns of secrets that other users can read', () => {
+    chmodSync(join(directory, 'secret'), 0o644);
+    put('quorate.yaml', BASE.replace('  secret_file', '  password: "p"\n  secret_file'), 0o644);
+    const [first, second] = read().warnings;
+    expect(first).to.match(/^monitor\.secret_file: every user of this host may read secret; run: /);
+    expect(second).to.match(/quorate\.yaml holds a password and every user of this host may read it; run: /);
+  });
+
+  it('suggests a command after which only the user of the monitor can read the file', function () {
+    if (process.getuid?.() !== 0) this.skip();
+    put('quorate.yaml', BASE.replace('  secret_file', '  password: "p"\n  secret_file'), 0o644);
+    chmodSync(directory, 0o755);
+    const command = /run: (.*)$/.exec(read().warnings[0] ?? '')?.[1] ?? '';
+    // This machine may not have that user; `daemon` exists on every Debian.
+    execFileSync('sh', ['-c', command.replace('chgrp quorate', 'chgrp daemon')]);
+    const readAs = (gid: number) =>
+      spawnSync('cat', [join(directory, 'quorate.yaml')], { uid: NOBODY, gid, encoding: 'utf8' }).stdout;
+    expect([readAs(DAEMON).includes('password'), readAs(NOBODY)]).to.deep.equal([true, '']);
+  });
+
+  it('reports all files that cannot be used at once, each with its key', () => {
+    put('secret', 'short\n', 0o600);
+    put('pw', '\n', 0o600);
+    put('ca.pem', 'x', 0o644);
+    expect(errorOf(read).message.replaceAll(`${directory}/`, '').split('\n')).to.deep.equal([
+      'quorate.yaml:4:16  monitor.secret_file: names a file that holds a secret of less than 16 characters (number 1) (found "secret"); one secret per line, with at least 16 characters, the same on every monitor',
+      'quorate.yaml:6:83  groups[0].auth.password_file: names a file that is empty (found "pw"); a file that holds the password and nothing else',
+      'quorate.yaml:6:103  groups[0].tls.ca_file: names a file that is not PEM (found "ca.pem"); a file with a block that starts with -----BEGIN',
+    ]);
+  });
+
+  it('refuses a configuration file that is missing or a directory', () => {
+    mkdirSync(join(directory, 'sub'));
+    expect(errorOf(() => read('none')))
+      .to.include({ code: 'E_CONFIG_FILE' })
+      .with.property('message')
+      .that.contains('ENOENT');
+    expect(errorOf(() => read('sub')).message).to.match(/cannot read the configuration .*: .* is a directory$/);
+    expect(errorOf(() => read('../../dev/null')).message).to.contain('cannot read the configuration');
+  });
+
+  it('also reads the password of the operator from a file', () => {
+    put('quorate.yaml', BASE.replace('  secret_file', '  password_file: pw\n  secret_file'), 0o600);
+    expect(read()).to.include({ password: 'pass word' });
+    put('quorate.yaml', BASE.replace('  secret_file', '  password: p\n  password_file: pw\n  secret_file'), 0o600);
+    expect(errorOf(read).message).to.match(
+      /monitor\.password_file: cannot be used together with password .*; keep one of them$/,
+    );
+  });
+});

@@ -1,0 +1,45 @@
+import { expect } from 'chai';
+import { serverId } from '../../../sentinel/index.js';
+import { loadConfig } from '../../../src/config/load.js';
+import { warningsAbout } from '../../../src/config/warnings.js';
+
+const TEXT = `monitor:
+  address: 10.0.0.5
+groups:
+  - name: telemetry
+    engine: redis
+    servers: [10.0.0.5, 10.0.0.9]
+`;
+
+function noFile(path: string): never {
+  throw new Error(`ENOENT ${path}`);
+}
+
+describe('the warnings about a configuration', () => {
+  const load = (text: string) => loadConfig(text, 'q.yaml', { hostName: 'ts01', readSideFile: noFile });
+  const lonely = (actsFrom: 'anywhere' | 'own-host', servers = ['10.0.0.5:6379', '10.0.0.9:6379']) => {
+    const config = load(TEXT);
+    const groups = config.groups.map((group) => ({ ...group, actsFrom, servers: servers.map(serverId) }));
+    return warningsAbout({ ...config, groups }).filter((each) => each.includes('cannot become master'));
+  };
+
+  it('name an even number of voters, peers without a secret, and a group with one server', () => {
+    const peers = 'without_secret: anybody-may-command\n  peers: [10.0.0.6, 10.0.0.7, 10.0.0.8]';
+    const text = TEXT.replace('5\n', `5\n  ${peers}\n`).replace(', 10.0.0.9', '');
+    expect(load(text).warnings).to.deep.equal([
+      '4 monitors vote: no more of them may fail than of 3; add an arbiter, or remove a monitor',
+      'monitor.without_secret: everybody who reaches resp_port can replace all data of the servers',
+      'group telemetry has one server: there is nothing to fail over to',
+    ]);
+  });
+
+  it('name a server without a monitor on its host, if only that monitor could change it', () => {
+    expect(lonely('own-host')).to.have.length(1);
+    expect(lonely('own-host')[0]).to.include('group telemetry: 10.0.0.9:6379 cannot become master');
+  });
+
+  it('do not name a server if each has its monitor, or if any monitor can change it', () => {
+    expect(lonely('own-host', ['10.0.0.5:6379'])).to.deep.equal([]);
+    expect(lonely('anywhere')).to.deep.equal([]);
+  });
+});

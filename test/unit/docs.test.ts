@@ -1,0 +1,183 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join, normalize } from 'node:path';
+import { expect } from 'chai';
+import { COMMANDS } from '../../src/cli/command-list.js';
+import { COMMON_OPTIONS, OPTIONS } from '../../src/cli/option-list.js';
+import { loadConfig } from '../../src/config/load.js';
+import { confLines } from '../../src/monitor/drop-in/sentinel-conf/lines.js';
+import { parseSentinelConf } from '../../src/monitor/drop-in/sentinel-conf/parse.js';
+import { fencedBlocks, headingIds, inlineCode, linksOf } from '../kit/source/markdown.js';
+import { ROOT, listFiles, readText } from '../kit/source/source-tree.js';
+
+const PAGES = listFiles('.', '.md').map((path) => ({ path: normalize(path), text: readText(path) }));
+/** Every file that a configuration names exists here. */
+const SURROUNDINGS = {
+  hostName: 'ts01',
+  isOwnAddress: (host: string) => host === '10.0.0.5',
+  readSideFile: () => ({ text: 'sixteen characters and more', isOpenToOthers: false }),
+};
+const CONF_SURROUNDINGS = {
+  workingDirectory: '/',
+  directoryFault: () => null,
+  isExecutable: () => true,
+  addressOf: () => null,
+};
+const SCRIPTS = Object.keys(readJson('package.json').scripts);
+
+describe('the documents', () => {
+  it('have only links that lead to a page and heading', () => {
+    expect(strays(linksOf, leadsSomewhere)).to.deep.equal([]);
+  });
+
+  it('name only existing commands, with their own options', () => {
+    expect(strays(commandsIn, (_path, command) => isCommand(command))).to.deep.equal([]);
+  });
+
+  it('name only files of the source that exist', () => {
+    expect(strays(filesIn, (_path, file) => existsSync(join(ROOT, file)))).to.deep.equal([]);
+  });
+
+  it('name the archive with the version of package.json', () => {
+    const { version } = readJson('package.json');
+    const archives = PAGES.flatMap(({ text }) => [...text.matchAll(/quorate-[\d.]+\.tgz/g)].map(([name]) => name));
+    expect([...new Set(archives)]).to.deep.equal([`quorate-${version}.tgz`]);
+  });
+
+  it('show only configurations that load', () => {
+    const configs = PAGES.flatMap(({ path, text }) => configsIn(text).map((config) => ({ path, config })));
+    expect(configs).to.have.length.above(0);
+    for (const { path, config } of configs) {
+      expect(loadConfig(config, path, SURROUNDINGS).groups).to.have.length.above(0);
+    }
+  });
+
+  it('include five profiles that load', () => {
+    const profiles = listFiles('conf/profiles', '.yaml');
+    expect(profiles).to.have.length(5);
+    for (const path of profiles) expect(loadConfig(readText(path), path, SURROUNDINGS).groups).to.have.length.above(0);
+  });
+
+  it('include a sample for quorate-sentinel that loads unchanged', () => {
+    const conf = parseSentinelConf(confLines(readText('conf/sentinel.conf'), []), CONF_SURROUNDINGS);
+    expect(conf).to.deep.include({ port: 26379, announceIp: '10.0.0.5', warnings: [] });
+    expect(conf.groups[0]).to.deep.include({
+      name: 'telemetry',
+      master: '10.0.0.5:6379',
+      quorum: 2,
+      downAfterMs: 5000,
+    });
+  });
+
+  it('are all in the index, if they are below docs/', () => {
+    const index = linksOf(readText('docs/README.md')).map((target) => `docs/${target}`);
+    const pages = PAGES.map(({ path }) => path).filter((path) => /^docs\/\w+\//.test(path));
+    expect(pages.filter((path) => !index.includes(path))).to.deep.equal([]);
+  });
+
+  it('keep the README short, and the architecture on one page', () => {
+    const lines = (path: string): number => readText(path).split('\n').length;
+    expect(lines('README.md')).to.be.below(200);
+    expect(lines('ARCHITECTURE.md')).to.be.below(105);
+  });
+
+  it('describe every file of the core in sentinel/README.md', () => {
+    const named = new Set(inlineCode(readText('sentinel/README.md')));
+    const files = listFiles('sentinel', '.ts').map((path) => path.replace('sentinel/', ''));
+    expect(files.filter((file) => !named.has(file))).to.deep.equal([]);
+  });
+
+  it('list every folder of the shell in ARCHITECTURE.md', () => {
+    const text = readText('ARCHITECTURE.md');
+    const folders = new Set(listFiles('src', '.ts').map((path) => path.split('/').slice(0, 2).join('/')));
+    const missing = [...folders].filter((folder) => !folder.endsWith('.ts') && !text.includes(`\`${folder}/\``));
+    expect(missing).to.deep.equal([]);
+  });
+
+  it('explain every event in docs/reference/events.md, and no event that does not exist', () => {
+    const core = listFiles('sentinel', '.ts').filter((path) => path !== 'sentinel/model/announcement.ts');
+    const source = core.map(readText).join('\n');
+    const namesIn = (path: string) =>
+      new Map([...readText(path).matchAll(/^ {2}(\w+): '(.+)',$/gm)].map(([, kind = '', name = '']) => [kind, name]));
+    const channels = namesIn('src/ports/resp/views/event-channel.ts');
+    const known = [...namesIn('src/texts/event-names.ts')].filter(([kind]) => source.includes(`'${kind}'`));
+    const explained = readText('docs/reference/events.md').matchAll(/^\| `([a-z-]+)` \| `([+-][^`]+)`/gm);
+    expect([...explained].map(([, name, channel]) => `${name} ${channel}`)).to.have.members(
+      known.map(([kind, name]) => `${name} ${channels.get(kind)}`),
+    );
+  });
+
+  it('come with a systemd unit that starts an existing program, and does not restart it after a wrong configuration', () => {
+    const unit = readText('conf/systemd/quorated.service');
+    expect(unit).to.match(/^ExecStart=\/opt\/quorate\/bin\/quorated --config \/etc\/quorate\/quorate\.yaml$/m);
+    expect(unit).to.match(/^RestartPreventExitStatus=64$/m);
+    expect(existsSync(join(ROOT, 'bin/quorated'))).to.equal(true);
+  });
+});
+
+/** `page: thing` for each thing on a page that is not right. */
+function strays(find: (text: string) => readonly string[], isRight: (path: string, thing: string) => boolean) {
+  const found = PAGES.flatMap(({ path, text }) => find(text).map((thing) => ({ path, thing })));
+  expect(found).to.have.length.above(5);
+  return found.filter(({ path, thing }) => !isRight(path, thing)).map(({ path, thing }) => `${path}: ${thing}`);
+}
+
+function filesIn(text: string): string[] {
+  return inlineCode(text).filter((code) => /^(?:src|sentinel|test|conf|docs|bin|\.ci)\/[\w./-]+$/.test(code));
+}
+
+/** The configurations in YAML blocks, and those that shell commands write into a file. */
+function configsIn(text: string): string[] {
+  const written = fencedBlocks(text, '').flatMap((block) => [
+    ...block.matchAll(/quorate\.yaml <<END\n([\s\S]*?)^END$/gm),
+  ]);
+  const blocks = [...fencedBlocks(text, 'yaml'), ...written.map((match) => match[1] ?? '')];
+  return blocks.filter((block) => /^monitor:/m.test(block) && /^groups:/m.test(block));
+}
+
+function leadsSomewhere(page: string, target: string): boolean {
+  if (/^https?:/.test(target)) return true;
+  const [file = '', id] = target.split('#');
+  const path = file === '' ? page : normalize(join(dirname(page), file));
+  if (!existsSync(join(ROOT, path))) return false;
+  return id === undefined || headingIds(readText(path)).includes(id);
+}
+
+/** The commands of our programs and of npm, from code blocks and from inline code. */
+function commandsIn(text: string): string[] {
+  const lines = fencedBlocks(text, '').flatMap((block) => block.split('\n'));
+  const parts = [...lines, ...inlineCode(text)].flatMap((line) => line.split(/&&|\|\|?|;/));
+  const commands = parts.map((part) =>
+    part
+      .trim()
+      .replace(/^\$ /, '')
+      .replace(/ +#.*$/, ''),
+  );
+  return commands.filter((command) =>
+    /^(?:npm run \S|npm test\b|ts(?: |$)|bin\/\w|node bin\/|npx mocha )/.test(command),
+  );
+}
+
+function isCommand(command: string): boolean {
+  const words = command.split(/\s+/);
+  if (words[0] === 'npm') return words[1] === 'test' || SCRIPTS.includes(words[2] ?? '');
+  if (words[0] === 'npx') return words.slice(2).every((path) => existsSync(join(ROOT, path)));
+  if (words[0] === 'node') return existsSync(join(ROOT, words[1] ?? ''));
+  if (words[0]?.startsWith('bin/') && words[0] !== 'bin/ts') return existsSync(join(ROOT, words[0]));
+  return isTs(words.slice(1));
+}
+
+/** The name alone, a help page, or a command with its own options. */
+function isTs(words: readonly string[]): boolean {
+  if (words.length === 0 || /^[-<[]/.test(words[0] ?? '')) return true;
+  if (words[0] === 'help') return isTs(words.slice(1));
+  const command = COMMANDS.find(({ name }) => name === words.slice(0, name.split(' ').length).join(' '));
+  if (command === undefined) return false;
+  const flags = [...command.options.map((name) => OPTIONS[name]), ...Object.values(COMMON_OPTIONS)];
+  const allowed = ['--help', ...flags.map(({ flags: text }) => text.split(' ')[0])];
+  const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
+  return own.filter((word) => word.startsWith('--')).every((word) => allowed.includes(word));
+}
+
+function readJson(path: string): { readonly version: string; readonly scripts: Readonly<Record<string, string>> } {
+  return JSON.parse(readFileSync(join(ROOT, path), 'utf8'));
+}

@@ -1,0 +1,61 @@
+import { expect } from 'chai';
+import { StandbyWatch, syncNamesNow } from '../../../../../src/engines/postgres/agent/upkeep/standbys.js';
+import { P, factsOf, sampleSite, settingsOf, standbyOf } from '../kit.js';
+
+const servers = [P(3), P(1), P(2)];
+const NAMES = 'ANY 1 ("10.0.0.2:5432", "10.0.0.3:5432")';
+const [WAIT, CONTINUE] = [{ acknowledgements: 1 }, { acknowledgements: 1, when_alone: 'continue' }];
+
+describe('synchronous_standby_names', () => {
+  for (const [what, keys, facts, isLongAlone, names] of [
+    ['is set on a standby, before any promotion', WAIT, { is_standby: true }, false, NAMES],
+    ['is not set during the first clone', WAIT, { standbys: [standbyOf('quorate-copy')] }, false, ''],
+    ['is set when a standby streams', WAIT, { standbys: [standbyOf(P(2))] }, false, NAMES],
+    ['stays on a master that waits', WAIT, { sync_names: NAMES }, true, NAMES],
+    ['stays on a master that may only be cut off', CONTINUE, { sync_names: NAMES }, false, NAMES],
+    ['is emptied on a master that is long alone and may go on', CONTINUE, { sync_names: NAMES }, true, ''],
+    ['is emptied when it is no longer asked for', {}, { sync_names: NAMES }, false, ''],
+    ['stays if the operator has set it', {}, { sync_names: 'barman' }, false, 'barman'],
+  ] as const) {
+    it(what, () => {
+      const site = sampleSite({ settings: settingsOf(keys) });
+      const group = () => ({ servers, voters: [], master: null });
+      const standbys = 'standbys' in facts ? [...facts.standbys] : [];
+      expect(
+        syncNamesNow({ site, group }, factsOf({ ...facts, standbys }), { isLongAlone, hasWaited: false }),
+      ).to.equal(names);
+    });
+  }
+
+  it('is set again on a master that has waited before, unless it may go on alone', () => {
+    const group = () => ({ servers, voters: [], master: null });
+    const namesWith = (keys: typeof WAIT) =>
+      syncNamesNow({ site: sampleSite({ settings: settingsOf(keys) }), group }, factsOf({}), {
+        isLongAlone: true,
+        hasWaited: true,
+      });
+    expect([WAIT, CONTINUE].map(namesWith)).to.deep.equal([NAMES, '']);
+  });
+
+  it('leaves out a server that is being removed', () => {
+    const site = sampleSite({ settings: settingsOf(WAIT) });
+    const group = () => ({ servers, voters: [], master: null, leaving: P(3) });
+    expect(
+      syncNamesNow({ site, group }, factsOf({ sync_names: NAMES }), { isLongAlone: false, hasWaited: true }),
+    ).to.equal('ANY 1 ("10.0.0.2:5432")');
+  });
+});
+
+describe('the watch over standbys', () => {
+  it('counts a standby by its latest reply, not by its connection', () => {
+    const watch = new StandbyWatch(0);
+    const note = (nowMs: number, ...replies: readonly string[]): void => {
+      const standbys = replies.map((time, place) => standbyOf(P(2 + place), { reply_time: time }));
+      watch.note(factsOf({ standbys }), nowMs);
+    };
+    note(1000, 'a', 'a');
+    note(2000, 'b', 'a');
+    note(3000, 'b', 'a');
+    expect([0, 1, 2].map((count) => watch.lastEnoughAtMs(servers, count))).to.deep.equal([Infinity, 2000, 1000]);
+  });
+});

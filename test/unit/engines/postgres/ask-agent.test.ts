@@ -1,0 +1,67 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type Server, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { AgentLink } from '../../../../src/engines/postgres/agent-link/ask-agent.js';
+import { onEachLine } from '../../../../src/engines/postgres/agent-link/lines.js';
+import { systemTimers as timers } from '../../../../src/platform/timers.js';
+
+const ORDER = { kind: 'status', group: null } as const;
+const DONE = '{"kind":"done"}\n';
+
+describe('a kept connection to the agent', () => {
+  let dir: string;
+  let server: Server;
+  let link: AgentLink;
+  let sockets: Socket[];
+  let onOrder: (socket: Socket) => void;
+
+  beforeEach(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'quorate-agent-'));
+    sockets = [];
+    onOrder = (socket) => socket.write(DONE);
+    server = createServer((socket) => {
+      sockets.push(socket.on('error', () => undefined));
+      onEachLine(socket, () => onOrder(socket));
+    });
+    await once(server.listen(join(dir, 'socket')), 'listening');
+    link = new AgentLink({ socket: join(dir, 'socket'), timers });
+  });
+
+  afterEach(() => {
+    link.close();
+    server.close();
+    rmSync(dir, { recursive: true });
+  });
+
+  it('serves one order after the other', async () => {
+    for (let n = 0; n < 3; n++) expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'done' });
+    expect(sockets).to.have.length(1);
+  });
+
+  it('does not take a late answer for that of the next order', async () => {
+    onOrder = () => undefined;
+    expect(await link.ask(ORDER, 50)).to.include({ kind: 'late' });
+    onOrder = (socket) => socket.write(socket === sockets[0] ? DONE : '{"kind":"failed","reason":"new"}\n');
+    expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'failed', reason: 'new' });
+  });
+
+  it('works with an agent that ends each connection after its answer', async () => {
+    onOrder = (socket) => socket.end(DONE);
+    for (let n = 0; n < 3; n++) expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'done' });
+  });
+
+  it('is not opened again after it was closed', async () => {
+    link.close();
+    expect(await link.ask(ORDER, 5000)).to.include({ kind: 'absent' });
+  });
+
+  it('tells when the agent ends, and finds the next one', async () => {
+    onOrder = (socket) => socket.destroy();
+    expect(await link.ask(ORDER, 5000)).to.include({ kind: 'absent' });
+    onOrder = (socket) => socket.write(DONE);
+    expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'done' });
+  });
+});

@@ -1,0 +1,66 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { forkOf } from '../../../../sentinel/index.js';
+import { lineOf, lsnOf, offsetOf, positionOf, segmentName } from '../../../../src/engines/postgres/sql/timeline.js';
+
+const at = (timeline: number, history: string, offset: number, systemId = '7') =>
+  positionOf({ systemId, line: lineOf(timeline, history), offset });
+
+describe('an LSN', () => {
+  it('is a number of bytes, with 32 bits after the slash', () => {
+    expect(['0/0', '0/3A0', '1/0', 'A/ffffffff'].map(offsetOf)).to.deep.equal([0, 928, 2 ** 32, 11 * 2 ** 32 - 1]);
+  });
+
+  it('is the same after the way there and back', () => {
+    fc.assert(fc.property(fc.maxSafeNat(), (offset) => offsetOf(lsnOf(offset)) === offset));
+  });
+
+  for (const [lsn, megabytes, name] of [
+    ['0/FFFFFF', 16, '0000001A0000000000000000'],
+    ['0/1000000', 16, '0000001A0000000000000001'],
+    ['2/FF000001', 16, '0000001A00000002000000FF'],
+    ['2/FF000001', 1, '0000001A0000000200000FF0'],
+  ] as const) {
+    it(`${lsn} is in the file ${name} if files have ${megabytes} MB`, () => {
+      expect(segmentName(26, offsetOf(lsn), megabytes * 2 ** 20)).to.equal(name);
+    });
+  }
+});
+
+describe('the line of a timeline', () => {
+  it('begins at 0 without a history', () => {
+    expect(lineOf(1, '')).to.deep.equal([{ number: 1, begin: 0 }]);
+  });
+
+  it('has the ancestors of the history file, the nearest first, and skips comments and empty lines', () => {
+    expect(lineOf(7, '# 9 0/9\n1\t0/100\tno recovery target specified\n\n4\t0/200\tat 5 0/5\n')).to.deep.equal([
+      { number: 7, begin: 0x200 },
+      { number: 4, begin: 0x100 },
+      { number: 1, begin: 0 },
+    ]);
+  });
+});
+
+describe('the position of a PostgreSQL', () => {
+  const master = at(3, '1\t0/100\n2\t0/200', 0x300);
+
+  for (const [what, own, bytes] of [
+    ['is behind on the same timeline', at(3, '1\t0/100\n2\t0/200', 0x280), 0],
+    ['ends at the fork', at(1, '', 0x100), 0],
+    ['has gone on after the fork', at(1, '', 0x150), 0x50],
+    ['is on a sister timeline', at(4, '1\t0/100\n2\t0/200', 0x210), 0x10],
+    ['is on a twin: the same number from another place', at(3, '1\t0/100\n2\t0/180', 0x190), 0x10],
+    ['is in another cluster', at(1, '', 0x50, '8'), undefined],
+  ] as const) {
+    it(`has ${bytes ?? 'no number of'} bytes that the master lacks if it ${what}`, () => {
+      expect(forkOf(master, own)?.bytes).to.equal(bytes);
+    });
+  }
+
+  it('names only so many ancestors, unless all are wanted', () => {
+    const history = Array.from({ length: 99 }, (_, place) => `${place + 1}\t${lsnOf(100 * (place + 1))}`).join('\n');
+    const place = { systemId: '7', line: lineOf(100, history), offset: 10_000 };
+    expect(positionOf(place).ancestors.length).to.be.below(99);
+    expect(forkOf(positionOf(place, Number.POSITIVE_INFINITY), at(1, '', 130))?.bytes).to.equal(30);
+  });
+});

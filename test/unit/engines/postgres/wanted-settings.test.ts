@@ -1,0 +1,74 @@
+import { expect } from 'chai';
+import { listensWell, missingSettings } from '../../../../src/engines/postgres/host/wanted-settings.js';
+import type { Session } from '../../../../src/engines/postgres/sql/session.js';
+import { sampleSite } from './kit.js';
+
+const GOOD = {
+  listen_addresses: '*',
+  wal_level: 'logical',
+  hot_standby: 'on',
+  wal_log_hints: 'on',
+  data_checksums: 'off',
+  full_page_writes: 'on',
+  max_wal_senders: '40',
+  max_replication_slots: '10',
+  max_wal_size: '1024',
+  wal_keep_size: '2048',
+  max_slot_wal_keep_size: '500',
+  restart_after_crash: 'off',
+  wal_receiver_status_interval: '1',
+  wal_receiver_timeout: '5000',
+  wal_retrieve_retry_interval: '1000',
+};
+
+/** What a server of three hosts lacks, as `name=value`; with `!` where that needs a restart. */
+async function missing(values: object, { source = 'default', hasOtherSlots = false } = {}): Promise<readonly string[]> {
+  const rows = Object.entries({ ...GOOD, ...values }).map(([name, value]) => {
+    return [name, { value, source, context: name === 'max_wal_senders' ? 'postmaster' : 'sighup' }];
+  });
+  const answer = { has_other_slots: hasOtherSlots, settings: Object.fromEntries(rows) };
+  const json: Session['json'] = (_sql, shape) => Promise.resolve(shape.parse(answer));
+  const changes = await missingSettings(sampleSite(), { json } as Session, 3);
+  return changes.map(({ name, value, needsRestart }) => `${name}=${value}${needsRestart ? '!' : ''}`);
+}
+
+describe('the settings that a PostgreSQL lacks', () => {
+  for (const [values, changes] of [
+    [{}, []],
+    [{ listen_addresses: 'localhost' }, ['listen_addresses=*']],
+    [{ wal_level: 'minimal' }, ['wal_level=replica']],
+    [{ wal_log_hints: 'off' }, ['wal_log_hints=on']],
+    [{ wal_log_hints: 'off', data_checksums: 'on' }, []],
+    [{ max_wal_senders: '10' }, ['max_wal_senders=15!']],
+    [{ wal_keep_size: '0' }, ['wal_keep_size=1024']],
+    [{ max_slot_wal_keep_size: '-1' }, ['max_slot_wal_keep_size=4096']],
+    [{ wal_receiver_timeout: '0' }, ['wal_receiver_timeout=10000']],
+    [{ wal_receiver_status_interval: '10' }, ['wal_receiver_status_interval=1']],
+  ] as const) {
+    it(`are [${changes.join()}] with ${JSON.stringify(values)}`, async () => {
+      expect(await missing(values)).to.deep.equal(changes);
+    });
+  }
+
+  it('put no limit on the slots of others', async () => {
+    expect(await missing({ max_slot_wal_keep_size: '-1' }, { hasOtherSlots: true })).to.deep.equal([]);
+  });
+
+  it('leave out what the command line sets, because no restart would change it', async () => {
+    expect(await missing({ max_wal_senders: '10' }, { source: 'command line' })).to.deep.equal([]);
+  });
+});
+
+describe('listen_addresses', () => {
+  for (const [value, virtualAddresses, isWell] of [
+    ['localhost, 10.0.0.1', [], true],
+    ['10.0.0.11', [], false],
+    ['10.0.0.1,10.0.0.9', ['10.0.0.9'], false],
+    ['0.0.0.0', ['10.0.0.9'], true],
+    ['0.0.0.0', ['fd00::9'], false],
+  ] as const) {
+    it(`${value} is ${isWell ? '' : 'not '}enough for 10.0.0.1 and the virtual addresses [${virtualAddresses.join()}]`, () => {
+      expect(listensWell(sampleSite({ virtualAddresses }), value)).to.equal(isWell);
+    });
+  }
+});

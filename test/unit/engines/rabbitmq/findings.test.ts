@@ -1,0 +1,55 @@
+import { expect } from 'chai';
+import { concernsOf, queuesNeeding } from '../../../../src/engines/rabbitmq/findings.js';
+import type { ClusterView, Queue } from '../../../../src/engines/rabbitmq/management.js';
+
+const NAMES = ['a', 'b', 'c'];
+const EXPECTED = { servers: 3, names: NAMES, queues: /^orders/ };
+const QUORUM = { type: 'quorum', members: NAMES, online: NAMES };
+
+function viewWith(queue: Partial<Queue>, own: Partial<ClusterView['nodes'][number]> = {}): ClusterView {
+  const node = { running: true, partitions: [], mem_alarm: false, disk_free_alarm: false, config_files: [] };
+  const copies = { members: [], online: [], slave_nodes: [], synchronised_slave_nodes: [] };
+  const plain = {
+    name: 'orders',
+    vhost: '/',
+    type: 'classic',
+    node: 'a',
+    leader: '',
+    exclusive: false,
+    auto_delete: false,
+  };
+  return {
+    kind: 'view',
+    overview: { node: 'a', cluster_name: 'exchange', rabbitmq_version: '3.10.8' },
+    nodes: NAMES.map((name) => ({ ...node, name, ...(name === 'a' ? own : {}) })),
+    queues: [{ ...plain, ...copies, ...queue }],
+  };
+}
+
+describe('the findings in a cluster of RabbitMQ', () => {
+  const rows: readonly [what: string, queue: Partial<Queue>, found: RegExp, isNeeded: boolean][] = [
+    ['a quorum queue on three nodes', QUORUM, /^$/, false],
+    ['a quorum queue with two of three', { ...QUORUM, online: ['a', 'b'] }, /stop if one more node fails/, true],
+    ['a quorum queue with one of three', { ...QUORUM, online: ['a'] }, /do not work/, true],
+    ['a classic queue', {}, /stop if one more node fails/, true],
+    ['a queue that need not survive', { name: 'scratch' }, /^$/, false],
+    ['an exclusive queue', { exclusive: true }, /^$/, false],
+    ['a synchronised mirror', { slave_nodes: ['b'], synchronised_slave_nodes: ['b'] }, /^$/, false],
+    ['a mirror that is behind', { slave_nodes: ['b'] }, /not synchronised/, true],
+  ];
+  for (const [what, queue, found, isNeeded] of rows) {
+    it(`judge ${what}`, () => {
+      expect(
+        concernsOf(viewWith(queue), EXPECTED)
+          .map(({ text }) => text)
+          .join(),
+      ).to.match(found);
+      expect(queuesNeeding(viewWith(queue), EXPECTED.queues, 'a')).to.equal(isNeeded ? 'orders' : null);
+    });
+  }
+
+  it('name the nodes from which a node is partitioned', () => {
+    const [concern] = concernsOf(viewWith(QUORUM, { partitions: ['c'] }), EXPECTED);
+    expect(`${concern?.word}: ${concern?.text}`).to.match(/^partitioned: a is partitioned from c/);
+  });
+});

@@ -1,0 +1,72 @@
+import { expect } from 'chai';
+import { createLineage } from '../../../../../src/engines/redis/session/lineage.js';
+import type { Position, ServerReport } from '../../../../../sentinel/index.js';
+
+describe('the lineage of a Redis server', () => {
+  const at = (history: string, offset: number, ...ancestors: Position['ancestors']): Position => ({
+    history,
+    offset,
+    ancestors,
+  });
+  const report = (position: Position | null, change: Partial<ServerReport> = {}): ServerReport => ({
+    kind: 'answered',
+    role: 'master',
+    instance: 'run 1',
+    position,
+    isFenced: false,
+    refusal: null,
+    shortage: null,
+    hasData: true,
+    priority: 100,
+    upstream: null,
+    replicas: [],
+    ...change,
+  });
+
+  it('records a new history of the same process as a fork of the one before', () => {
+    const lineage = createLineage();
+    expect(lineage(report(at('a', 10))).position).to.deep.equal(at('a', 10));
+    expect(lineage(report(at('b', 12))).position).to.deep.equal(at('b', 12, { history: 'a', forkOffset: 10 }));
+    expect(lineage(report(at('b', 90))).position).to.deep.equal(at('b', 90, { history: 'a', forkOffset: 10 }));
+    const third = at('c', 91, { history: 'b', forkOffset: 90 }, { history: 'a', forkOffset: 10 });
+    expect(lineage(report(at('c', 91))).position).to.deep.equal(third);
+  });
+
+  it('remembers the older ancestors of a master, also after its process restarted', () => {
+    const lineage = createLineage();
+    lineage(report(at('b', 20, { history: 'a', forkOffset: 10 })));
+    const restarted = report(at('c', 30, { history: 'b', forkOffset: 25 }), { instance: 'run 2' });
+    const line = [
+      { history: 'b', forkOffset: 25 },
+      { history: 'a', forkOffset: 10 },
+    ];
+    expect(lineage(restarted).position).to.deep.equal(at('c', 30, ...line));
+    expect(lineage(restarted).position).to.deep.equal(at('c', 30, ...line));
+  });
+
+  const unrelated: readonly (readonly [string, ServerReport, Position | null])[] = [
+    ['another process', report(at('b', 12), { instance: 'run 2' }), at('b', 12)],
+    ['a lower position', report(at('b', 9)), at('b', 9)],
+    [
+      'a server that names another ancestor itself',
+      report(at('b', 12, { history: 'x', forkOffset: 3 })),
+      at('b', 12, { history: 'x', forkOffset: 3 }),
+    ],
+    ['no position', report(null), null],
+    ['a replica', report(at('b', 12), { role: 'replica' }), at('b', 12)],
+  ];
+  for (const [what, given, expected] of unrelated) {
+    it(`adds nothing for ${what}`, () => {
+      const lineage = createLineage();
+      lineage(report(at('a', 10)));
+      expect(lineage(given).position).to.deep.equal(expected);
+    });
+  }
+
+  it('forgets older histories when the server was a replica in between', () => {
+    const lineage = createLineage();
+    lineage(report(at('a', 10)));
+    lineage(report(at('z', 50), { role: 'replica' }));
+    expect(lineage(report(at('b', 60))).position).to.deep.equal(at('b', 60));
+  });
+});

@@ -1,0 +1,76 @@
+import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { openEventFile } from '../../../../src/events/history/event-file.js';
+import type { Entry } from '../../../../src/events/history/entry.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+import { entry } from './entries.js';
+
+describe('the file of events', () => {
+  let directory = '';
+  const logged: string[] = [];
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-events-'));
+    logged.length = 0;
+  });
+  afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+  const path = () => join(directory, 'data', 'events.jsonl');
+  const log = { warn: (_fields: object, text: string) => void logged.push(text) };
+  const open = () => openEventFile({ file: path(), log, timers: createManualTimers() });
+  /** Writes the entries one by one, and returns what the next start reads. */
+  const keep = async (added: readonly Entry[]): Promise<readonly Entry[]> => {
+    const file = await open();
+    for (const [place, each] of added.entries()) {
+      file.append([each], () => [...file.entries, ...added.slice(0, place + 1)]);
+    }
+    await file.close();
+    return (await open()).entries;
+  };
+
+  it('has after a restart what was added', async () => {
+    const added = [entry(5, 1), entry(6, 2)];
+    expect(await keep(added)).to.deep.equal(added);
+    expect(await keep([entry(7, 3)])).to.deep.equal([...added, entry(7, 3)]);
+    expect(statSync(path()).mode & 0o777).to.equal(0o600);
+    expect(logged).to.deep.equal([]);
+  });
+
+  it('loses nothing but a last line that a crash cut off', async () => {
+    await keep([entry(5, 1)]);
+    appendFileSync(path(), '{"number":2,"ev');
+    expect(await keep([entry(5, 3)])).to.deep.equal([entry(5, 1), entry(5, 3)]);
+    expect(logged).to.deep.equal([]);
+  });
+
+  it('is put aside when a line is damaged, and the other lines are used', async () => {
+    await keep([entry(5, 1), entry(5, 2)]);
+    const damaged = readFileSync(path(), 'utf8').replace('"number":1', '"number":x');
+    writeFileSync(path(), damaged);
+    expect(await keep([entry(5, 3)])).to.deep.equal([entry(5, 2), entry(5, 3)]);
+    expect(readFileSync(`${path()}.damaged`, 'utf8')).to.equal(damaged);
+    expect(logged).to.deep.equal(['the history of events cannot be read']);
+  });
+
+  it('is written anew when it has twice as many lines as events that are wanted', async () => {
+    const file = await open();
+    for (let number = 1; number <= 2002; number += 1) file.append([entry(5, number)], () => [entry(5, number)]);
+    await file.close();
+    expect(readFileSync(path(), 'utf8').split('\n').length).to.be.below(5);
+    expect((await open()).entries.at(-1)).to.deep.equal(entry(5, 2002));
+  });
+
+  it('gets later what could not be written, and the monitor goes on', async () => {
+    const file = await open();
+    writeFileSync(join(directory, 'data'), 'a file in the place of the directory');
+    file.append([entry(5, 1)], () => [entry(5, 1)]);
+    await file.close();
+    expect(existsSync(path())).to.equal(false);
+    expect(logged).to.deep.equal(['the history of events cannot be written']);
+    rmSync(join(directory, 'data'));
+    file.append([entry(5, 2)], () => [entry(5, 1), entry(5, 2)]);
+    await file.close();
+    expect((await open()).entries).to.deep.equal([entry(5, 1), entry(5, 2)]);
+  });
+});

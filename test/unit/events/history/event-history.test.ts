@@ -1,0 +1,97 @@
+import { expect } from 'chai';
+import type { MonitorId } from '../../../../sentinel/index.js';
+import { createEventHistory, type EventHistory } from '../../../../src/events/history/event-history.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+import { M } from '../../../kit/worlds/lab.js';
+import { entry } from './entries.js';
+
+/** The histories of monitors that are linked; `cut` has those that reach nobody. */
+function createCluster(hosts: readonly number[]) {
+  const timers = createManualTimers();
+  const histories = new Map<MonitorId, EventHistory>();
+  const cut = new Set<number>();
+  const sent: object[] = [];
+  const logged: string[] = [];
+  for (const n of hosts) {
+    const send = (to: MonitorId | 'all', group: string, body: object): void => {
+      const others = hosts.filter((other) => other !== n && (to === 'all' || M(other) === to));
+      for (const other of others) {
+        if (cut.has(n) || cut.has(other)) continue;
+        sent.push(body);
+        const received: unknown = JSON.parse(JSON.stringify(body));
+        timers.after(1, () => histories.get(M(other))?.receive(M(n), group, received));
+      }
+    };
+    const file = { entries: [], append: () => undefined, close: async () => undefined };
+    const log = { warn: (_fields: object, text: string) => void logged.push(text) };
+    histories.set(
+      M(n),
+      createEventHistory({ file, monitor: M(n), groups: ['g'], timers, nowUnixMs: () => timers.nowMs(), log, send }),
+    );
+  }
+  const of = (n: number): EventHistory => {
+    const history = histories.get(M(n));
+    if (history === undefined) throw new TypeError(`there is no host ${n}`);
+    return history;
+  };
+  return {
+    timers,
+    cut,
+    sent,
+    logged,
+    of,
+    idsOn: (n: number) =>
+      of(n)
+        .events('g')
+        .map(({ id }) => id),
+  };
+}
+
+describe('the history of events', () => {
+  it('is soon the same on all monitors', () => {
+    const { timers, of, idsOn, sent } = createCluster([5, 6, 7]);
+    for (const n of [5, 6, 7]) of(n).add(entry(n, n).event);
+    timers.advance(1000);
+    expect(idsOn(5)).to.have.length(3);
+    expect([idsOn(6), idsOn(7)]).to.deep.equal([idsOn(5), idsOn(5)]);
+    const count = sent.length;
+    timers.advance(60_000);
+    expect(sent).to.have.length(count);
+  });
+
+  it('is complete again on a monitor that was cut off, also with events of a monitor that is gone', () => {
+    const { timers, cut, of, idsOn } = createCluster([5, 6, 7]);
+    cut.add(7);
+    for (let number = 1; number <= 300; number += 1) of(5).add(entry(5, number).event);
+    timers.advance(1000);
+    cut.delete(7);
+    cut.add(5);
+    of(7).greet(M(6));
+    timers.advance(1000);
+    expect(idsOn(7)).to.have.length(300);
+    expect(idsOn(7)).to.deep.equal(idsOn(6));
+  });
+
+  it('goes on after a monitor has lost its disk and its clock was set back', () => {
+    const { timers, of, idsOn } = createCluster([5, 6]);
+    of(6).receive(M(5), 'g', { kind: 'entries', entries: [entry(5, 1_000_000)] });
+    of(5).greet(M(6));
+    timers.advance(1000);
+    of(5).add(entry(5, 2).event);
+    timers.advance(1000);
+    expect(idsOn(6)).to.have.length(2);
+  });
+
+  it('leaves out what it does not understand, and does not ask for it again and again', () => {
+    const { timers, of, idsOn, sent, logged } = createCluster([5, 6]);
+    of(5).receive(M(6), 'g', { kind: 'entries', entries: [{ number: 1, event: {} }, entry(6, 2)] });
+    for (const body of [null, [], 'x', { kind: 'other' }, { kind: 'known', known: { a: 'b' } }]) {
+      of(5).receive(M(6), 'g', body);
+    }
+    of(5).receive(M(6), 'another group', { kind: 'entries', entries: [entry(6, 3)] });
+    timers.advance(10_000);
+    expect(idsOn(5)).to.deep.equal([entry(6, 2).event.id]);
+    expect(logged).to.deep.equal(['events of a peer not understood']);
+    expect(sent.length).to.be.below(20);
+  });
+});

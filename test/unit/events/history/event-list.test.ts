@@ -1,0 +1,43 @@
+import { expect } from 'chai';
+import { createEventList } from '../../../../src/events/history/event-list.js';
+import { entry } from './entries.js';
+
+describe('the events of a group', () => {
+  it('are in the order of their numbers, whatever the order in which they come', () => {
+    const list = createEventList();
+    for (const [n, number] of [
+      [5, 100],
+      [5, 300],
+      [6, 200],
+    ] as const) {
+      list.add(entry(n, number));
+    }
+    expect(list.entries().map(({ number }) => number)).to.deep.equal([100, 200, 300]);
+  });
+
+  it('have no event twice', () => {
+    const list = createEventList();
+    expect([list.add(entry(5, 100)), list.add(entry(5, 100)), list.add(entry(5, 99))]).to.deep.equal([
+      true,
+      false,
+      false,
+    ]);
+    expect(list.events()).to.have.length(1);
+  });
+
+  it('show a change of the table once, although every monitor reports it', () => {
+    const list = createEventList();
+    for (const n of [5, 6, 7]) list.add(entry(n, 100 + n, { id: 'g/3/7/master-changed/10.0.0.6:6379' }));
+    expect(list.events().map((event) => event.told_by)).to.deep.equal(['10.0.0.5:26379']);
+    expect(list.entries()).to.have.length(3);
+  });
+
+  it('lose details first, as soon as half of them are details', () => {
+    const list = createEventList(4);
+    for (let number = 1; number <= 3; number += 1) list.add(entry(5, number, { event: 'vote-given' }));
+    for (let number = 4; number <= 6; number += 1) list.add(entry(5, number, { event: 'master-changed' }));
+    expect(list.entries().map(({ number }) => number)).to.deep.equal([3, 4, 5, 6]);
+    list.add(entry(5, 7, { event: 'master-changed' }));
+    expect(list.entries().map(({ number }) => number)).to.deep.equal([4, 5, 6, 7]);
+  });
+});

@@ -1,0 +1,80 @@
+import { expect } from 'chai';
+import { eventDocument, type EventDocument } from '../../../../src/api/documents/events/event.js';
+import { createEventList } from '../../../../src/events/history/event-list.js';
+import { latestChange } from '../../../../src/events/history/latest-change.js';
+import { entry } from './entries.js';
+import { eventsOfTwoFailovers } from '../../../kit/worlds/two-failovers.js';
+
+/** What happened in two failovers, as all monitors report it. */
+function eventsOfAll() {
+  const list = createEventList();
+  for (const [monitor, events] of eventsOfTwoFailovers()) {
+    for (const [number, event] of events.entries()) {
+      list.add({ number: number + 1, event: eventDocument('g', event, monitor) });
+    }
+  }
+  return list.events();
+}
+
+describe('the latest change of the master', () => {
+  const events = eventsOfAll();
+  const COMPLETE = [
+    'master-down',
+    'election-started',
+    'leader-elected',
+    'successor-chosen',
+    'promotion-started',
+    'server-promoted',
+    'master-changed',
+    'failover-ended',
+  ];
+  const namesAfter = (end?: number): string[] => latestChange(events.slice(0, end)).map(({ event }) => event);
+
+  it('has each step once, from its cause to its end', () => {
+    expect(namesAfter()).to.deep.equal(COMPLETE);
+  });
+
+  it('has only the steps until now while it is under way', () => {
+    const promotion = events.findLastIndex(({ event }) => event === 'promotion-started');
+    expect(namesAfter(promotion + 1)).to.deep.equal(COMPLETE.slice(0, 5));
+  });
+
+  it('is the one before if a master is down and nobody stands for election', () => {
+    const down = events.findLastIndex(({ event }) => event === 'election-started');
+    expect(namesAfter(down)).to.deep.equal(COMPLETE);
+  });
+
+  describe('after a failover', () => {
+    /** What one monitor reports a minute later, a millisecond apart. */
+    const later = (...names: readonly string[]) =>
+      names.map((event, place) => {
+        const number = Date.parse(events.at(-1)?.at ?? '') + 60_000 + place;
+        return entry(5, number, { event, id: `${event} ${number}`, master: '10.0.0.5:6379' }).event;
+      });
+    const namesIn = (steps: readonly EventDocument[]) => latestChange(steps).map(({ event }) => event);
+
+    it('is a planned move, for which the leader needs no election', () => {
+      const move = ['promotion-started', 'server-promoted', 'master-changed', 'failover-ended'];
+      expect(namesIn([...events, ...later(...move)])).to.deep.equal(move);
+      expect(namesIn([...events, ...later(...move, ...move)])).to.deep.equal(move);
+    });
+
+    it('is still the failover, if there was only an election', () => {
+      expect(namesIn([...events, ...later('election-started', 'leader-elected')])).to.deep.equal(COMPLETE);
+    });
+
+    it('is an election, if the master was lost again', () => {
+      const loss = ['master-down', 'election-started', 'leader-elected'];
+      expect(namesIn([...events, ...later(...loss)])).to.deep.equal(loss);
+    });
+
+    it('is a failover without a successor, which is told once', () => {
+      const loss = ['master-down', 'no-successor'];
+      expect(namesIn([...events, ...later(...loss, 'no-successor')])).to.deep.equal(loss);
+    });
+  });
+
+  it('is empty before the first election', () => {
+    expect(namesAfter(0)).to.deep.equal([]);
+  });
+});

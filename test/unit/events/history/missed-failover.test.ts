@@ -1,0 +1,86 @@
+import { expect } from 'chai';
+import type { EventDocument } from '../../../../src/api/documents/events/event.js';
+import { missedFailover } from '../../../../src/events/history/missed-failover.js';
+import { entry } from './entries.js';
+
+const master = '10.0.0.5:6379';
+
+/** An event that the monitor on host `n` reports while server 5 is the master. */
+const told = (n: number, atMs: number, event: string, text = ''): EventDocument =>
+  entry(n, atMs, { event, master, text, data: { server: master } }).event;
+
+const closed = (n: number, atMs: number): EventDocument => ({
+  ...told(n, atMs, 'server-down'),
+  data: { server: master, evidence: 'fenced' },
+});
+
+/** A request that was carried out. */
+const asked = (atMs: number, end: string, given: object = {}): EventDocument => ({
+  ...told(6, atMs, 'request', `somebody asked for ${end}`),
+  data: { request: `POST /api/v1/groups/g/${end}`, outcome: 'done', given: JSON.stringify(given) },
+});
+
+const lost = (atMs: number) => [told(6, atMs, 'server-down'), told(6, atMs + 1, 'master-down')];
+
+const ROWS: readonly (readonly [reason: string, events: readonly EventDocument[]])[] = [
+  ['only 10.0.0.6:26379 found it down, fewer than the quorum', [told(6, 1, 'server-down'), told(6, 900, 'server-up')]],
+  [
+    'it was up again before a monitor was elected',
+    [told(6, 1, 'server-down'), told(7, 2, 'server-down'), told(7, 3, 'master-down'), told(7, 40, 'master-up')],
+  ],
+  ['no other server has taken its place yet', [told(6, 1, 'server-down'), told(6, 2, 'master-down')]],
+  [
+    'no replica can be promoted',
+    [
+      told(6, 1, 'server-down'),
+      told(6, 2, 'master-down'),
+      told(6, 3, 'no-successor', 'no replica can be promoted'),
+      told(6, 9, 'master-up'),
+    ],
+  ],
+  [
+    'A was not elected',
+    [told(6, 1, 'server-down'), told(6, 2, 'master-down'), told(6, 3, 'election-lost', 'A was not elected')],
+  ],
+];
+
+describe('a failover that did not happen', () => {
+  for (const [reason, events] of ROWS) {
+    it(`is explained: ${reason}`, () => {
+      const found = missedFailover(events);
+      expect(found?.text).to.equal('10.0.0.5:6379 was down, and stayed the master');
+      expect([found?.at, found?.details]).to.deep.equal([events[0]?.at, [reason]]);
+    });
+  }
+
+  it('is explained by the pause in which the master was lost', () => {
+    const pause = asked(1, 'pause', { for: '30m', reason: 'new disks' });
+    const reasonOf = (events: readonly EventDocument[]) => missedFailover(events)?.details[0];
+    expect(reasonOf([pause, ...lost(60_000)])).to.equal('somebody asked for pause');
+    expect(reasonOf([pause, ...lost(60_000), told(6, 60_500, 'master-up')])).to.equal('somebody asked for pause');
+    const later = 'no other server has taken its place yet';
+    expect(reasonOf([pause, ...lost(31 * 60_000)])).to.equal(later);
+    expect(reasonOf([pause, asked(30_000, 'resume'), ...lost(60_000)])).to.equal(later);
+  });
+
+  it('is explained by the missing lease, if only the monitor of the master kept it from taking writes', () => {
+    const found = missedFailover([closed(5, 1)]);
+    expect([found?.text, found?.details]).to.deep.equal([
+      '10.0.0.5:6379 took no writes, and stayed the master',
+      ['the monitor on its host had no lease, because it heard too few other monitors'],
+    ]);
+  });
+
+  it('is the latest one, without the reasons of earlier ones', () => {
+    const early = [told(6, 1, 'server-down'), told(6, 3, 'no-successor', 'no replica can be promoted')];
+    const found = missedFailover([...early, told(7, 60_000, 'server-down')]);
+    expect(found?.details).to.deep.equal(['only 10.0.0.7:26379 found it down, fewer than the quorum']);
+  });
+
+  it('is not known where the master was never down, or was replaced', () => {
+    expect(missedFailover([])).to.equal(null);
+    expect(missedFailover([{ ...told(6, 1, 'server-down'), data: { server: '10.0.0.7:6379' } }])).to.equal(null);
+    const change = { ...told(6, 2, 'master-changed'), version: 2, master: '10.0.0.6:6379' };
+    expect(missedFailover([told(6, 1, 'server-down'), change])).to.equal(null);
+  });
+});

@@ -1,0 +1,148 @@
+import { expect } from 'chai';
+import type { EventDocument } from '../../../../src/api/documents/events/event.js';
+import { timelineOf } from '../../../../src/events/history/timeline.js';
+import { entry, twoFailovers } from './entries.js';
+
+describe('the history for people', () => {
+  it('shows each failover once, with its reason and its duration', () => {
+    const changes = timelineOf(twoFailovers()).filter(({ event }) => event === 'master-changed');
+    expect(changes.map(({ text }) => text)).to.deep.equal([
+      '10.0.0.6:6379 is the master now, in the place of 10.0.0.5:6379',
+      '10.0.0.5:6379 is the master now, in the place of 10.0.0.6:6379',
+    ]);
+    for (const { details } of changes) {
+      expect(details[0]).to.match(/ finds .* down \(refused\)$/);
+      expect(details[1]).to.match(/^the master .* is down \(monitors that agree: \d, needed: 2\)$/);
+      expect(details[2]).to.match(/^the failover is complete; it took \d+ ms \(election /);
+    }
+  });
+
+  it('shows each time that a server goes down and up, once', () => {
+    const names = ['server-down', 'server-up', 'server-down', 'server-up', 'server-down'];
+    const events = names.flatMap((event, place) =>
+      [5, 6].map((n) => entry(n, 1000 * place + n, { event, data: { server: '10.0.0.7:6379' } }).event),
+    );
+    expect(timelineOf(events).map(({ event }) => event)).to.deep.equal(names);
+  });
+
+  it('says why a master that answered has given its role away', () => {
+    const events = [
+      entry(5, 1000, { event: 'relief-started', text: 'its memory is full' }),
+      entry(5, 1100, { event: 'master-changed', version: 2 }),
+      entry(5, 1100, { event: 'failover-ended', version: 2, text: 'done', data: { failover: { cause: 'relief' } } }),
+    ].map(({ event }) => event);
+    expect(timelineOf(events).map(({ details }) => details)).to.deep.equal([['its memory is full', 'done']]);
+  });
+
+  it('tells a long wait before the election', () => {
+    const events = [
+      entry(6, 1000, { event: 'master-down' }),
+      entry(6, 2700, { event: 'master-changed', version: 2 }),
+      entry(6, 2700, { event: 'failover-ended', version: 2, data: { failover: { cause: 'master-down' } } }),
+    ].map(({ event }) => event);
+    expect(timelineOf(events)[0]?.details).to.include('the master had been found down 1.7 s before');
+  });
+
+  describe('says who has asked for a new master', () => {
+    const master = '10.0.0.5:6379';
+    const request = (number: number, path: string, outcome = 'done') => {
+      const data = { request: path, outcome, duration_ms: 40 };
+      return entry(6, number, { event: 'request', version: 2, text: `somebody asked for ${path}`, data }).event;
+    };
+    const down = entry(6, 1400, { event: 'master-down', text: 'the master is down', data: { server: master } }).event;
+    const promotion = entry(6, 1500, {
+      event: 'promotion-started',
+      text: 'promoted; it lacks 6.1 MB of the writes',
+      data: { missing_bytes: 6_100_000 },
+    }).event;
+    const changed = entry(6, 2000, { event: 'master-changed', version: 2, data: { former: master } }).event;
+    const ended = (cause: string) =>
+      entry(6, 2010, { event: 'failover-ended', version: 2, text: cause, data: { failover: { cause } } }).event;
+    const ROWS: readonly (readonly [title: string, events: readonly EventDocument[], details: readonly string[]])[] = [
+      ['a planned move', [ended('handover'), request(2020, 'PUT order')], ['somebody asked for PUT order', 'handover']],
+      ['a move without an end', [request(2020, 'PUT order')], ['somebody asked for PUT order']],
+      ['a move that nobody asked for', [ended('handover'), request(9000, 'PUT order')], ['handover']],
+      [
+        'a loss, and a later order',
+        [ended('master-down'), request(9000, 'PUT order')],
+        ['the master is down', 'master-down'],
+      ],
+      ['a loss, and a refused request', [request(2020, 'POST failover', 'E_BUSY')], ['the master is down']],
+      [
+        'a loss in a pause, and a request',
+        [ended('master-down'), request(2020, 'POST failover')],
+        ['the master is down', 'somebody asked for POST failover', 'master-down'],
+      ],
+    ];
+    it('and what was lost', () => {
+      const details = timelineOf([down, promotion, changed, ended('master-down')])[0]?.details;
+      expect(details).to.deep.equal(['the master is down', 'promoted; it lacks 6.1 MB of the writes', 'master-down']);
+    });
+    for (const [title, later, details] of ROWS) {
+      it(title, () => {
+        const shown = timelineOf([down, changed, ...later]);
+        expect(shown.find(({ event }) => event === 'master-changed')?.details).to.deep.equal(details);
+      });
+    }
+  });
+
+  describe('of a watched group', () => {
+    const server = '10.0.0.5:27017';
+    const told = (n: number, atMs: number, event: string, data: EventDocument['data'] = { server }) =>
+      entry(n, atMs, { event, epoch: 0, text: event, data }).event;
+    const drain = (n: number) =>
+      told(n, 149_900, 'request', { request: 'POST /drain', outcome: 'done', duration_ms: 9 });
+    const changed = { ...told(6, 150_000, 'master-changed', { former: server }), version: 2 };
+    const down = told(6, 1000, 'server-down');
+    for (const [title, events, details] of [
+      ['gives a failure that lasts as the reason', [down], ['server-down']],
+      ['gives a failure that has just ended as the reason', [down, told(6, 148_000, 'server-up')], ['server-down']],
+      ['gives no failure that is long over as the reason', [down, told(6, 3000, 'server-up')], []],
+      ['gives the drain of the former master as the reason', [drain(5)], ['request']],
+      ['does not give the drain of another host as the reason', [drain(7)], []],
+    ] as const) {
+      it(title, () => expect(timelineOf([...events, changed]).at(-1)?.details).to.deep.equal(details));
+    }
+  });
+
+  it('shows once what several monitors report at the same time', () => {
+    const down = (n: number, number: number) =>
+      entry(n, number, { event: 'server-down', data: { server: '10.0.0.7:6379' } }).event;
+    const shown = timelineOf([down(5, 1), down(6, 2), down(5, 20_000)]);
+    expect(shown.map(({ id }) => id)).to.deep.equal([down(5, 1).id, down(5, 20_000).id]);
+  });
+
+  it('leaves out requests with a mistake', () => {
+    const request = (number: number, outcome: string) =>
+      entry(5, number, { event: 'request', id: outcome, data: { outcome } });
+    const outcomes = ['E_USAGE', 'E_UNKNOWN_SERVER', 'E_NO_QUORUM', 'done'];
+    const shown = timelineOf(outcomes.map((outcome, place) => request(place + 1, outcome).event));
+    expect(shown.map(({ id }) => id)).to.deep.equal(['E_NO_QUORUM', 'done']);
+  });
+
+  it('shows that a monitor is heard again, but not that two monitors meet', () => {
+    const told = (n: number, number: number, event: string) =>
+      entry(n, number, { event, id: `${number}`, data: { monitor: '10.0.0.7:26379' } }).event;
+    const shown = timelineOf([
+      told(5, 1, 'monitor-heard'),
+      told(6, 2, 'monitor-heard'),
+      told(5, 20_000, 'monitor-lost'),
+      told(6, 20_001, 'monitor-lost'),
+      told(5, 60_000, 'monitor-heard'),
+      told(6, 60_001, 'monitor-heard'),
+    ]);
+    expect(shown.map(({ id }) => id)).to.deep.equal(['20000', '60000']);
+  });
+
+  it('shows once for each loss of the master that nobody can take its place', () => {
+    const told = (n: number, number: number, event: string) => entry(n, number, { event, id: `${number}` }).event;
+    const shown = timelineOf([
+      told(5, 1, 'no-successor'),
+      told(6, 20_000, 'no-successor'),
+      told(5, 40_000, 'no-successor'),
+      told(5, 50_000, 'master-up'),
+      told(5, 60_000, 'no-successor'),
+    ]);
+    expect(shown.map(({ id }) => id)).to.deep.equal(['1', '60000']);
+  });
+});

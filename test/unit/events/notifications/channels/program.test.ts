@@ -1,0 +1,62 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { createProgram } from '../../../../../src/events/notifications/channels/program.js';
+import { problemText } from '../../../../../src/events/notifications/problem-text.js';
+import { createRunCommand } from '../../../../../src/platform/processes/run-command.js';
+import { systemTimers as timers } from '../../../../../src/platform/timers.js';
+import { NEW_MASTER, SERVER_UP } from './messages.js';
+import { messageOf } from '../../../../../src/events/notifications/channels/message.js';
+
+describe('a program that gets events', () => {
+  let directory = '';
+  before(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-program-'));
+  });
+  after(() => rmSync(directory, { recursive: true }));
+
+  const programOf = (script: string) => {
+    const file = join(directory, 'hook');
+    writeFileSync(file, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    return createProgram({ command: [file, 'own'], run: createRunCommand({ timers }) });
+  };
+
+  it('is run also for an event with control characters in its text', async () => {
+    const output = join(directory, 'strange');
+    await programOf(`echo "$7" > ${output}`).send([messageOf({ ...SERVER_UP, text: 'a\0b\nc' }, () => [])]);
+    expect(readFileSync(output, 'utf8')).to.equal('a?b?c\n');
+  });
+
+  it('has the old and the new master and the reasons in its arguments', async () => {
+    const output = join(directory, 'output');
+    const program = programOf(`for word; do echo "$word"; done >> ${output}`);
+    await program.send([NEW_MASTER]);
+    await program.send([SERVER_UP]);
+    expect(readFileSync(output, 'utf8').trimEnd().split('\n')).to.deep.equal([
+      'own',
+      'master-changed',
+      'g',
+      '10.0.0.5:6379',
+      '10.0.0.6:6379',
+      '3',
+      NEW_MASTER.text,
+      '10.0.0.6:26379 finds 10.0.0.5:6379 down (refused); the failover is complete; it took 90 ms',
+      'own',
+      'server-up',
+      'g',
+      '-',
+      '-',
+      '1',
+      'a server is up',
+      '-',
+    ]);
+  });
+
+  it('has not taken the event if it fails', async () => {
+    const problem = await programOf('echo no space >&2; exit 3')
+      .send([SERVER_UP])
+      .then(() => null, problemText);
+    expect(problem).to.equal(`${join(directory, 'hook')}: no space`);
+  });
+});

@@ -1,0 +1,56 @@
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { openProgressFile } from '../../../../src/events/notifications/progress-file.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+
+describe('the file with what was sent', () => {
+  let directory = '';
+  const logged: string[] = [];
+  const timers = createManualTimers();
+  const path = () => join(directory, 'data', 'notifications.json');
+  const log = { warn: (_fields: object, text: string) => void logged.push(text) };
+  const open = () => openProgressFile({ file: path(), log, timers });
+  const doneUpTo = (number: number) => ({ g: { 'mail ops': { upTo: { '10.0.0.5:26379': number }, since: 5 } } });
+
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-progress-'));
+    logged.length = 0;
+  });
+  afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+  it('has the latest progress after a restart', async () => {
+    const file = await open();
+    expect(file.done).to.deep.equal({});
+    for (const number of [1, 2, 3]) file.save(() => doneUpTo(number));
+    await file.close();
+    expect((await open()).done).to.deep.equal(doneUpTo(3));
+    expect(statSync(path()).mode & 0o777).to.equal(0o600);
+    expect(logged).to.deep.equal([]);
+  });
+
+  it('is written every few seconds at most', async () => {
+    const file = await open();
+    file.save(() => doneUpTo(1));
+    expect(timers.waiting()).to.deep.equal([5000]);
+    file.save(() => doneUpTo(2));
+    expect(timers.waiting()).to.deep.equal([5000]);
+    timers.advance(5000);
+    await file.close();
+    expect(JSON.parse(readFileSync(path(), 'utf8'))).to.deep.equal(doneUpTo(2));
+  });
+
+  it('does not stop the monitor if it is damaged or cannot be written', async () => {
+    writeFileSync(join(directory, 'data'), 'a file in the place of the directory');
+    const file = await open();
+    file.save(() => doneUpTo(1));
+    await file.close();
+    rmSync(join(directory, 'data'));
+    expect((await open()).done).to.deep.equal({});
+    expect(logged).to.deep.equal([
+      'the progress of notifications cannot be read',
+      'the progress of notifications cannot be saved',
+    ]);
+  });
+});

@@ -1,0 +1,148 @@
+import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { serverId } from '../../../../sentinel/index.js';
+import { createLimitsFile } from '../../../../src/host/fence/limits-file.js';
+import { formatLimits, parseLimits } from '../../../../src/host/fence/limits-format.js';
+import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
+import { listLog } from '../../../kit/list-log.js';
+
+const SERVER = serverId('10.0.0.5:6379');
+const LIMITS = { min_replicas_to_write: 3, min_replicas_max_lag: 7 };
+
+describe('the file of the limits', () => {
+  let directory: string;
+  let lines: string[];
+
+  beforeEach(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'quorate-limits-'));
+    lines = [];
+  });
+
+  afterEach(() => rm(directory, { recursive: true }));
+
+  const open = (group = 'telemetry', fs = nodeFileSystem) =>
+    createLimitsFile({ directory, group, fs, log: listLog(lines) });
+
+  it('keeps its content over a restart, and does not exist before the first write', async () => {
+    const first = await open();
+    expect(first.own.of(SERVER)).to.equal(null);
+    expect(await readdir(directory)).to.deep.equal([]);
+    await first.own.keep(SERVER, LIMITS);
+    await first.close();
+    expect(await readdir(directory)).to.deep.equal(['limits-telemetry.json']);
+    expect((await open()).own.of(SERVER)).to.deep.equal(LIMITS);
+    expect(lines).to.deep.equal([]);
+  });
+
+  it("distinguishes the operator's limits from those that Quorate has set", async () => {
+    const first = await open();
+    await first.given.keep(SERVER, LIMITS);
+    expect(first.own.of(SERVER)).to.equal(null);
+    const second = await open();
+    expect([second.own.of(SERVER), second.given.of(SERVER)]).to.deep.equal([null, LIMITS]);
+  });
+
+  it("can be read in the format of earlier versions, which has only the operator's limits", async () => {
+    const row = `{"server":"${SERVER}","min_replicas_to_write":3,"min_replicas_max_lag":7}`;
+    const text = `{"format":"quorate-limits","version":1,"servers":[${row}]}`;
+    await writeFile(join(directory, 'limits-telemetry.json'), text);
+    const file = await open();
+    expect([file.own.of(SERVER), file.given.of(SERVER), lines]).to.deep.equal([LIMITS, null, []]);
+  });
+
+  it('belongs to one group, whatever its name', async () => {
+    await (await open('a/../b')).own.keep(SERVER, LIMITS);
+    expect((await open('a/../b')).own.of(SERVER)).to.deep.equal(LIMITS);
+    expect((await open('b')).own.of(SERVER)).to.equal(null);
+    expect(await readdir(directory)).to.deep.equal(['limits-a%2F..%2Fb.json']);
+  });
+
+  it('is written only when a value has changed', async () => {
+    let writes = 0;
+    const counting = {
+      ...nodeFileSystem,
+      writeDurably: async (file: string, text: string) => {
+        writes += 1;
+        await nodeFileSystem.writeDurably(file, text);
+      },
+    };
+    const file = await open('telemetry', counting);
+    await file.own.keep(SERVER, LIMITS);
+    await file.own.keep(SERVER, { ...LIMITS });
+    expect(writes).to.equal(1);
+    await file.own.keep(SERVER, { ...LIMITS, min_replicas_max_lag: 8 });
+    expect(writes).to.equal(2);
+  });
+
+  it('reports a failed write, keeps the values in memory, and tries again', async () => {
+    let isFull = true;
+    const filling = {
+      ...nodeFileSystem,
+      writeDurably: (file: string, text: string) =>
+        isFull ? Promise.reject(new Error('full')) : nodeFileSystem.writeDurably(file, text),
+    };
+    const file = await open('telemetry', filling);
+    const failure = await file.own.keep(SERVER, LIMITS).then(
+      () => null,
+      (error: unknown) => error,
+    );
+    expect(failure).to.have.property('code', 'E_STATE_WRITE');
+    expect(file.own.of(SERVER)).to.deep.equal(LIMITS);
+    isFull = false;
+    await file.own.keep(SERVER, LIMITS);
+    expect((await open()).own.of(SERVER)).to.deep.equal(LIMITS);
+  });
+
+  const BAD = [
+    '',
+    'x',
+    '{}',
+    '[]',
+    'null',
+    '{"format":"quorate-limits","version":2,"servers":[]}',
+    '{"format":"quorate-limits","version":1,"servers":[{"server":"10.0.0.5:6379","min_replicas_to_write":-1}]}',
+  ];
+  for (const text of BAD) {
+    it(`is reported in the log and replaced if its content is "${text || 'nothing'}"`, async () => {
+      await writeFile(join(directory, 'limits-telemetry.json'), text);
+      const file = await open();
+      expect(file.own.of(SERVER)).to.equal(null);
+      expect(lines).to.deep.equal(['warn: the limits of the operator cannot be read']);
+      await file.own.keep(SERVER, LIMITS);
+      expect((await open()).own.of(SERVER)).to.deep.equal(LIMITS);
+    });
+  }
+
+  it('is readable for people', async () => {
+    const file = await open();
+    await file.own.keep(SERVER, LIMITS);
+    const text = await readFile(join(directory, 'limits-telemetry.json'), 'utf8');
+    expect(text).to.include('"min_replicas_to_write": 3').and.to.include('"min_replicas_max_lag": 7');
+  });
+
+  it('has the same content after writing and reading', () => {
+    const limit = fc.integer({ min: 0, max: 2_147_483_647 });
+    const entry = fc.tuple(
+      fc.nat(65_535).map((port) => serverId(`10.0.0.5:${port}`)),
+      fc
+        .tuple(limit, limit)
+        .map(([min_replicas_to_write, min_replicas_max_lag]) => ({ min_replicas_to_write, min_replicas_max_lag })),
+    );
+    fc.assert(
+      fc.property(fc.array(entry), fc.array(entry), (own, given) => {
+        const limits = { own: new Map(own), given: new Map(given) };
+        expect(parseLimits(formatLimits(limits))).to.deep.equal(limits);
+      }),
+    );
+  });
+
+  it('is refused if it was cut off at any place', () => {
+    const whole = formatLimits({ own: new Map([[SERVER, LIMITS]]), given: new Map() }).trimEnd();
+    for (let length = 0; length < whole.length; length += 1) {
+      expect(() => parseLimits(whole.slice(0, length)), String(length)).to.throw();
+    }
+  });
+});

@@ -1,0 +1,47 @@
+import { expect } from 'chai';
+import { createGrowth } from '../../../../src/host/lost-and-found/growth.js';
+import { S, at } from '../../../kit/worlds/lab.js';
+
+const PROMOTED = at(1500, 'new', { history: 'old', forkOffset: 1000 });
+
+function watch(looks: readonly (readonly [atMs: number, offset: number, history?: string])[]) {
+  let now = 0;
+  const growth = createGrowth(() => now);
+  for (const [atMs, offset, history = 'old'] of looks) {
+    now = atMs;
+    growth.note(S(5), at(offset, history));
+  }
+  return growth;
+}
+
+describe('the writes of a server after a fork', () => {
+  it('are counted from the first probe after the fork to the last one that showed growth', () => {
+    const growth = watch([
+      [0, 900],
+      [1000, 1100],
+      [3000, 1200],
+      [9000, 1200],
+    ]);
+    expect(growth.pastFork(S(5), PROMOTED)).to.deep.equal({ bytes: 200, seconds: 2 });
+  });
+
+  it('are still known after the process restarted', () => {
+    const growth = watch([
+      [0, 1100],
+      [2000, 1300],
+      [5000, 0, 'fresh'],
+    ]);
+    expect(growth.pastFork(S(5), PROMOTED)).to.deep.equal({ bytes: 300, seconds: 2 });
+  });
+
+  it('are counted once for probes in quick succession', () => {
+    const looks = Array.from({ length: 100_000 }, (_, n) => [n, 1001 + n] as const);
+    expect(watch(looks).pastFork(S(5), PROMOTED)).to.deep.equal({ bytes: 100_000, seconds: 100 });
+  });
+
+  it('are unknown if no probe saw any growth, or if the server has no common history with the master', () => {
+    expect(watch([[0, 1000]]).pastFork(S(5), PROMOTED)).to.equal(null);
+    expect(watch([[0, 5000, 'other']]).pastFork(S(5), PROMOTED)).to.equal(null);
+    expect(watch([[0, 2000]]).pastFork(S(6), PROMOTED)).to.equal(null);
+  });
+});

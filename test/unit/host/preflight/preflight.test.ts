@@ -1,0 +1,266 @@
+import { expect } from 'chai';
+import { loadConfig } from '../../../../src/config/load.js';
+import { pathText } from '../../../../src/config/file/path.js';
+import type { HostView } from '../../../../src/host/preflight/host-view.js';
+import { findingsOf, groupsHere } from '../../../../src/host/preflight/preflight.js';
+import { ALL_RIGHTS, NO_RIGHTS, QUIET, fakeHost, interfaceWith } from './fake-host.js';
+
+const around = { hostName: 'ts01', readSideFile: () => ({ text: '', isOpenToOthers: false }) };
+const ONE = '{ address: 10.0.0.100/32, interface: eth0 }';
+const MAC = '02:00:00:00:00:66';
+
+function configOf({ addresses = ONE, own = '10.0.0.5', servers = '10.0.0.5, 10.0.0.6', more = '' } = {}) {
+  const text = `monitor: { address: '${own}', peers: [10.0.0.6, 10.0.0.1], without_secret: anybody-may-command }
+groups:
+  - name: telemetry
+    engine: redis
+    servers: [${servers}]
+    virtual_addresses: [${addresses}]
+${more}`;
+  return loadConfig(text, 'quorate.yaml', around);
+}
+
+/** `problem` or `warning`, the place, what is wrong, what to do. */
+async function tell(host: Partial<HostView>, given: Parameters<typeof configOf>[0] = {}): Promise<readonly string[]> {
+  const findings = await findingsOf({ config: configOf(given), host: fakeHost(host) });
+  return findings.map(
+    ({ isObstacle, path, problem, hint }) =>
+      `${isObstacle ? 'problem' : 'warning'} ${pathText(path.slice(2))}: ${problem}; ${hint}`,
+  );
+}
+
+const looking = (change: Parameters<typeof interfaceWith>[0]): Partial<HostView> => ({
+  inspectInterface: () => Promise.resolve(interfaceWith(change)),
+});
+const copy = (address: string, validSeconds: number | null, prefix = 32) => ({
+  address,
+  prefix,
+  interfaceIndex: 2,
+  validSeconds,
+});
+const withCopy = (...copies: readonly ReturnType<typeof copy>[]) =>
+  looking({ all: [...(QUIET.all ?? []), ...copies], own: [...QUIET.own, ...copies] });
+const HOOKS = `    address_mode: hooks
+    address_hooks: { claim: [/claim, x], release: [release], verify: [/verify] }
+`;
+const KEEPALIVED = '    address_mode: keepalived\n    keepalived: { virtual_router_id: 51 }\n';
+
+describe('the check of a host before a monitor runs there', () => {
+  it("checks IPv6 addresses, and does not report the group's own hosts as unknown machines", async () => {
+    const given = {
+      own: 'fd00::5',
+      servers: "'fd00::5', 'fd00::6'",
+      addresses: "{ address: 'fd00::100', interface: eth0 }",
+    };
+    const isOwnAddress = (host: string) => host === 'fd00::5';
+    const answering = (mac: string) =>
+      looking({
+        macs: new Map([
+          ['fd00::6', [MAC]],
+          ['fd00::100', [mac]],
+        ]),
+      });
+    expect(await tell({ isOwnAddress, ...answering(MAC) }, given)).to.deep.equal([]);
+    expect((await tell({ isOwnAddress, ...answering('02:00:00:00:00:77') }, given)).join()).to.include(
+      'another machine has it',
+    );
+  });
+
+  it('finds no problem on a host that is set up correctly', async () => {
+    expect(await tell({})).to.deep.equal([]);
+    expect(await tell({}, { more: HOOKS })).to.deep.equal([]);
+    expect(await tell({}, { more: KEEPALIVED })).to.deep.equal([]);
+  });
+
+  it('checks only groups with a server on this host, and nothing for another host', async () => {
+    const host = fakeHost(looking({ state: 'missing' }));
+    const elsewhere = configOf({ servers: '10.0.0.6, 10.0.0.7' });
+    expect(groupsHere({ config: configOf(), host })).to.have.length(1);
+    expect(groupsHere({ config: elsewhere, host })).to.deep.equal([]);
+    expect(await findingsOf({ config: elsewhere, host })).to.deep.equal([]);
+    const other = fakeHost({ ...looking({ state: 'missing' }), isOwnAddress: () => false });
+    expect(await findingsOf({ config: configOf(), host: other })).to.deep.equal([]);
+  });
+
+  for (const [state, says] of [
+    ['missing', 'there is no such interface on this host; it has eth0, eth1'],
+    ['down', 'is down on this host; ip link set eth0 up'],
+    ['no carrier', 'has no carrier on this host; check its cable or switch'],
+  ] as const) {
+    it(`reports the interface state "${state}", and no other problem that this causes`, async () => {
+      const told = await tell(looking({ state, all: [], own: [] }));
+      expect(told).to.have.length(1);
+      expect(told[0]).to.include(`problem virtual_addresses[0].interface: ${says}`);
+    });
+  }
+
+  it('warns of an address outside the networks of its interface, separately for IPv4 and IPv6', async () => {
+    const addresses = `{ address: 10.9.0.100, interface: eth0 }, { address: "fd09::1", interface: eth0 }, ${ONE}`;
+    const told = await tell({}, { addresses });
+    expect(told).to.have.length(2);
+    expect(told[0]).to.include(
+      'warning virtual_addresses[0].address: is outside the networks of eth0, which are 10.0.0.5/24',
+    );
+    expect(told[1]).to.include('warning virtual_addresses[1].address').and.include('which are fd00::5/64');
+  });
+
+  it('does not count the virtual address itself as a network of the interface', async () => {
+    const told = await tell(looking({ all: [copy('10.0.0.100', 4, 24)], own: [copy('10.0.0.100', 4, 24)] }));
+    expect(told.join()).to.include('is outside the networks of eth0, which are none');
+  });
+
+  it('reports nothing about networks if the kernel does not answer', async () => {
+    expect(await tell(looking({ all: null, own: [] }))).to.deep.equal([]);
+  });
+
+  it('reports an address that was added without a lifetime, whatever its prefix, but not the one that Quorate has added', async () => {
+    const told = await tell(withCopy(copy('10.0.0.100', 3), copy('10.0.0.100', null, 24)));
+    expect(told).to.have.length(1);
+    expect(told[0]).to.include('problem virtual_addresses[0].address: is permanently on this host, as 10.0.0.100/24;');
+    expect(await tell(withCopy(copy('10.0.0.100', 3)))).to.deep.equal([]);
+  });
+
+  it('accepts an address without a lifetime if keepalived moves it', async () => {
+    expect(await tell(withCopy(copy('10.0.0.100', null)), { more: KEEPALIVED })).to.deep.equal([]);
+  });
+
+  it('reports another machine that answers for the address', async () => {
+    const told = await tell(looking({ macs: new Map([['10.0.0.100', [MAC]]]) }));
+    expect(told).to.have.length(1);
+    expect(told[0]).to.include(`problem virtual_addresses[0].address: another machine has it: ${MAC} on eth0 answers`);
+  });
+
+  for (const host of ['10.0.0.6', '10.0.0.1']) {
+    it(`accepts an answer from the host ${host} of this group`, async () => {
+      const macs = new Map([
+        ['10.0.0.100', [MAC]],
+        [host, [MAC]],
+      ]);
+      expect(await tell(looking({ macs }))).to.deep.equal([]);
+    });
+  }
+
+  it('asks once on each interface, for the virtual addresses there and for the hosts', async () => {
+    const asked: string[] = [];
+    const inspectInterface: HostView['inspectInterface'] = (name, addresses) => {
+      asked.push(`${name}: ${addresses.join(' ')}`);
+      return Promise.resolve(QUIET);
+    };
+    const addresses = `${ONE}, { address: 10.0.0.101, interface: eth1 }, { address: 10.0.0.102, interface: eth0 }`;
+    await tell({ inspectInterface }, { addresses });
+    expect(asked).to.deep.equal([
+      'eth0: 10.0.0.100 10.0.0.102 10.0.0.5 10.0.0.6 10.0.0.1',
+      'eth1: 10.0.0.101 10.0.0.5 10.0.0.6 10.0.0.1',
+    ]);
+  });
+
+  it('names the rights that the running monitor lacks', async () => {
+    const capabilities = ALL_RIGHTS & ~(1n << 13n);
+    const told = await tell({ monitorBy: () => Promise.resolve({ pid: 812, capabilities, owner: null }) });
+    expect(told).to.have.length(1);
+    expect(told[0]).to.include(
+      'problem virtual_addresses[0].address: the monitor here (process 812) lacks CAP_NET_RAW;',
+    );
+    expect(told[0]).to.include('cp /opt/quorate/conf/systemd/* /etc/systemd/system/');
+    expect(
+      await tell({ monitorBy: () => Promise.resolve({ pid: 812, capabilities, owner: null }), offers: () => true }),
+    ).to.be.empty;
+  });
+
+  it('warns that the network was not checked if the user lacks the rights for that', async () => {
+    const told = await tell({ capabilities: () => Promise.resolve(NO_RIGHTS) });
+    expect(told).to.have.length(1);
+    expect(told[0]).to.match(
+      /^warning .*: this user lacks CAP_NET_ADMIN and CAP_NET_RAW, so the network was not asked/,
+    );
+    expect(told[0]).to.include('run this as root');
+  });
+
+  describe('and of the server there', () => {
+    const told = (change: Partial<HostView>) => tell(change, { addresses: '' });
+    const saying = (line: string): Partial<HostView> => ({
+      findProcess: () => Promise.resolve({ isAnswered: true, line }),
+    });
+    const LOOK = 'warning servers[0]: could not be killed if it hung';
+
+    it('reports settings that slow down a failover, with the right line', async () => {
+      const adviseOn: HostView['adviseOn'] = async (server) => [{ problem: `${server} is slow`, hint: 'add a line' }];
+      expect(await told({ adviseOn })).to.deep.equal(['warning servers[0]: 10.0.0.5:6379 is slow; add a line']);
+    });
+
+    it('reports that nobody could kill the server, but not if that is unknown', async () => {
+      const monitorBy: HostView['monitorBy'] = () =>
+        Promise.resolve({ pid: 812, capabilities: NO_RIGHTS, owner: null });
+      const user = 'it runs as the user valkey, and quorate-process as redis';
+      expect((await told(saying(`skipped ${user}`))).join()).to.include(`${LOOK}: ${user}; name its user as User=`);
+      expect((await told({ monitorBy })).join()).to.include(`${LOOK}: the monitor here (process 812) has no right to`);
+      for (const fine of ['done 406', 'skipped nobody listens there', 'refused 10.0.0.5:6379 is new']) {
+        expect(await told({ ...saying(fine), monitorBy }), fine).to.deep.equal([]);
+      }
+      expect(await told({})).to.deep.equal([]);
+    });
+
+    const running =
+      (pid: number, owner: string | null, capabilities = NO_RIGHTS) =>
+      async () => ({
+        pid,
+        owner,
+        capabilities,
+      });
+    for (const [what, server, isFine] of [
+      ['the user of the monitor', running(406, '0 0 a'), true],
+      ['another user', running(406, '999 999 a'), false],
+      ['the same user with more rights', running(406, '0 0 a', ALL_RIGHTS), false],
+      ['an unknown user', running(406, null), false],
+    ] as const) {
+      it(`${isFine ? 'accepts' : 'warns of'} a server that runs as ${what} if the monitor has no rights`, async () => {
+        const warnings = await told({ monitorBy: running(812, '0 0 a'), serverProcess: server });
+        expect(warnings).to.have.length(isFine ? 0 : 1);
+      });
+    }
+  });
+
+  it('requires no rights if another program moves the address', async () => {
+    const nothing: Partial<HostView> = { capabilities: () => Promise.resolve(NO_RIGHTS) };
+    expect(await tell(nothing, { more: HOOKS })).to.deep.equal([]);
+    expect(await tell(nothing, { more: KEEPALIVED })).to.deep.equal([]);
+  });
+
+  for (const [mode, more] of [
+    ['quorate', ''],
+    ['keepalived', KEEPALIVED],
+  ] as const) {
+    it(`reports a missing perl in the mode ${mode}`, async () => {
+      const whyNotRun = (program: string) => (program === '/usr/bin/perl' ? 'does not exist' : null);
+      const told = await tell({ whyNotRun }, { more });
+      expect(told.join()).to.include(
+        'needs /usr/bin/perl to be moved, which does not exist; apt-get install perl-base',
+      );
+    });
+  }
+
+  it('reports each command of hooks that cannot be run, and checks no interface for them', async () => {
+    const inspectInterface: HostView['inspectInterface'] = () => Promise.reject(new Error('looked at'));
+    const whyNotRun = (program: string) => (program === '/verify' ? null : `does not exist: ${program}`);
+    const told = await tell({ inspectInterface, whyNotRun }, { more: HOOKS });
+    expect(told.map((line) => line.split(';')[0])).to.deep.equal([
+      'problem address_hooks.claim[0]: does not exist: /claim',
+      'problem address_hooks.release[0]: does not exist: release',
+    ]);
+  });
+
+  it('warns of a power fence that cannot be run', async () => {
+    const more = "    power_fence: { command: [/power, '{host}'], check: ['true'] }\n";
+    const told = await tell({ whyNotRun: (program) => (program === '/power' ? 'does not exist' : null) }, { more });
+    expect(told.map((line) => line.split(';')[0])).to.deep.equal(['warning power_fence.command[0]: does not exist']);
+  });
+
+  it('reports a missing keepalived, and a missing directory for its track file', async () => {
+    const told = await tell({ keepalived: () => null, isDirectory: () => false }, { more: KEEPALIVED });
+    expect(told).to.have.length(2);
+    expect(told[0]).to.include('problem address_mode: needs keepalived, which is not installed on this host; apt-get');
+    expect(told[1]).to.include(
+      'problem keepalived.track_file: its directory /run/quorate does not exist; make it before',
+    );
+  });
+});

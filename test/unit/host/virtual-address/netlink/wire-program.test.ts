@@ -1,0 +1,71 @@
+import { expect } from 'chai';
+import { createLog } from '../../../../../src/platform/log.js';
+import { openWireProgram, type WireProgram } from '../../../../../src/host/virtual-address/netlink/wire-program.js';
+import type { WireMessage } from '../../../../../src/host/virtual-address/netlink/wire-frames.js';
+import { waitFor } from '../../../../kit/wait-for.js';
+import { createManualTimers } from '../../../../kit/manual-timers.js';
+
+/** Prints the name of its interface, and sends each message back. A message on channel G ends it. */
+const ECHO = `
+process.stdin.once('data', (bytes) => process.stderr.write('said ' + bytes.subarray(5, 9)));
+process.stdin.on('data', (bytes) => (bytes.at(-1) === 71 ? process.exit(3) : process.stdout.write(bytes)));
+`;
+
+describe('the connection to quorate-wire', () => {
+  const opened: WireProgram[] = [];
+
+  afterEach(() => Promise.all(opened.splice(0).map((wire) => wire.close())));
+
+  const open = (command: readonly [string, ...string[]], timers = createManualTimers()) => {
+    const heard: WireMessage[] = [];
+    const { log } = createLog({ level: 'error', destination: 'stdout', name: 'test', onFault: () => undefined });
+    const onMessage = (message: WireMessage) => message.channel === 'I' || heard.push(message);
+    const way = { name: 'quorate-wire', command, socket: null };
+    const wire = openWireProgram({ interfaceName: 'eth0', timers, log, onMessage, way });
+    opened.push(wire);
+    return { wire, heard, timers };
+  };
+
+  it('carries messages in both directions', async () => {
+    const { wire, heard } = open([process.execPath, '-e', ECHO]);
+    expect(wire.send('R', Buffer.from('abc'))).to.equal(true);
+    await waitFor('the answer', () => heard.length === 1);
+    expect(heard[0]?.bytes.toString()).to.equal('abc');
+    expect(wire.problem()).to.equal(null);
+  });
+
+  it('reports why its program ended, and starts it again with the next message, but not at once', async () => {
+    const { wire, heard, timers } = open([process.execPath, '-e', ECHO]);
+    wire.send('G', Buffer.alloc(0));
+    await waitFor('the end of the program', () => !wire.isRunning());
+    expect(wire.problem()).to.equal('quorate-wire: said eth0');
+    expect(wire.send('R', Buffer.from('lost'))).to.equal(false);
+    timers.advance(500);
+    expect(wire.send('R', Buffer.from('abc'))).to.equal(true);
+    await waitFor('the answer', () => heard.length === 1);
+  });
+
+  it('reports that its program is missing', async () => {
+    const { wire } = open(['/nothing/here']);
+    await waitFor('the failure', () => !wire.isRunning());
+    expect(wire.problem()).to.include('ENOENT');
+  });
+
+  it('ends a program that sends invalid data', async () => {
+    const { wire } = open([
+      process.execPath,
+      '-e',
+      "process.stdout.write('\\xff'.repeat(100)); setInterval(() => 0, 1000)",
+    ]);
+    await waitFor('the end of the program', () => !wire.isRunning());
+  });
+
+  it('ends with its program, and kills the program if that does not end', async () => {
+    const { wire, timers } = open([process.execPath, '-e', 'setInterval(() => 0, 1000)']);
+    const closing = wire.close();
+    timers.advance(500);
+    await closing;
+    expect(wire.isRunning()).to.equal(false);
+    expect(wire.send('R', Buffer.alloc(0))).to.equal(false);
+  });
+});

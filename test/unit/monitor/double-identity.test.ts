@@ -1,0 +1,29 @@
+import { expect } from 'chai';
+import { monitorId } from '../../../sentinel/index.js';
+import { createDoubleIdentities } from '../../../src/monitor/double-identity.js';
+import { noteText } from '../../../src/texts/notes.js';
+import { samplePicture } from '../../kit/monitor/sample-picture.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
+
+describe('two processes that run as the same monitor', () => {
+  it('are reported once in the log, and in the notes of their groups until one is stopped', () => {
+    const timers = createManualTimers();
+    const logged: string[] = [];
+    const log = { warn: (_fields: object, text: string) => void logged.push(text) };
+    const doubles = createDoubleIdentities({ log, timers });
+    const picture = samplePicture();
+    const [first] = picture.monitors;
+    if (first === undefined) throw new Error('the sample has no monitor');
+    expect(doubles.addTo(picture)).to.equal(picture);
+    for (let times = 0; times < 3; times += 1) doubles.found(first.monitor, ['ts01', 'ts09']);
+    doubles.found(monitorId('10.9.9.9:26379'), ['a', 'b']);
+    const note = `Two processes run as monitor ${first.monitor} (ts01 and ts09), perhaps by a copied configuration: stop one of them.`;
+    expect(doubles.addTo(picture).notes.map((note) => noteText(note))).to.deep.equal([
+      ...picture.notes.map((note) => noteText(note)),
+      note,
+    ]);
+    expect(logged).to.have.length(2);
+    timers.advance(30_000);
+    expect(doubles.addTo(picture).notes).to.deep.equal(picture.notes);
+  });
+});

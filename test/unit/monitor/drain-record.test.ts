@@ -1,0 +1,48 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { DrainRecord } from '../../../src/monitor/requests/drain-record.js';
+import { S } from '../../kit/worlds/lab.js';
+
+const by = (owner: string, isForced = false) => ({ owner, reason: '', isForced });
+const outcomes = async (...requests: Promise<void>[]) =>
+  (await Promise.allSettled(requests)).map(({ status }) => status);
+
+describe('the record of a drain', () => {
+  let file: string;
+  beforeEach(() => void (file = join(mkdtempSync(join(tmpdir(), 'quorate-drain-')), 'drained')));
+  afterEach(() => rmSync(join(file, '..'), { recursive: true }));
+
+  it('belongs to the first of two owners that ask at once, also after a restart', async () => {
+    const record = new DrainRecord(file);
+    expect(await outcomes(record.begin(by('alice')), record.begin(by('bob')))).to.deep.equal(['fulfilled', 'rejected']);
+    const restarted = new DrainRecord(file);
+    expect(await outcomes(restarted.begin(by('alice')), restarted.end(by('bob')))).to.deep.equal([
+      'fulfilled',
+      'rejected',
+    ]);
+    expect(restarted.drain).to.deep.equal(record.drain);
+    await restarted.end(by('alice'));
+    expect(new DrainRecord(file).drain).to.equal(null);
+  });
+
+  it('passes the order that must be restored to an owner who takes it over', async () => {
+    const record = new DrainRecord(file);
+    const reorder = { group: 'g', before: [S(5), S(6)], during: [S(6), S(5)] };
+    await record.begin(by('alice'));
+    await record.noteReorder(reorder);
+    await record.begin(by('bob', true));
+    expect(new DrainRecord(file).reorderOf('g')).to.deep.equal(reorder);
+    expect(await outcomes(record.end(by('alice')))).to.deep.equal(['rejected']);
+  });
+
+  it('ends only by force if its file is damaged', async () => {
+    writeFileSync(file, '{');
+    const record = new DrainRecord(file);
+    expect(await outcomes(record.end(by('alice')), record.end(by('alice', true)))).to.deep.equal([
+      'rejected',
+      'fulfilled',
+    ]);
+  });
+});

@@ -1,0 +1,46 @@
+import { expect } from 'chai';
+import type { ToldEvent } from '../../../src/api/documents/events/told-event.js';
+import { putFailoverFirst } from '../../../src/monitor/failover-first.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
+
+describe('a client of the HTTP port', () => {
+  it('waits from the loss of a master until just after there is a new one', () => {
+    const { tell, ask, timers, servedAtMs } = begin();
+    ask();
+    tell('masterDown');
+    ask();
+    timers.advance(60);
+    tell('masterChanged');
+    timers.advance(500);
+    expect(servedAtMs).to.deep.equal([0, 75]);
+  });
+
+  it('waits 150 ms at most, however many masters are lost', () => {
+    const { tell, ask, timers, servedAtMs } = begin();
+    for (let n = 0; n < 4; n++) {
+      tell('masterDown');
+      ask();
+      timers.advance(100);
+    }
+    expect(servedAtMs).to.deep.equal([150, 150, 200, 300]);
+  });
+});
+
+function begin() {
+  const timers = createManualTimers();
+  const beganAtMs = timers.nowMs();
+  const servedAtMs: number[] = [];
+  const listeners = new Set<(group: string, event: ToldEvent) => void>();
+  const turns = putFailoverFirst({
+    timers,
+    turns: { take: () => void servedAtMs.push(timers.nowMs() - beganAtMs), close: () => undefined },
+    supervisor: {
+      listen: (listener) => {
+        listeners.add(listener);
+        return () => listeners.clear();
+      },
+    },
+  });
+  const tell = (kind: ToldEvent['kind']): void => listeners.forEach((each) => each('telemetry', { kind } as ToldEvent));
+  return { tell, ask: () => turns.take('10.0.0.9', () => false), timers, servedAtMs };
+}

@@ -1,0 +1,114 @@
+import { expect } from 'chai';
+import { monitorId, smallGroup, type ActionResult } from '../../../sentinel/index.js';
+import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
+import type { Fencer } from '../../../src/host/fence/fencer.js';
+import { createRedisEngine } from '../../../src/engines/redis/engine.js';
+import { startGroup, type Group } from '../../../src/monitor/group.js';
+import { pause, systemTimers } from '../../../src/platform/timers.js';
+import { masterReplies, startRedisStub } from '../../kit/servers/redis-stub.js';
+import { M, S, reportOf, tableOf } from '../../kit/worlds/lab.js';
+import type { TcpStub } from '../../kit/servers/tcp-stub.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+const YEAR_MS = 365 * 86_400_000;
+
+const IDLE = {
+  record: null,
+  seed: 1,
+  fencer: null,
+  lostAndFound: null,
+  mover: null,
+  persist: () => Promise.resolve(),
+  send: () => undefined,
+  link: () => undefined,
+  unlink: () => undefined,
+  knock: () => undefined,
+  announce: () => undefined,
+  answer: () => undefined,
+};
+
+describe('a group on this monitor', () => {
+  let server: TcpStub;
+  let group: Group;
+  let unixOffsetMs: number;
+  let pauseMs: number;
+
+  beforeEach(async () => {
+    server = await startRedisStub({ replies: masterReplies() });
+    const auth = { user: null, password: null };
+    const self = monitorId('127.0.0.1:26379');
+    unixOffsetMs = 0;
+    pauseMs = 0;
+    const timers = { ...systemTimers, nowMs: () => systemTimers.nowMs() + pauseMs };
+    group = startGroup({
+      ...IDLE,
+      config: smallGroup({ self, servers: [server.id], voters: [self] }),
+      unixOffsetMs: () => unixOffsetMs,
+      engine: createRedisEngine({ auth, tls: null, replicaTimeoutSeconds: 10, clientName: 'quorate-test', timers }),
+      timers,
+    });
+  });
+  afterEach(async () => {
+    await group.close();
+    await server.close();
+  });
+
+  it('dates its table by the clock of the host as it is now, not as it was at the start', async () => {
+    unixOffsetMs = YEAR_MS;
+    await waitFor('a table', () => group.picture().sinceUnixMs !== null);
+    expect(group.picture().sinceUnixMs).to.be.above(YEAR_MS);
+  });
+
+  it('is shown as it is now, also when the process was stopped since the last step', async () => {
+    await waitFor('an answer', () => typeof group.picture().servers[0]?.answeredAgoMs === 'number');
+    pauseMs = 60_000;
+    expect(group.picture().servers[0]?.answeredAgoMs).to.be.at.least(60_000);
+  });
+});
+
+describe('a monitor that is still to be added to its group', () => {
+  it('keeps the connection to its server until a fence has ended, although the table does not name the server', async () => {
+    const closed: string[] = [];
+    const fences: ((result: ActionResult) => void)[] = [];
+    const probe = () => Promise.resolve(reportOf('master'));
+    const attach: Engine['attach'] = (server) => {
+      const close = () => Promise.resolve(void closed.push(server));
+      return {
+        server,
+        probe,
+        pulse: probe,
+        close,
+        onConnectionLost: () => undefined,
+      } as Partial<EngineServer> as EngineServer;
+    };
+    const fencer: Partial<Fencer> = {
+      watch: () => undefined,
+      require: () => undefined,
+      completeProbe: (_, result) => result,
+      fence: () => new Promise((resolve) => void fences.push(resolve)),
+      close: () => Promise.resolve(),
+    };
+    const hosts = [5, 6, 7, 8];
+    const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+    const group = startGroup({
+      ...IDLE,
+      config: { ...smallGroup({ self: M(8), servers: hosts.map(S), voters: hosts.map(M) }), lease },
+      unixOffsetMs: () => 0,
+      engine: { attach, limitsWith: () => ({}) },
+      fencer: fencer as Fencer,
+      timers: systemTimers,
+    });
+    try {
+      await waitFor('a fence', () => fences.length > 0);
+      group.feed({ kind: 'linked', peer: M(5) });
+      group.feed({ kind: 'received', from: M(5), message: { kind: 'table', table: tableOf() } });
+      await waitFor('the table', () => !group.probeMs().has(S(8)));
+      await pause(systemTimers, 10);
+      expect(closed).to.deep.equal([]);
+      for (const end of fences) end({ isDone: true, position: null });
+      await waitFor('the end of the connection', () => closed.includes(S(8)));
+    } finally {
+      await group.close();
+    }
+  });
+});

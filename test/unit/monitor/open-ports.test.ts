@@ -1,0 +1,122 @@
+import { randomBytes } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { expect } from 'chai';
+import { monitorId } from '../../../sentinel/index.js';
+import { readConfig } from '../../../src/config/read.js';
+import { buildGroupParts } from '../../../src/monitor/build-group.js';
+import { createCredentials } from '../../../src/monitor/credentials.js';
+import { createDaemon } from '../../../src/monitor/daemon.js';
+import { createKnownMonitors } from '../../../src/monitor/known-monitors.js';
+import { createMonitorPorts } from '../../../src/monitor/open-ports.js';
+import { openEventFile } from '../../../src/events/history/event-file.js';
+import { openProgressFile } from '../../../src/events/notifications/progress-file.js';
+import type { Log } from '../../../src/platform/log.js';
+import { systemTimers as timers } from '../../../src/platform/timers.js';
+import { openStore } from '../../../src/store/store.js';
+import { waitFor } from '../../kit/wait-for.js';
+import { ts } from '../cli/ts-bed.js';
+
+const HOSTS = ['127.0.83.1', '127.0.83.2', '127.0.83.3'] as const;
+const WATCHWORD = 'watchword, at least sixteen characters';
+const log: Log = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
+
+/** A monitor in this process, with real ports and links. Its server does not run. */
+async function startMonitor(directory: string, address: string) {
+  const dir = join(directory, address);
+  const file = `${dir}.yaml`;
+  writeFileSync(
+    file,
+    `monitor: { address: ${address}, peers: [${HOSTS.join(', ')}], data_dir: "${dir}", secret_file: secret }
+groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${WATCHWORD.slice(0, 9)} } }]
+`,
+  );
+  const config = readConfig(file, { hostName: 'ts01' });
+  const newRunId = () => randomBytes(20).toString('hex');
+  const store = await openStore({ file: config.stateFile, lockFile: config.lockFile, newRunId });
+  const credentials = createCredentials(config);
+  const surroundings = { config, credentials, timers, log, nowUnixMs: Date.now };
+  const daemon = createDaemon({
+    ...surroundings,
+    knownMonitors: createKnownMonitors({ timers }),
+    version: '0.1.0',
+    store,
+    eventFile: await openEventFile({ file: config.eventFile, log, timers }),
+    progressFile: await openProgressFile({ file: join(dir, 'progress'), log, timers }),
+    channels: [],
+    runId: store.runId,
+    random: Math.random,
+    firstRecord: null,
+    crash: () => undefined,
+  });
+  const lastLines = () => ['{"msg":"started"}'];
+  const scriptCounts = () => ({ running: 0, queued: 0 });
+  const ports = createMonitorPorts({
+    ...surroundings,
+    daemon,
+    lastLines,
+    scriptCounts,
+    allowsSimulatedFailures: false,
+  });
+  await ports.listen();
+  const ignore = () => undefined;
+  daemon.start(
+    await buildGroupParts({
+      ...surroundings,
+      relayOf: (group) => daemon.relays.of(group),
+      onRung: ignore,
+      onVirtualAddress: ignore,
+      onVirtualAddressDoubt: ignore,
+    }),
+  );
+  ports.admitPeers();
+  const close = async () => {
+    await ports.close();
+    await daemon.close();
+  };
+  return { daemon, close, file };
+}
+
+describe('the ports of a monitor', () => {
+  const before = process.cwd();
+  let directory: string;
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-ports-'));
+    writeFileSync(join(directory, 'secret'), WATCHWORD, { mode: 0o600 });
+    process.chdir(directory);
+  });
+  afterEach(() => {
+    process.chdir(before);
+    rmSync(directory, { recursive: true });
+  });
+
+  it('let ts check the cluster, and pack a report without secrets', async () => {
+    const monitors = await Promise.all([startMonitor(directory, HOSTS[0]), startMonitor(directory, HOSTS[1])]);
+    const [{ daemon, file }] = monitors;
+    try {
+      await waitFor('the link', () => daemon.links.isLinked(monitorId(`${HOSTS[1]}:26379`)));
+      const check = await ts(['check', 'cluster', '--config', file]);
+      expect(check.exitCode).to.equal(2);
+      expect(check.stdout.split('\n').slice(2, 5)).to.deep.equal([
+        '127.0.83.1   not 6379      ok            not 26379',
+        '127.0.83.2   not 6379      -             not 26379',
+        '127.0.83.3   ?             ?             ?',
+      ]);
+      expect(check.stdout)
+        .to.match(/^COULD NOT VERIFY  127\.0\.83\.3 +not checked: nothing listens there/m)
+        .and.to.match(/^PASS              127\.0\.83\.1, 127\.0\.83\.2  the same secret$/m);
+
+      const report = await ts(['report', '--config', file]);
+      expect(report.exitCode).to.equal(1);
+      const [archive = ''] = /quorate-report-telemetry-\S+$/m.exec(report.stdout) ?? [];
+      const packed = gunzipSync(readFileSync(archive)).toString();
+      expect(packed).to.include('"down_after": 5').and.to.include('{"msg":"started"}');
+      expect(packed).to.not.include(WATCHWORD.slice(0, 9));
+      expect(report.stdout).to.match(/^127\.0\.83\.1  tables\.txt, .*, log\.jsonl +-$/m);
+    } finally {
+      await Promise.all(monitors.map(({ close }) => close()));
+    }
+  });
+});

@@ -1,0 +1,52 @@
+import { expect } from 'chai';
+import { createSharedAnswers } from '../../../../src/net/client-limits/shared-answers.js';
+
+describe('clients/shared-answers', () => {
+  const setUp = () => {
+    const state = { nowMs: 0, made: 0, finish: (_text: string) => undefined as void };
+    const answers = createSharedAnswers({
+      make: (key) => {
+        state.made += 1;
+        return new Promise<string>((resolve) => {
+          state.finish = (text) => resolve(`${key}: ${text}`);
+        });
+      },
+      nowMs: () => state.nowMs,
+    });
+    return { state, answers };
+  };
+
+  it('are made once for all clients that ask at the same time, and reused for ten times as long as they took', async () => {
+    const { state, answers } = setUp();
+    const asked = [answers.get('a'), answers.get('a')];
+    state.nowMs = 20;
+    state.finish('first');
+    expect(await Promise.all(asked)).to.deep.equal(['a: first', 'a: first']);
+    state.nowMs = 219;
+    expect(await answers.get('a')).to.equal('a: first');
+    expect(state.made).to.equal(1);
+    state.nowMs = 220;
+    const next = answers.get('a');
+    state.finish('second');
+    expect(await next).to.equal('a: second');
+  });
+
+  it('are made again after they were forgotten, and for another key', async () => {
+    const { state, answers } = setUp();
+    const first = answers.get('a');
+    state.finish('first');
+    await first;
+    answers.forget('a');
+    void answers.get('a');
+    void answers.get('b');
+    expect(state.made).to.equal(3);
+  });
+
+  it('report a failure to all clients that asked, and are then tried again', async () => {
+    let made = 0;
+    const answers = createSharedAnswers({ make: () => Promise.reject(new Error(`${(made += 1)}`)), nowMs: () => made });
+    const messageOf = (answer: Promise<never>) => answer.catch((error: Error) => error.message);
+    expect(await Promise.all([messageOf(answers.get('a')), messageOf(answers.get('a'))])).to.deep.equal(['1', '1']);
+    expect(await messageOf(answers.get('a'))).to.equal('2');
+  });
+});

@@ -1,0 +1,119 @@
+import { expect } from 'chai';
+import { createTurns, type Turns } from '../../../../src/net/client-limits/turns.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+
+describe('clients/turns', () => {
+  let timers: ReturnType<typeof createManualTimers>;
+  let greedy: string[];
+  let turns: Turns;
+  /** The processor time used so far. On the manual clock, work takes no other time. */
+  let usedMs: number;
+
+  beforeEach(() => {
+    timers = createManualTimers();
+    greedy = [];
+    usedMs = 0;
+    turns = createTurns({ timers, processorMs: () => usedMs, onGreedy: (sender) => greedy.push(sender) });
+  });
+
+  /** Requests this many pieces of work with this cost, and counts the finished ones. */
+  const ask = (sender: string, pieces: number, costMs: number) => {
+    const asked = { done: 0 };
+    turns.take(sender, () => {
+      asked.done += 1;
+      usedMs += costMs;
+      return asked.done < pieces;
+    });
+    return asked;
+  };
+
+  it('answer a sender with few requests at once', () => {
+    for (let n = 0; n < 100; n += 1) {
+      expect(ask('a', 1, 0.1).done).to.equal(1);
+      timers.advance(10);
+    }
+  });
+
+  it('give a flood a tenth of the time, however long it lasts', () => {
+    ask('flood', 1_000_000, 0.2);
+    timers.advance(1000);
+    expect(usedMs).to.be.within(80, 120);
+    timers.advance(9000);
+    expect(usedMs).to.be.within(900, 1100);
+  });
+
+  it('give many floods together no more than a tenth of the time', () => {
+    for (let n = 0; n < 50; n += 1) ask(`flood ${n}`, 1_000_000, 0.2);
+    const startMs = usedMs;
+    timers.advance(10_000);
+    expect(usedMs - startMs).to.be.within(800, 1200);
+  });
+
+  it('answer other senders at once during floods', () => {
+    for (let n = 0; n < 50; n += 1) ask(`flood ${n}`, 1_000_000, 0.2);
+    timers.advance(100);
+    for (let n = 0; n < 100; n += 1) {
+      timers.advance(7);
+      expect(ask('modest', 1, 0.05).done).to.equal(1);
+    }
+  });
+
+  it('let no new sender overtake those that already wait', () => {
+    const first = ask('first', 1, 10);
+    const waiting = Array.from({ length: 20 }, (_, n) => ask(`early ${n}`, 1, 0.2));
+    for (let n = 0; n < 1000 && waiting.some(({ done }) => done === 0); n += 1) {
+      timers.advance(1);
+      ask(`late ${n}`, 1, 1);
+    }
+    expect([first, ...waiting].map(({ done }) => done)).to.deep.equal(Array.from({ length: 21 }, () => 1));
+    expect(timers.nowMs()).to.be.below(50);
+  });
+
+  it('let every one of many floods make progress', () => {
+    const floods = Array.from({ length: 50 }, (_, n) => ask(`flood ${n}`, 1_000_000, 0.2));
+    timers.advance(1000);
+    const done = floods.map((flood) => flood.done);
+    expect(Math.min(...done)).to.be.at.least(Math.max(...done) - 5);
+  });
+
+  it('treat a sender with one expensive request like a flood for a while', () => {
+    ask('flood', 1_000_000, 0.2);
+    ask('costly', 1, 30);
+    timers.advance(110);
+    expect(ask('costly', 1, 0.2).done).to.equal(0);
+    expect(ask('another', 1, 0.2).done).to.equal(1);
+    timers.advance(400);
+    expect(ask('costly', 1, 0.2).done).to.equal(1);
+  });
+
+  it('report a sender with too many requests about once a second', () => {
+    ask('flood', 1_000_000, 0.2);
+    ask('modest', 1, 0.1);
+    timers.advance(900);
+    expect(greedy).to.deep.equal([]);
+    timers.advance(4000);
+    expect(greedy).to.deep.equal(['flood', 'flood', 'flood', 'flood']);
+  });
+
+  it('also run the work that other work of the same sender starts', () => {
+    let left = 3;
+    let later = { done: 0 };
+    turns.take('a', () => {
+      if (left === 3) later = ask('a', 2, 5);
+      usedMs += 5;
+      left -= 1;
+      return left > 0;
+    });
+    timers.advance(1000);
+    expect([left, later.done, timers.waiting()]).to.deep.equal([0, 2, []]);
+  });
+
+  it('do nothing more after they are closed', () => {
+    const flood = ask('flood', 1_000_000, 0.2);
+    turns.close();
+    const { done } = flood;
+    timers.advance(1000);
+    expect(flood.done).to.equal(done);
+    expect(timers.waiting()).to.deep.equal([]);
+  });
+});

@@ -1,0 +1,204 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { monitorId } from '../../../../../sentinel/index.js';
+import { LINK_PROTOCOL } from '../../../../../src/net/peers/handshake/greeting.js';
+import { createAcceptingHandshake } from '../../../../../src/net/peers/handshake/accepting.js';
+import { createDiallingHandshake } from '../../../../../src/net/peers/handshake/dialling.js';
+import type { HandshakeStep } from '../../../../../src/net/peers/handshake/handshake.js';
+
+const A = monitorId('10.0.0.5:26379');
+const B = monitorId('10.0.0.6:26379');
+const identity = (monitor: typeof A) => ({
+  monitor,
+  runId: 'a'.repeat(40),
+  instance: 'b'.repeat(32),
+  name: 'm',
+  version: '1',
+});
+const bytes = (args: readonly string[]) => args.map((arg) => Buffer.from(arg));
+const argsOf = (step: HandshakeStep) => bytes(step.args ?? []);
+const reasonOf = (step: HandshakeStep) => (step.kind === 'refused' ? step.refusal.reason : step.kind);
+let drawn = 0;
+const nonce = () => (drawn += 1).toString(16).padStart(64, '0');
+
+const plain = () => '';
+type Given = string | readonly string[] | null;
+const listOf = (given: Given): readonly string[] => [given ?? []].flat();
+const dialler = (given: Given, expected = B, self = A) =>
+  createDiallingHandshake({ self: identity(self), secrets: listOf(given), nonce: nonce(), binding: plain, expected });
+const acceptor = (given: Given, isWelcome = () => true, self = B) =>
+  createAcceptingHandshake({
+    self: identity(self),
+    secrets: listOf(given),
+    nonce: nonce(),
+    binding: plain,
+    isWelcome,
+    onGreeted: () => undefined,
+  });
+
+/** Passes messages between both ends until the handshake ends. */
+function meet(from: ReturnType<typeof dialler>, to: ReturnType<typeof acceptor>): HandshakeStep {
+  const challenge = to.receive(bytes(from.opening));
+  if (challenge.kind !== 'reply') return challenge;
+  const proof = from.receive(argsOf(challenge));
+  if (proof.kind !== 'reply') return proof;
+  const ready = to.receive(argsOf(proof));
+  return ready.kind === 'done' ? from.receive(argsOf(ready)) : ready;
+}
+
+describe('peers/handshake', () => {
+  it('ends with the same two keys at both ends, one for each direction', () => {
+    const from = dialler('s');
+    const to = acceptor('s');
+    const challenge = to.receive(bytes(from.opening));
+    const proof = from.receive(argsOf(challenge));
+    const ready = to.receive(argsOf(proof));
+    const end = from.receive(argsOf(ready));
+    if (ready.kind !== 'done' || end.kind !== 'done') throw new Error('not agreed');
+    expect(end.agreed.peer.monitor).to.equal(B);
+    expect(ready.agreed.peer.monitor).to.equal(A);
+    expect(end.agreed.keys?.outgoing).to.deep.equal(ready.agreed.keys?.incoming);
+    expect(end.agreed.keys?.incoming).to.deep.equal(ready.agreed.keys?.outgoing);
+    expect(end.agreed.keys?.incoming).to.not.deep.equal(end.agreed.keys?.outgoing);
+  });
+
+  it('sends the dialler nothing that depends on the secret before the dialler has proved that it knows it', () => {
+    const from = dialler('s');
+    const challenge = acceptor('s').receive(bytes(from.opening));
+    expect(Object.keys(JSON.parse(challenge.args?.[2] ?? '')).toSorted()).to.deep.equal(
+      ['chosen', 'instance', 'monitor', 'name', 'nonce', 'peer', 'protocol', 'runId', 'version'].toSorted(),
+    );
+  });
+
+  it('refuses a dialler without a valid secret at its first message', () => {
+    const opening = JSON.parse(dialler('s').opening[2] ?? '') as Record<string, unknown>;
+    const say = (change: object) =>
+      acceptor('s').receive(bytes(['QUORATE', 'LINK', JSON.stringify({ ...opening, ...change })]));
+    expect(reasonOf(say({}))).to.equal('reply');
+    expect(reasonOf(say({ proofs: ['c'.repeat(64)] }))).to.equal('wrong-secret');
+    for (const field of ['name', 'version', 'nonce', 'runId', 'instance']) {
+      const changed = String(opening[field]).replace(/^./, (digit) => (digit === 'a' ? 'b' : 'a'));
+      expect(reasonOf(say({ [field]: changed })), field).to.equal('wrong-secret');
+    }
+  });
+
+  it('selects the first secret of the dialler that the acceptor also knows', () => {
+    for (const [ours, theirs, common] of [
+      [['new', 'old'], ['old'], 'old'],
+      [['old'], ['new', 'old'], 'old'],
+      [['new', 'old'], ['old', 'new'], 'new'],
+      [['new', 'old'], ['old', 'older'], 'old'],
+    ] as const) {
+      const end = meet(dialler(ours), acceptor(theirs));
+      expect(end.kind === 'done' && end.agreed.secret).to.equal(common);
+    }
+    expect(reasonOf(meet(dialler(['new']), acceptor(['old'])))).to.equal('wrong-secret');
+  });
+
+  it('makes the acceptor refuse a proof that was recorded in an earlier handshake', () => {
+    const from = dialler('s');
+    const proof = from.receive(argsOf(acceptor('s').receive(bytes(from.opening))));
+    const later = acceptor('s');
+    later.receive(bytes(from.opening));
+    expect(reasonOf(later.receive(argsOf(proof)))).to.equal('wrong-secret');
+  });
+
+  it('makes the dialler refuse its own proof, sent back', () => {
+    const from = dialler('s');
+    const proof = from.receive(argsOf(acceptor('s').receive(bytes(from.opening))));
+    const reflected = bytes(['QUORATE', 'READY', proof.args?.[2] ?? '']);
+    expect(reasonOf(from.receive(reflected))).to.equal('wrong-secret');
+  });
+
+  it('makes the acceptor refuse an empty proof and a proof of another length', () => {
+    for (const wrong of ['', 'ab', 'z'.repeat(64), 'é'.repeat(64)]) {
+      const to = acceptor('s');
+      to.receive(bytes(dialler('s').opening));
+      expect(reasonOf(to.receive(bytes(['QUORATE', 'PROOF', wrong])))).to.equal('wrong-secret');
+    }
+  });
+
+  it('makes the dialler refuse an empty READY when it has a secret', () => {
+    const from = dialler('s');
+    from.receive(argsOf(acceptor('s').receive(bytes(from.opening))));
+    expect(reasonOf(from.receive(bytes(['QUORATE', 'READY', ''])))).to.equal('wrong-secret');
+  });
+
+  it('makes the dialler refuse another monitor than the one it dialled', () => {
+    const C = monitorId('10.0.0.7:26379');
+    const from = dialler(null);
+    const greeting = JSON.parse(acceptor(null).receive(bytes(from.opening)).args?.[2] ?? '');
+    for (const lie of [{ monitor: C }, { peer: C }]) {
+      const step = dialler(null).receive(bytes(['QUORATE', 'CHALLENGE', JSON.stringify({ ...greeting, ...lie })]));
+      expect(reasonOf(step)).to.equal('other-monitor');
+    }
+  });
+
+  it('makes the dialler refuse a monitor that claims to have no secret', () => {
+    const from = dialler('s');
+    const greeting = JSON.parse(acceptor('s').receive(bytes(from.opening)).args?.[2] ?? '');
+    const challenge = JSON.stringify({ ...greeting, chosen: null });
+    expect(reasonOf(from.receive(bytes(['QUORATE', 'CHALLENGE', challenge])))).to.equal('secret-lacking-there');
+  });
+
+  it('reports any other answer as "not a Quorate monitor"', () => {
+    const step = dialler(null).receive(bytes(['-ERR', 'unknown', 'command']));
+    expect(step).to.deep.include({ kind: 'refused', args: null });
+    expect(reasonOf(step)).to.equal('not-quorate');
+  });
+
+  const REFUSED: readonly [string, () => HandshakeStep, string][] = [
+    ['an unknown monitor', () => acceptor(null, () => false).receive(bytes(dialler(null).opening)), 'unknown-here'],
+    [
+      'a monitor that looks for another one',
+      () => acceptor(null).receive(bytes(dialler(null, A, A).opening)),
+      'meant-for-another',
+    ],
+    [
+      'a monitor with a larger id',
+      () => acceptor(null, () => true, A).receive(bytes(dialler(null, A, B).opening)),
+      'wrong-direction',
+    ],
+    ['a monitor with the same id', () => acceptor(null).receive(bytes(dialler(null, B, B).opening)), 'wrong-direction'],
+    [
+      'a secret that it does not know',
+      () => acceptor(null).receive(bytes(dialler('s').opening)),
+      'secret-lacking-here',
+    ],
+    ['a missing secret', () => acceptor('s').receive(bytes(dialler(null).opening)), 'secret-lacking-there'],
+    ['a proof before the greeting', () => acceptor('s').receive(bytes(['QUORATE', 'PROOF', ''])), 'malformed'],
+    ['a greeting that is no JSON', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{'])), 'malformed'],
+    [
+      'a greeting without fields',
+      () => acceptor(null).receive(bytes(['QUORATE', 'LINK', `{"protocol":${LINK_PROTOCOL}}`])),
+      'malformed',
+    ],
+    ['another version', () => acceptor(null).receive(bytes(['QUORATE', 'LINK', '{"protocol":1}'])), 'other-protocol'],
+    [
+      'a probe',
+      () => acceptor(null).receive(bytes(['QUORATE', 'LINK', `{"protocol":${LINK_PROTOCOL},"isProbe":true}`])),
+      'probe',
+    ],
+    ['a refusal', () => acceptor(null).receive(bytes(['QUORATE', 'REFUSED', '{}'])), 'malformed'],
+  ];
+  for (const [what, attempt, reason] of REFUSED) {
+    it(`makes the acceptor refuse ${what}`, () => {
+      expect(reasonOf(attempt())).to.equal(reason);
+    });
+  }
+
+  it('never throws, and never succeeds with random words', () => {
+    const word = fc.oneof(
+      fc.string(),
+      fc.json(),
+      fc.constantFrom('QUORATE', 'LINK', 'PROOF', 'CHALLENGE', 'READY', 'REFUSED'),
+    );
+    fc.assert(
+      fc.property(fc.array(fc.array(word, { maxLength: 4 }), { maxLength: 4 }), (commands) => {
+        const ends = [dialler('s'), acceptor('s')];
+        for (const end of ends)
+          for (const command of commands) expect(end.receive(bytes(command)).kind).to.not.equal('done');
+      }),
+    );
+  });
+});

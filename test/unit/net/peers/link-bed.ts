@@ -1,0 +1,162 @@
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { monitorId, type Message, type MonitorId } from '../../../../sentinel/index.js';
+import { readAddress } from '../../../../src/platform/endpoint/host-port.js';
+import {
+  createPeerLinks,
+  type PeerInfo,
+  type PeerLinks,
+  type PeerLinksOptions,
+} from '../../../../src/net/peers/links.js';
+import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
+import { createRequestDecoder, UNAUTHENTICATED_LIMITS } from '../../../../src/net/resp-codec/request-decoder.js';
+import { processorMs, systemTimers } from '../../../../src/platform/timers.js';
+import { createMonitorTls, type MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
+import { createServedTls } from '../../../../src/net/tls/served-tls.js';
+import { createReception } from '../../../kit/monitor/reception.js';
+
+/** A monitor that has only its links. Like the RESP server, its server passes connections on to them. */
+export interface BedMonitor {
+  readonly id: MonitorId;
+  /** The same as `id`, unless a proxy is in front of it. */
+  readonly listensAt: MonitorId;
+  readonly links: PeerLinks;
+  readonly received: { from: MonitorId; group: string; message: Message }[];
+  /** `+peer` and `-peer reason`, in order. */
+  readonly events: string[];
+  readonly infos: PeerInfo[];
+  readonly logged: { fields: Record<string, unknown>; text: string }[];
+  /** The sockets that it has accepted. */
+  readonly accepted: Socket[];
+  close(): Promise<void>;
+}
+
+export type BedOptions = Partial<Omit<PeerLinksOptions, 'self' | 'secrets' | 'tls'>> & {
+  tls?: MonitorTls;
+  runId?: string;
+  /** 32 hex digits. */
+  instance?: string;
+  /** One secret, or several with the preferred one first, or none. */
+  secret?: string | readonly string[] | null;
+  at?: MonitorId;
+  as?: MonitorId;
+};
+
+/** Listens at a free port of `host`, or at `at`. With a proxy in front, its id is `as`. */
+export async function startMonitor(host: string, options: BedOptions = {}): Promise<BedMonitor> {
+  const server = createServer();
+  const accepted: Socket[] = [];
+  server.listen(options.at === undefined ? 0 : readAddress(options.at)?.port, host);
+  await once(server, 'listening');
+  const listensAt = monitorId(`${host}:${portOf(server)}`);
+  const id = options.as ?? listensAt;
+  const bed = { received: [], events: [], infos: [], logged: [] } as Pick<
+    BedMonitor,
+    'received' | 'events' | 'infos' | 'logged'
+  >;
+  const log = (fields: object, text: string) => bed.logged.push({ fields: { ...fields }, text });
+  const links = createPeerLinks({
+    self: {
+      monitor: id,
+      runId: options.runId ?? runIdOf(host),
+      instance: options.instance ?? randomBytes(16).toString('hex'),
+      name: `name of ${host}`,
+      version: '1.2.3',
+    },
+    secrets: () => [options.secret ?? []].flat(),
+    expected: [],
+    localAddress: host,
+    tls: null,
+    timers: systemTimers,
+    log: { warn: log },
+    random: () => 0.5,
+    onMessage: (from, group, message) => bed.received.push({ from, group, message }),
+    onTopicMessage: () => undefined,
+    onLinked: (peer, info) => {
+      bed.events.push(`+${peer}`);
+      bed.infos.push(info);
+    },
+    onUnlinked: (peer, reason) => bed.events.push(`-${peer} ${reason}`),
+    onDouble: (peer, names) => bed.events.push(`double ${peer}: ${names.join('; ')}`),
+    ...options,
+  });
+  links.admit();
+  const tls = createServedTls({
+    ...createReception(),
+    processorMs,
+    tls: options.tls ?? createMonitorTls(null),
+    isPeerHost: (peer) => links.isPeerHost(peer),
+  });
+  server.on('connection', (socket) => {
+    accepted.push(socket);
+    tls.accept(socket, (inside) => handOver(inside, links));
+  });
+  const close = async () => {
+    server.close();
+    tls.close();
+    await links.close();
+    for (const socket of accepted) socket.destroy();
+  };
+  return { id, listensAt, links, ...bed, accepted, close };
+}
+
+function handOver(socket: Socket, links: PeerLinks): void {
+  const decoder = createRequestDecoder(UNAUTHENTICATED_LIMITS);
+  const onData = (chunk: Buffer) => {
+    decoder.append(chunk);
+    const one = decoder.next();
+    if (one?.kind !== 'command') return;
+    socket.removeAllListeners();
+    const args = one.args.map((arg) => arg.toString());
+    links.accept(socket, args, decoder.rest());
+  };
+  socket.on('error', () => undefined);
+  socket.on('data', onData);
+}
+
+export const portOf = (server: Server): number => {
+  const address = server.address();
+  return typeof address === 'object' && address !== null ? address.port : 0;
+};
+
+/** 40 hex digits, derived from the host. */
+export const runIdOf = (host: string): string => Buffer.from(host).toString('hex').padEnd(40, '0').slice(0, 40);
+
+/** An unknown program that sends commands to a monitor. */
+export interface Stranger {
+  readonly socket: Socket;
+  send(...args: (string | Buffer)[]): void;
+  /** The next command of the monitor, as text. Null when it has closed the connection. */
+  next(): Promise<string[] | null>;
+}
+
+export async function callAsStranger(target: MonitorId): Promise<Stranger> {
+  const address = readAddress(target);
+  if (address === null) throw new Error(`not an address: ${target}`);
+  const socket = connect(address);
+  await once(socket, 'connect');
+  return strangerOn(socket);
+}
+
+export function strangerOn(socket: Socket): Stranger {
+  const decoder = createRequestDecoder({ ...UNAUTHENTICATED_LIMITS, maxBulkBytes: 2_000_000 });
+  const arrived: (string[] | null)[] = [];
+  const waiting: ((args: string[] | null) => void)[] = [];
+  const deliver = (args: string[] | null) => {
+    const wanted = waiting.shift();
+    if (wanted) wanted(args);
+    else arrived.push(args);
+  };
+  socket.on('data', (chunk: Buffer) => {
+    for (const one of decoder.push(chunk)) if (one.kind === 'command') deliver(one.args.map(String));
+  });
+  socket.on('error', () => undefined);
+  socket.on('close', () => deliver(null));
+  return {
+    socket,
+    send: (...args) => socket.write(encodeCommand(args)),
+    next: () =>
+      new Promise((resolve) => (arrived.length > 0 ? resolve(arrived.shift() ?? null) : waiting.push(resolve))),
+  };
+}

@@ -1,0 +1,170 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { decodeBatch, encodeBatch, encodeMessage } from '../../../../src/net/peers/message-codec.js';
+import { MESSAGE_SHAPES } from '../../../../src/net/peers/message-shape.js';
+import { sampleView } from '../../../kit/monitor/sample-picture.js';
+import { aMessage, PROBE_REQUEST } from './arbitrary-message.js';
+
+const decode = (value: unknown) => decodeBatch(Buffer.from(JSON.stringify(value)));
+
+const VIEW = sampleView({ position: { history: 'h', offset: 1, ancestors: [] } });
+const NO_LEASE = {
+  lease: null,
+  longestLeaseMs: 0,
+  promise: null,
+  abstainsMs: 0,
+  floor: null,
+  heldMs: null,
+  obstacle: null,
+  virtualAddressNotes: [],
+};
+const HEARTBEAT = {
+  kind: 'heartbeat',
+  seq: 1,
+  everyMs: 250,
+  echoes: [],
+  diskMs: 0,
+  lateMs: 0,
+  promised: 1,
+  kept: 1,
+  version: null,
+  master: null,
+  leads: null,
+  views: [VIEW],
+  ...NO_LEASE,
+  muted: null,
+};
+
+describe('peers/message-codec', () => {
+  it('decodes every message that it has encoded', () => {
+    fc.assert(
+      fc.property(fc.array(fc.tuple(fc.string({ minLength: 1, maxLength: 256 }), aMessage)), (messages) => {
+        const body = encodeBatch(messages.map(([group, message]) => encodeMessage(group, message)));
+        const entries = messages.map(([group, message]) => ({ isValid: true, leftOut: null, group, message }));
+        expect(decodeBatch(Buffer.from(body))).to.deep.equal({ isValid: true, entries });
+      }),
+    );
+  });
+
+  it('is tested with every kind of message', () => {
+    const kinds = new Set(fc.sample(aMessage, 500).map((message) => message.kind));
+    expect([...kinds].toSorted()).to.deep.equal(Object.keys(MESSAGE_SHAPES).toSorted());
+  });
+
+  it('never throws on random bytes', () => {
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
+        decodeBatch(Buffer.from(bytes));
+      }),
+    );
+  });
+
+  it('never throws on random JSON, at the top and inside a message', () => {
+    fc.assert(
+      fc.property(fc.jsonValue(), fc.constantFrom(...Object.keys(MESSAGE_SHAPES)), (json, kind) => {
+        decode(json);
+        decode([{ g: 'g', m: json }]);
+        const result = decode([{ g: 'g', m: Object.assign({}, json, { kind }) }]);
+        expect(result.isValid).to.equal(true);
+      }),
+    );
+  });
+
+  it('refuses a message with a random value in one field, or accepts it unchanged', () => {
+    fc.assert(
+      fc.property(aMessage, fc.jsonValue(), fc.nat(), (message, value, place) => {
+        const keys = Object.keys(message);
+        const damaged = JSON.parse(JSON.stringify({ ...message, [keys[place % keys.length]!]: value }));
+        const result = decode([{ g: 'g', m: damaged }]);
+        const entry = result.isValid ? result.entries[0] : undefined;
+        if (entry?.isValid === true && 'message' in entry) expect(entry.message.kind).to.equal(damaged.kind);
+      }),
+    );
+  });
+
+  it('ignores unknown fields', () => {
+    const result = decode([{ g: 'g', m: { ...PROBE_REQUEST, extra: 1 }, x: 2 }]);
+    expect(result).to.deep.equal({
+      isValid: true,
+      entries: [{ isValid: true, leftOut: null, group: 'g', message: PROBE_REQUEST }],
+    });
+  });
+
+  it('keeps the valid messages of a batch with an invalid one', () => {
+    const result = decode([
+      { g: 'g', m: PROBE_REQUEST },
+      { g: 'g', m: { kind: 'dance' } },
+      { g: 'h', m: PROBE_REQUEST },
+    ]);
+    expect(result.isValid && result.entries.map((entry) => entry.isValid)).to.deep.equal([true, false, true]);
+  });
+
+  const WRONG: readonly [string, unknown, string][] = [
+    ['no object', 5, 'not an object'],
+    ['no group', { m: PROBE_REQUEST }, 'group: expected a name'],
+    ['an empty group', { g: '', m: PROBE_REQUEST }, 'group: expected a name'],
+    ['a group of 257 characters', { g: 'x'.repeat(257), m: PROBE_REQUEST }, 'group: expected a name'],
+    ['no message', { g: 'g' }, 'unknown kind of message'],
+    ['a kind from the prototype', { g: 'g', m: { kind: 'toString' } }, 'unknown kind of message'],
+    [
+      'a server of 257 characters',
+      { g: 'g', m: { kind: 'probeRequest', server: 'x'.repeat(257) } },
+      'probeRequest: server:',
+    ],
+    ['an epoch with a fraction', { g: 'g', m: { ...HEARTBEAT, promised: 1.5 } }, 'heartbeat: promised:'],
+    ['a negative epoch', { g: 'g', m: { ...HEARTBEAT, leads: -1 } }, 'heartbeat: leads:'],
+    ['an epoch above 2^53', { g: 'g', m: { ...HEARTBEAT, promised: 2 ** 53 } }, 'heartbeat: promised:'],
+    [
+      'a server that is no address',
+      { g: 'g', m: { kind: 'probeRequest', server: 'x y:7000' } },
+      'probeRequest: server:',
+    ],
+    ['a lease for a year', { g: 'g', m: { ...HEARTBEAT, lease: { lengthMs: 3e10 } } }, 'heartbeat: lease.'],
+    ['a missing field', { g: 'g', m: { ...HEARTBEAT, muted: undefined } }, 'heartbeat: muted:'],
+  ];
+  for (const [what, entry, reason] of WRONG) {
+    it(`names the problem of ${what}`, () => {
+      const result = decode([entry]);
+      const first = result.isValid ? result.entries[0] : undefined;
+      expect(first?.isValid).to.equal(false);
+      expect(first?.isValid === false && first.reason).to.contain(reason);
+    });
+  }
+
+  const STRANGE: readonly [string, object, string][] = [
+    ['a negative priority', { priority: -1 }, 'heartbeat: views.1.priority:'],
+    ['a negative offset', { position: { ...VIEW.position, offset: -1 } }, 'heartbeat: views.1.position.offset:'],
+    ['a history of 257 characters', { position: { ...VIEW.position, history: 'x'.repeat(257) } }, 'position.history:'],
+    ['a master that is no address', { follows: 'x'.repeat(300) }, 'heartbeat: views.1.follows:'],
+    ['an unknown evidence', { evidence: 'mood' }, 'heartbeat: views.1'],
+  ];
+  for (const [what, change, reason] of STRANGE) {
+    it(`leaves out a view with ${what}, and keeps the other views and the lease`, () => {
+      const lease = { lengthMs: 5000 };
+      const views = [VIEW, { ...VIEW, ...change }, VIEW];
+      const result = decode([{ g: 'g', m: { ...HEARTBEAT, lease, views } }]);
+      const entry = result.isValid ? result.entries[0] : undefined;
+      expect(entry).to.deep.include({ isValid: true, message: { ...HEARTBEAT, lease, views: [VIEW, VIEW] } });
+      expect(entry?.isValid === true && entry.leftOut).to.contain(reason);
+    });
+  }
+
+  it('keeps the first 64 views, and leaves out notes that are too long or malformed', () => {
+    const note = { kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'short' };
+    const damaged = {
+      ...HEARTBEAT,
+      views: Array(65).fill(VIEW),
+      virtualAddressNotes: [{ ...note, reason: 'x'.repeat(5000) }, 'text', note],
+    };
+    const result = decode([{ g: 'g', m: damaged }]);
+    const entry = result.isValid ? result.entries[0] : undefined;
+    const message = { ...HEARTBEAT, views: Array(64).fill(VIEW), virtualAddressNotes: [note] };
+    expect(entry).to.deep.include({ isValid: true, message });
+  });
+
+  for (const body of ['', '{}', 'null', '[', '5', '"x"']) {
+    it(`refuses the body ${JSON.stringify(body)}`, () => {
+      expect(decodeBatch(Buffer.from(body))).to.deep.equal({ isValid: false, reason: 'not a JSON list' });
+    });
+  }
+});

@@ -1,0 +1,61 @@
+import { expect } from 'chai';
+import { systemTimers } from '../../../../src/platform/timers.js';
+import { waitFor } from '../../../kit/wait-for.js';
+import { startMonitor, type BedMonitor } from './link-bed.js';
+
+/** Makes a minute last a tenth of a second. */
+const HASTE = 600;
+const hurried = {
+  nowMs: () => systemTimers.nowMs(),
+  after: (ms: number, run: () => void) => systemTimers.after(ms > 10_000 ? ms / HASTE : ms, run),
+};
+
+describe('peers/links whose secrets change', () => {
+  const started: BedMonitor[] = [];
+
+  afterEach(async () => {
+    await Promise.all(started.splice(0).map((monitor) => monitor.close()));
+  });
+
+  const pair = async () => {
+    const secrets = { dialler: ['old secret'], acceptor: ['old secret'] };
+    const dialler = await startMonitor('127.72.2.11', { secret: secrets.dialler, timers: hurried });
+    const acceptor = await startMonitor('127.72.2.12', { secret: secrets.acceptor, timers: hurried });
+    started.push(dialler, acceptor);
+    dialler.links.add(acceptor.id);
+    acceptor.links.add(dialler.id);
+    await waitFor('the link', () => acceptor.events.length === 1 && dialler.events.length === 1);
+    return { secrets, dialler, acceptor };
+  };
+
+  it('are replaced with the first secret that both monitors know, without a lost link', async () => {
+    const { secrets, dialler, acceptor } = await pair();
+    secrets.acceptor.unshift('new secret');
+    acceptor.links.renew();
+    secrets.dialler.unshift('new secret');
+    dialler.links.renew();
+    await waitFor('a second connection', () => acceptor.accepted.length === 2 && dialler.events.length === 2);
+    for (const { secret, links } of [
+      { secret: secrets.dialler, links: dialler.links },
+      { secret: secrets.acceptor, links: acceptor.links },
+    ]) {
+      secret.pop();
+      links.renew();
+    }
+    await waitFor('the first one closed', () => acceptor.accepted[0]?.destroyed === true);
+    expect(acceptor.accepted).to.have.length(2);
+    expect(dialler.events).to.deep.equal([`+${acceptor.id}`, `+${acceptor.id}`]);
+    expect(acceptor.events).to.deep.equal([`+${dialler.id}`, `+${dialler.id}`]);
+  });
+
+  it('end after a minute if the other monitor still uses a removed secret', async () => {
+    const { secrets, dialler, acceptor } = await pair();
+    secrets.acceptor[0] = 'new secret';
+    acceptor.links.renew();
+    expect(acceptor.links.isLinked(dialler.id)).to.equal(true);
+    await waitFor('the end', () => acceptor.events.length === 2);
+    expect(acceptor.events[1]).to.equal(`-${dialler.id} its secret is no longer valid`);
+    secrets.dialler.unshift('new secret');
+    await waitFor('the link by the new one', () => acceptor.links.isLinked(dialler.id));
+  });
+});

@@ -1,0 +1,110 @@
+import { once } from 'node:events';
+import { connect, createServer, type Socket } from 'node:net';
+import { connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
+import { expect } from 'chai';
+import { monitorId } from '../../../../sentinel/index.js';
+import { readAddress } from '../../../../src/platform/endpoint/host-port.js';
+import { createMonitorTls } from '../../../../src/net/tls/monitor-tls.js';
+import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
+import { waitFor } from '../../../kit/wait-for.js';
+import { PROBE_REQUEST } from './arbitrary-message.js';
+import { portOf, startMonitor, type BedOptions } from './link-bed.js';
+
+const [DIALLER, ACCEPTOR, MIDDLE] = ['127.72.2.21', '127.72.2.23', '127.72.2.22'];
+
+describe('peers/links inside TLS', () => {
+  const ends: (() => unknown)[] = [];
+  let certificates: Certificates;
+
+  before(async () => {
+    certificates = await makeCertificates([DIALLER, ACCEPTOR, MIDDLE]);
+  });
+  after(() => certificates.remove());
+
+  afterEach(async () => {
+    for (const end of ends.splice(0).toReversed()) await end();
+  });
+
+  const tls = (acceptsPlain = false) => {
+    const { cert, key } = certificates;
+    return { tls: createMonitorTls({ cert, key, acceptsPlain }) };
+  };
+  const start = async (host: string, options: BedOptions) => {
+    const monitor = await startMonitor(host, { secret: 'open sesame', ...options });
+    ends.push(() => monitor.close());
+    return monitor;
+  };
+
+  it('carry messages that nobody in between can read', async () => {
+    const acceptor = await start(ACCEPTOR, tls());
+    const dialler = await start(DIALLER, tls());
+    let bytes = '';
+    acceptor.links.add(dialler.id);
+    dialler.links.add(acceptor.id);
+    await waitFor('the link', () => dialler.links.isLinked(acceptor.id) && acceptor.links.isLinked(dialler.id));
+    acceptor.accepted[0]?.prependListener('data', (chunk: Buffer) => (bytes += chunk.toString('latin1')));
+    dialler.links.send(acceptor.id, 'g', PROBE_REQUEST);
+    await waitFor('the message', () => acceptor.received.length === 1);
+    expect(bytes).to.not.include('10.0.0.5');
+  });
+
+  it('are refused if an attacker in the middle has a TLS connection to each end', async () => {
+    const sockets: Socket[] = [];
+    const secureContext = createSecureContext({ cert: certificates.cert, key: certificates.key });
+    let target = { host: ACCEPTOR, port: 1 };
+    const middle = createServer((raw) => {
+      const near = new TLSSocket(raw, { isServer: true, secureContext });
+      const far = connectTls({ ...target, rejectUnauthorized: false });
+      near.pipe(far).pipe(near);
+      for (const socket of [near, far, raw]) sockets.push(socket.on('error', () => undefined));
+    }).listen(0, MIDDLE);
+    await once(middle, 'listening');
+    ends.push(
+      () => middle.close(),
+      () => sockets.forEach((socket) => socket.destroy()),
+    );
+    const as = monitorId(`${MIDDLE}:${portOf(middle)}`);
+    const acceptor = await start(ACCEPTOR, { ...tls(), as });
+    target = readAddress(acceptor.listensAt) ?? target;
+    const dialler = await start(DIALLER, tls());
+    acceptor.links.add(dialler.id);
+    dialler.links.add(as);
+    await waitFor('the refusal', () => acceptor.logged.length > 0 && dialler.logged.length > 0);
+    expect([...acceptor.logged, ...dialler.logged].map(({ fields }) => fields['reason'])).to.deep.equal([
+      'wrong-secret',
+      'wrong-secret',
+    ]);
+    expect([...acceptor.events, ...dialler.events]).to.deep.equal([]);
+  });
+
+  for (const [first, second] of [
+    [tls, () => ({})],
+    [() => ({}), tls],
+  ] as const) {
+    const which = first === tls ? 'the dialler' : 'the acceptor';
+    it(`are established without TLS if only ${which} has it and also accepts plain text, and otherwise refused`, async () => {
+      const acceptor = await start(ACCEPTOR, second(true));
+      const dialler = await start(DIALLER, first(true));
+      acceptor.links.add(dialler.id);
+      dialler.links.add(acceptor.id);
+      await waitFor('the link', () => dialler.links.isLinked(acceptor.id));
+      const strict = await start('127.72.2.24', second());
+      const other = await start('127.72.2.20', first());
+      strict.links.add(other.id);
+      other.links.add(strict.id);
+      await waitFor('a refusal', () => other.logged.length > 0);
+      expect(other.links.isLinked(strict.id)).to.equal(false);
+    });
+  }
+
+  it('are refused with a log line if the other end does not support TLS', async () => {
+    const plain = createServer((socket) => socket.end('-ERR\r\n')).listen(0, ACCEPTOR);
+    await once(plain, 'listening');
+    ends.push(() => plain.close());
+    const dialler = await start(DIALLER, tls());
+    dialler.links.add(monitorId(`${ACCEPTOR}:${portOf(plain)}`));
+    await waitFor('the word', () => dialler.logged.length > 0);
+    expect(dialler.logged[0]?.text).to.equal('link refused: the two monitors cannot agree on TLS');
+    connect(portOf(plain), ACCEPTOR).destroy();
+  });
+});

@@ -1,0 +1,67 @@
+import { expect } from 'chai';
+import { createHandshakeTurns, type HandshakeTurns } from '../../../../src/net/tls/handshake-turns.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+
+/** Processor time for one part of a handshake. */
+const PART_MS = 2;
+
+describe('tls/handshake-turns', () => {
+  let timers: ReturnType<typeof createManualTimers>;
+  let greedy: string[];
+  let done: string[];
+  let usedMs: number;
+  let turns: HandshakeTurns;
+
+  beforeEach(() => {
+    timers = createManualTimers();
+    [greedy, done, usedMs] = [[], [], 0];
+    turns = createHandshakeTurns({ timers, processorMs: () => usedMs, onGreedy: (sender) => greedy.push(sender) });
+  });
+
+  /** Both parts of a handshake; the client sends the second one when it has the answer to the first. */
+  const shakeHands = (sender: string, name = sender): void => {
+    const part = (run: () => void) => () => {
+      usedMs += PART_MS;
+      run();
+      return false;
+    };
+    const second = part(() => done.push(name));
+    turns.take(
+      sender,
+      part(() => void timers.after(1, () => turns.take(sender, second, true))),
+      false,
+    );
+  };
+
+  it('give a flood a tenth of the time, and tell of it', () => {
+    for (let n = 0; n < 950; n += 1) shakeHands('flood');
+    timers.advance(5000);
+    expect(usedMs).to.be.within(450, 550);
+    expect(greedy).to.include('flood');
+  });
+
+  it('let a sender complete what has begun before it begins more', () => {
+    for (let n = 0; n < 950; n += 1) shakeHands('flood', String(n));
+    timers.advance(5000);
+    expect(done.length).to.be.above((usedMs / PART_MS) * 0.4);
+  });
+
+  it('complete the only handshake of an address soon during floods from many others', () => {
+    for (let n = 0; n < 950; n += 1) shakeHands(`flood ${n % 20}`);
+    timers.advance(1000);
+    for (let n = 0; n < 10; n += 1) {
+      shakeHands('modest', `modest ${n}`);
+      timers.advance(20);
+      expect(done).to.include(`modest ${n}`);
+      timers.advance(100);
+    }
+  });
+
+  it('do nothing more after they are closed', () => {
+    for (let n = 0; n < 950; n += 1) shakeHands('flood');
+    turns.close();
+    const beforeMs = usedMs;
+    timers.advance(1000);
+    expect(usedMs).to.equal(beforeMs);
+  });
+});

@@ -1,0 +1,100 @@
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
+import type { ClientLimits } from '../../../../src/net/client-limits/limits.js';
+import { createTurns } from '../../../../src/net/client-limits/turns.js';
+import { createMonitorTls, type MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
+import { createServedTls, type ServedTls } from '../../../../src/net/tls/served-tls.js';
+import type { Certificates } from '../../../kit/certificates.js';
+import { createManualTimers, type ManualTimers } from '../../../kit/manual-timers.js';
+import { createReception } from '../../../kit/monitor/reception.js';
+
+/** The port, another monitor, and two other clients. */
+export const [HOST, PEER, STRANGER, ORDINARY] = ['127.72.6.1', '127.72.6.2', '127.72.6.3', '127.72.6.4'];
+
+/** A port of a monitor that answers each request with the same text in capitals. */
+export interface PortBed {
+  readonly timers: ManualTimers;
+  readonly limits: ClientLimits;
+  readonly monitorTls: MonitorTls;
+  readonly tls: ServedTls;
+  /** The addresses of the connections that were passed on. */
+  readonly passed: (string | undefined)[];
+  /** The codes of their errors. */
+  readonly errors: (string | undefined)[];
+  /** How much processor time each turn costs, in ms. It is 0 at first. */
+  readonly cost: { perTurnMs: number };
+  /** The addresses of clients from which something has arrived. */
+  heard(): (string | undefined)[];
+  /** The addresses of clients to which something was sent. */
+  answered(): (string | undefined)[];
+  connect(from?: string): Socket;
+  connectTls(options?: Pick<ConnectionOptions, 'socket' | 'session' | 'maxVersion'>): TLSSocket;
+  close(): void;
+}
+
+export async function openPort(certificates: Certificates, acceptsPlain: boolean | null): Promise<PortBed> {
+  const timers = createManualTimers();
+  const { limits } = createReception(timers);
+  const cost = { perTurnMs: 0 };
+  const sockets: Socket[] = [];
+  const accepted: Socket[] = [];
+  const passed: (string | undefined)[] = [];
+  const errors: (string | undefined)[] = [];
+  let usedMs = 0;
+  const monitorTls = createMonitorTls(acceptsPlain === null ? null : { ...certificates, acceptsPlain });
+  const processorMs = (): number => (usedMs += cost.perTurnMs);
+  const tls = createServedTls({
+    tls: monitorTls,
+    timers,
+    limits,
+    turns: createTurns({ timers, processorMs, onGreedy: () => undefined }),
+    processorMs,
+    isPeerHost: (host) => host === PEER,
+  });
+  const answer = (socket: Socket): void => {
+    passed.push(socket.remoteAddress);
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => errors.push(code));
+    socket.on('data', (bytes: Buffer) => socket.write(bytes.toString().toUpperCase()));
+  };
+  const keep = <T extends Socket>(socket: T): T => {
+    sockets.push(socket.on('error', () => undefined));
+    return socket;
+  };
+  const dial = (localAddress = ORDINARY): Socket => keep(connect({ host: HOST, port: portOf(server), localAddress }));
+  const server = createServer((raw) => {
+    accepted.push(keep(raw));
+    tls.accept(raw, answer);
+  }).listen(0, HOST);
+  await once(server, 'listening');
+  return {
+    timers,
+    limits,
+    monitorTls,
+    tls,
+    passed,
+    errors,
+    cost,
+    heard: () => addressesOf(accepted.filter(({ bytesRead }) => bytesRead > 0)),
+    answered: () => addressesOf(accepted.filter(({ bytesWritten }) => bytesWritten > 0)),
+    connect: dial,
+    connectTls: ({ socket = dial(), ...options } = {}) =>
+      keep(connectTls({ ...options, socket, host: HOST, ca: certificates.ca })),
+    close: () => {
+      for (const socket of sockets) socket.destroy();
+      server.close();
+    },
+  };
+}
+
+const portOf = (server: Server): number => (server.address() as AddressInfo).port;
+const addressesOf = (sockets: readonly Socket[]) => sockets.map(({ remoteAddress }) => remoteAddress);
+
+/** The answer to this text. Null if the connection ends without an answer. */
+export function ask(socket: Socket): Promise<string | null> {
+  socket.write('some words');
+  return new Promise((resolve) => {
+    socket.once('data', (bytes: Buffer) => resolve(bytes.toString()));
+    socket.once('close', () => resolve(null));
+  });
+}

@@ -1,0 +1,81 @@
+import { execFileSync } from 'node:child_process';
+import { constants, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { AppError } from '../../../src/platform/errors.js';
+import { createLog } from '../../../src/platform/log.js';
+import { readLogLines } from '../../kit/log-lines.js';
+import { waitFor } from '../../kit/wait-for.js';
+
+describe('createLog', () => {
+  let directory = '';
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-log-'));
+  });
+  afterEach(() => rmSync(directory, { recursive: true }));
+
+  const open = (name: string) =>
+    createLog({
+      level: 'info',
+      destination: { file: join(directory, name) },
+      name: 'ts01',
+      onFault: (error) => expect.fail(error.message),
+    });
+
+  it('appends one line of JSON for each event, and has written all of them when it is closed', async () => {
+    for (const round of [1, 2]) {
+      const owned = open('log');
+      owned.log.info({ round }, 'started');
+      owned.log.debug({}, 'not shown');
+      await owned.close();
+    }
+    const events = readLogLines(readFileSync(join(directory, 'log'), 'utf8'));
+    expect(events.map(({ msg, round, monitor }) => ({ msg, round, monitor }))).to.deep.equal([
+      { msg: 'started', round: 1, monitor: 'ts01' },
+      { msg: 'started', round: 2, monitor: 'ts01' },
+    ]);
+  });
+
+  it('logs the message and the stack of an error, but never the arguments of a command', async () => {
+    const owned = open('log');
+    const cause = Object.assign(new Error('ERR unknown command `auth`, with args beginning with: `watchword` '), {
+      command: { name: 'auth', args: ['watchword'] },
+    });
+    const error = new AppError('E_LISTEN', 'cannot go on', { cause });
+    owned.log.warn({ err: Object.assign(error, { previousErrors: [cause] }) }, 'failed');
+    owned.log.warn({ err: 'no error at all' }, 'failed');
+    await owned.close();
+    const text = readFileSync(join(directory, 'log'), 'utf8');
+    expect(text).to.not.include('watchword');
+    const [first = '', second = ''] = text.split('\n');
+    const { err } = JSON.parse(first) as { err: Record<string, unknown> };
+    expect(err).to.deep.include({ type: 'AppError', message: 'cannot go on', code: 'E_LISTEN' });
+    expect(err['cause']).to.include({ type: 'Error', message: 'ERR unknown command `auth`' });
+    expect(err['stack']).to.include('log.test.ts');
+    expect(JSON.parse(second)).to.have.nested.property('err.message', 'no error at all');
+  });
+
+  it('says how many lines it has dropped while nobody read them', async () => {
+    const pipe = join(directory, 'pipe');
+    execFileSync('mkfifo', [pipe]);
+    const reader = new Socket({ fd: openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK) });
+    const owned = open('pipe');
+    for (let n = 0; n < 60; n += 1) owned.log.info({ n, filling: 'x'.repeat(100_000) }, 'line');
+    let text = '';
+    reader.on('data', (chunk: Buffer) => void (text += chunk.toString()));
+    await waitFor('the number of lines', () => text.includes('log lines dropped'));
+    await owned.close();
+    const lines = readLogLines(text);
+    const kept = lines.filter(({ msg }) => msg === 'line').length;
+    expect(kept).to.be.within(1, 59);
+    expect(lines.filter(({ msg }) => msg !== 'line').map((line) => line['lines'])).to.deep.equal([60 - kept]);
+  });
+
+  it('refuses a file that cannot be opened', () => {
+    expect(() => open('none/log'))
+      .to.throw(AppError)
+      .with.property('code', 'E_CONFIG_FILE');
+  });
+});

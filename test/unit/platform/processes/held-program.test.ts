@@ -1,0 +1,62 @@
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type Server, type Socket } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { openAskedProgram, type AskedProgram } from '../../../../src/platform/processes/asked-program.js';
+import { waitFor } from '../../../kit/wait-for.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+
+const LIMIT_MS = 1000;
+
+describe('a program behind a socket', () => {
+  let directory: string;
+  let path: string;
+  let server: Server;
+  let connections: Socket[];
+  let program: AskedProgram;
+
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-socket-'));
+    path = join(directory, 'program');
+    connections = [];
+  });
+  afterEach(async () => {
+    await program.close();
+    await new Promise((resolve) => server.close(resolve));
+    rmSync(directory, { recursive: true });
+  });
+
+  /** Starts a program for each connection, like the service manager. The program sends each line back. */
+  const listen = () =>
+    new Promise<void>((resolve) => {
+      server = createServer((socket) => void connections.push(socket.on('data', (bytes) => socket.write(bytes))));
+      server.listen(path, resolve);
+    });
+  const open = () => {
+    const timers = createManualTimers();
+    program = openAskedProgram({ way: { name: 'quorate-x', command: ['/nothing'], socket: path }, timers });
+    return { timers };
+  };
+
+  it('answers, and is connected again after it has ended, but not at once', async () => {
+    await listen();
+    const { timers } = open();
+    expect(await program.ask('one', LIMIT_MS)).to.deep.equal({ isAnswered: true, line: 'one' });
+    connections[0]?.destroy();
+    const reason = "quorate-x: it closed the connection; see journalctl -u 'quorate-x@*'";
+    await waitFor('the end', async () => !(await program.ask('two', LIMIT_MS)).isAnswered);
+    expect(await program.ask('two', LIMIT_MS)).to.deep.equal({ isAnswered: false, reason });
+    timers.advance(500);
+    expect(await program.ask('three', LIMIT_MS)).to.deep.equal({ isAnswered: true, line: 'three' });
+    expect(connections).to.have.length(2);
+  });
+
+  it('gives the reason if it cannot be reached', async () => {
+    server = createServer();
+    open();
+    const answer = await program.ask('one', LIMIT_MS);
+    expect(answer.isAnswered ? '' : answer.reason).to.include(`ENOENT ${path}`);
+    expect(existsSync(path)).to.equal(false);
+  });
+});

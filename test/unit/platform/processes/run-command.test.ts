@@ -1,0 +1,67 @@
+import { readFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { createRunCommand } from '../../../../src/platform/processes/run-command.js';
+import { readProcStat } from '../../../../tools/local-hosts/proc-stat.js';
+import { systemTimers as timers } from '../../../../src/platform/timers.js';
+import { waitFor } from '../../../kit/wait-for.js';
+
+const run = createRunCommand({ timers });
+
+describe('a command', () => {
+  let dir: string;
+
+  beforeEach(() => {
+    dir = mkdtempSync(join(tmpdir(), 'quorate-command-'));
+  });
+
+  afterEach(() => rmSync(dir, { recursive: true, force: true }));
+
+  /** A script that starts a daemon, writes down its PID, and hangs. */
+  const waiting = () => ['/bin/sh', '-c', `(setsid sleep 60 & echo $! >${join(dir, 'pid')}); sleep 60`];
+  const isAlive = () => {
+    const stat = readProcStat(Number(readFileSync(join(dir, 'pid'), 'utf8')));
+    return stat !== null;
+  };
+
+  it('runs without a shell, and fails with the start of its error output', async () => {
+    expect(await run([process.execPath, '-e', 'process.exit(0)', '$(false)'], 5000)).to.equal(null);
+    const failing = [process.execPath, '-e', 'console.error("no such region\\nat all"); process.exit(3)'];
+    expect(await run(failing, 5000)).to.equal(`${process.execPath}: no such region`);
+    expect(await run(['/bin/sh', '-c', 'exit 3'], 5000)).to.equal('/bin/sh: ended with 3');
+    expect(await run(['/bin/sh', '-c', 'kill -9 $$'], 5000)).to.equal('/bin/sh: ended with SIGKILL');
+    expect(await run(['/nothing/here'], 5000)).to.include('ENOENT');
+    expect(await run([], 5000)).to.equal('there is no command');
+  });
+
+  it('succeeds although a remaining child process keeps its output open', async () => {
+    expect(await run(['/bin/sh', '-c', `sleep 60 & echo $! >${join(dir, 'pid')}`], 5000)).to.equal(null);
+    expect(isAlive()).to.equal(true);
+    process.kill(Number(readFileSync(join(dir, 'pid'), 'utf8')));
+  });
+
+  it('is killed with all its child processes when it takes too long', async () => {
+    expect(await run(waiting(), 1000)).to.equal('/bin/sh: took longer than 1000 ms');
+    expect(isAlive()).to.equal(false);
+  });
+
+  it('is killed with all its child processes when it is cancelled, and does not start after that', async () => {
+    const control = new AbortController();
+    const running = run(waiting(), 5000, control.signal);
+    await waitFor('the program to run', () => readIfThere(join(dir, 'pid')) !== '');
+    control.abort();
+    expect(await running).to.include('cancelled');
+    expect(isAlive()).to.equal(false);
+    expect(await run(['/bin/sh', '-c', `echo >${join(dir, 'begun')}`], 5000, control.signal)).to.include('cancelled');
+    expect(readIfThere(join(dir, 'begun'))).to.equal('');
+  });
+});
+
+function readIfThere(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
+}

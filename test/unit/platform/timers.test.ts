@@ -1,0 +1,68 @@
+import { expect } from 'chai';
+import { createNow, createProcessorClock } from '../../../src/platform/timers.js';
+
+describe('the clock', () => {
+  const start = () => {
+    const clocks = { monotonic: 1000, uptime: 500_000, wall: 1.7e12 };
+    const nowMs = createNow({
+      monotonicMs: () => clocks.monotonic,
+      uptimeMs: () => clocks.uptime,
+      wallMs: () => clocks.wall,
+    });
+    const pass = (ms: number) => {
+      clocks.monotonic += ms;
+      clocks.uptime += ms;
+      clocks.wall += ms;
+    };
+    const suspend = (ms: number) => {
+      clocks.uptime += ms;
+      clocks.wall += ms;
+    };
+    return { clocks, nowMs, pass, suspend };
+  };
+
+  it('includes the time while the host is suspended, each time', () => {
+    const { nowMs, pass, suspend } = start();
+    pass(10);
+    expect(nowMs()).to.equal(1010);
+    suspend(20_000);
+    expect(nowMs()).to.equal(21_010);
+    pass(10);
+    suspend(300);
+    expect(nowMs()).to.equal(21_320);
+  });
+
+  it('ignores changes of the wall clock', () => {
+    const { clocks, nowMs, pass } = start();
+    for (const leapMs of [3_600_000, -7_200_000, 500]) {
+      clocks.wall += leapMs;
+      pass(10);
+      nowMs();
+    }
+    expect(nowMs()).to.equal(1030);
+  });
+
+  it('never goes back', () => {
+    const { clocks, nowMs, suspend } = start();
+    suspend(1000);
+    const before = nowMs();
+    clocks.uptime -= 10;
+    clocks.wall += 500;
+    expect(nowMs()).to.be.at.least(before);
+  });
+});
+
+describe('the clock of processor time', () => {
+  it('estimates short times, reads long ones, and never goes back', () => {
+    let clocks = { usedMs: 0, nowMs: 0 };
+    const processorMs = createProcessorClock(
+      () => clocks.usedMs,
+      () => clocks.nowMs,
+    );
+    const at = (nowMs: number, usedMs: number): number => {
+      clocks = { usedMs, nowMs };
+      return processorMs();
+    };
+    expect([at(0, 10), at(0.25, 10), at(50, 10), at(100, 13)]).to.deep.equal([10, 10.25, 10.25, 13]);
+  });
+});

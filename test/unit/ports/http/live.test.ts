@@ -1,0 +1,35 @@
+import { expect } from 'chai';
+import { samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+
+describe('the stream for the live page', () => {
+  let bed: HttpBed;
+  beforeEach(async () => {
+    bed = await startHttpBed();
+  });
+  afterEach(() => bed.server.close());
+
+  /** The names of the first messages, up to `now`. */
+  const firstMessages = async (path: string): Promise<readonly string[]> => {
+    const stop = new AbortController();
+    const { body } = await fetch(`http://${bed.host}:${bed.server.port}${path}`, { signal: stop.signal });
+    let text = '';
+    for await (const bytes of body ?? []) {
+      text += Buffer.from(bytes).toString();
+      if (text.includes('event: now\n')) break;
+    }
+    stop.abort();
+    return [...text.matchAll(/^event: (.+)$/gm)].map(([, name = '']) => name);
+  };
+  const EVERYTHING = ['overview', 'group', 'change', 'history', 'lag', 'addresses', 'now'];
+
+  it('has everything about the only group at once', async () => {
+    expect(await firstMessages('/api/v1/live')).to.have.members(EVERYTHING);
+  });
+
+  it('has everything about one of several groups only for those who name it', async () => {
+    bed.supervisor.pictures = [samplePicture(), samplePicture({ group: 'billing' })];
+    expect(await firstMessages('/api/v1/live')).to.deep.equal(['overview', 'overview', 'now']);
+    expect(await firstMessages('/api/v1/groups/billing/live')).to.have.members(['overview', ...EVERYTHING]);
+  });
+});

@@ -1,0 +1,232 @@
+import { expect } from 'chai';
+import {
+  monitorId,
+  serverId,
+  type GroupPicture,
+  type ServerPicture,
+  type View,
+} from '../../../../../sentinel/index.js';
+import { sampleMonitor, samplePicture, sampleServer, sampleView } from '../../../../kit/monitor/sample-picture.js';
+import { ask, startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
+
+const SELF = monitorId('10.0.0.5:26379');
+const OWN = serverId('10.0.0.5:6379');
+const OTHER = serverId('10.0.0.6:6379');
+const LEASE = { isOn: true, keeper: SELF, heldMs: 3000, promises: [] };
+
+interface Changes {
+  readonly picture?: Partial<GroupPicture>;
+  readonly server?: Partial<ServerPicture>;
+  /** What the asked monitor sees of its own server. */
+  readonly view?: Partial<View>;
+}
+
+/** The server on the host of the asked monitor is the master, and its monitor holds the lease. */
+function asMaster({ picture = {}, server = {}, view = {} }: Changes = {}): GroupPicture {
+  return samplePicture({ lease: LEASE, servers: [ownServer({ role: 'master', ...server }, view)], ...picture });
+}
+
+function asReplica({ picture = {}, server = {}, view = {} }: Changes = {}): GroupPicture {
+  const own = ownServer({ role: 'replica', lagBytes: 2_000_000, ...server }, { follows: OTHER, ...view });
+  const lease = { ...LEASE, keeper: monitorId('10.0.0.6:26379') };
+  return samplePicture({ master: OTHER, lease, servers: [own, sampleServer({ server: OTHER })], ...picture });
+}
+
+function ownServer(server: Partial<ServerPicture>, view: Partial<View>): ServerPicture {
+  const seen = sampleView({ role: server.role ?? null, ...view });
+  return sampleServer({ server: OWN, views: [{ monitor: SELF, view: seen }], ...server });
+}
+
+const GONE: Changes = { view: { isDown: true, evidence: 'refused' } };
+const CUT_OFF: Changes = { picture: { hasQuorum: false } };
+const UNLEASED = { ...LEASE, heldMs: null };
+const NO_LEASES = { isOn: false, keeper: null, heldMs: null, promises: [] };
+const ARBITER = monitorId('10.0.0.9:26379');
+
+const PROBES = ['primary', 'replica', 'read-only', 'readiness', 'health'];
+const AS_MASTER = 'primary read-only readiness health';
+const AS_REPLICA = 'replica read-only readiness health';
+
+/** What runs beside the monitor, the probes that it passes, and the answer to a ping. */
+const CASES: readonly (readonly [what: string, picture: GroupPicture, passes: string, word: PingWord])[] = [
+  ['a master with a lease', asMaster(), AS_MASTER, 'ok'],
+  ['a master of a group without leases', asMaster({ picture: { lease: NO_LEASES } }), AS_MASTER, 'ok'],
+  ['a master during a planned move', asMaster({ picture: { phase: 'handover', target: OTHER } }), AS_MASTER, 'ok'],
+  ['a master that is silent for a moment', asMaster({ view: { evidence: 'silent' } }), AS_MASTER, 'ok'],
+  ['a master that is not open yet', asMaster({ picture: { lease: UNLEASED } }), 'read-only health', 'standby'],
+  [
+    'a master that is fenced',
+    asMaster({
+      picture: { lease: UNLEASED, writeStop: { cause: 'no-lease' } },
+      view: { evidence: 'fenced', isDown: true },
+    }),
+    'read-only health',
+    'standby',
+  ],
+  [
+    'a master with too few replicas',
+    asMaster({ picture: { writeStop: { cause: 'few-replicas', linked: 0, needed: 1 } } }),
+    'read-only health',
+    'standby',
+  ],
+  ['a master without quorum', asMaster(CUT_OFF), 'health', 'standby'],
+  ['a master that is being replaced', asMaster({ picture: { phase: 'promoting' } }), 'health', 'standby'],
+  ['a former master that has just been demoted', asMaster({ view: { role: 'replica' } }), 'health', 'standby'],
+  ['a master that hangs', asMaster({ view: { evidence: 'silent', isDown: true } }), '', 'down'],
+  ['a master whose process has ended', asMaster(GONE), '', 'down'],
+  ['a replica', asReplica(), AS_REPLICA, 'standby'],
+  ['a replica without a link', asReplica({ view: { isLinked: false } }), 'health', 'standby'],
+  ['a replica that copies the data', asReplica({ view: { isSyncing: true } }), 'health', 'standby'],
+  ['a replica of another master', asReplica({ server: { status: { kind: 'followsAnother' } } }), 'health', 'standby'],
+  ['a replica without quorum', asReplica(CUT_OFF), 'health', 'standby'],
+  ['a returned master that does not follow yet', asReplica({ view: { role: 'master' } }), 'health', 'standby'],
+  ['a replica that loads its data', asReplica({ view: { evidence: 'loading' } }), '', 'down'],
+  ['a replica whose process has ended', asReplica(GONE), '', 'down'],
+  ['no server', asReplica({ picture: { self: ARBITER } }), '', 'down'],
+  [
+    'two servers',
+    asMaster({ picture: { servers: [ownServer({}, {}), sampleServer({ server: serverId('10.0.0.5:6380') })] } }),
+    '',
+    'down',
+  ],
+];
+
+type PingWord = keyof typeof PING_STATUSES;
+
+/** Of `/v2/ping/net/:netid/`, and of the same path with `se/`. */
+const PING_STATUSES = { ok: [200, 200], standby: [200, 503], down: [503, 503] };
+
+describe('the probes for load balancers', () => {
+  let bed: HttpBed;
+  before(async () => {
+    bed = await startHttpBed();
+  });
+  after(() => bed.server.close());
+
+  const statusOf = async (path: string, method = 'GET') => (await ask(bed, path, { method })).status;
+
+  for (const [what, picture, passes, word] of CASES) {
+    it(`answer 200 to ${passes || 'nothing'} beside ${what}, and ${word} to a ping`, async () => {
+      bed.supervisor.pictures = [picture];
+      const statuses = await Promise.all(PROBES.map((name) => statusOf(`/${name}`)));
+      expect(PROBES.filter((_, place) => statuses[place] === 200).join(' ')).to.equal(passes);
+      expect(statuses.every((status) => status === 200 || status === 503)).to.equal(true);
+      const pings = [await ask(bed, '/v2/ping/net/telemetry/'), await ask(bed, '/v2/ping/net/telemetry/se/')];
+      expect(pings.map(({ status }) => status)).to.deep.equal(PING_STATUSES[word]);
+      expect(pings.map(({ text }) => text)).to.deep.equal([word, word]);
+      expect(await statusOf('/liveness')).to.equal(200);
+    });
+  }
+
+  it('know the master by two more names', async () => {
+    for (const [picture, status] of [
+      [asMaster(), 200],
+      [asReplica(), 503],
+    ] as const) {
+      bed.supervisor.pictures = [picture];
+      expect([await statusOf('/master'), await statusOf('/read-write')]).to.deep.equal([status, status]);
+    }
+  });
+
+  for (const [lag, status] of [
+    ['2000000', 200],
+    ['1999999', 503],
+    ['2MB', 200],
+    ['1MB', 503],
+    ['0', 503],
+    ['', 400],
+    ['-1', 400],
+    ['10 apples', 400],
+  ] as const) {
+    it(`answer ${status} for a replica that lacks 2 MB, where lag=${lag}`, async () => {
+      bed.supervisor.pictures = [asReplica()];
+      const paths = ['/replica', '/read-only', '/readiness'].map((path) => `${path}?lag=${encodeURIComponent(lag)}`);
+      expect(await Promise.all(paths.map((path) => statusOf(path)))).to.deep.equal([status, status, status]);
+    });
+  }
+
+  it('find no replica near enough whose lag is unknown', async () => {
+    bed.supervisor.pictures = [asReplica({ server: { lagBytes: null } })];
+    expect([await statusOf('/replica'), await statusOf('/replica?lag=1GB')]).to.deep.equal([200, 503]);
+  });
+
+  it('say what they know of the server', async () => {
+    bed.supervisor.pictures = [asReplica({ server: { status: { kind: 'linkDown' } }, view: { isLinked: false } })];
+    expect((await ask(bed, '/replica')).json).to.deep.equal({
+      group: 'telemetry',
+      state: 'degraded',
+      server: '10.0.0.5:6379',
+      role: 'replica',
+      lag_bytes: 2_000_000,
+      text: 'link down',
+    });
+  });
+
+  it('ask about the first group, unless another is named', async () => {
+    bed.supervisor.pictures = [
+      asMaster(),
+      asReplica({ picture: { group: 'events' } }),
+      asMaster({ picture: { group: '2' } }),
+    ];
+    expect(await statusOf('/primary')).to.equal(200);
+    expect(await statusOf('/primary?group=events')).to.equal(503);
+    expect((await ask(bed, '/v2/ping/net/events/')).text).to.equal('standby');
+    // The name of a group counts before its place.
+    expect((await ask(bed, '/v2/ping/net/2/')).text).to.equal('ok');
+    expect((await ask(bed, '/v2/ping/net/3')).text).to.equal('ok');
+  });
+
+  for (const path of [
+    '/primary?group=nope',
+    '/liveness?group=',
+    '/v2/ping/net/nope/',
+    '/v2/ping/net/0',
+    '/v2/ping/net/2/se/',
+  ]) {
+    it(`answer ${path} with 404, because there is no such group`, async () => {
+      bed.supervisor.pictures = [asMaster()];
+      const { status, json } = await ask(bed, path);
+      expect(status).to.equal(404);
+      expect(json).to.have.nested.property('error.code', 'E_UNKNOWN_GROUP');
+    });
+  }
+
+  for (const [path, problem] of [
+    ['/primary?group[]=events', '"group[]" after the question mark is not known here'],
+    ['/replica?lag=1MB&lag=2MB', '"lag" after the question mark is there twice'],
+    ['/liveness?verbose', '"verbose" after the question mark is not known here'],
+    ['/v2/ping/net/1?group=events', '"group" after the question mark is not known here'],
+  ] as const) {
+    it(`answer ${path} with 400`, async () => {
+      bed.supervisor.pictures = [asMaster()];
+      const { status, json } = await ask(bed, path);
+      expect(status).to.equal(400);
+      expect(json).to.have.nested.property('error.code', 'E_USAGE');
+      expect(json).to.have.nested.property('error.message', problem);
+    });
+  }
+
+  it('answer HEAD and OPTIONS with the same status and no body, and no other method', async () => {
+    for (const [picture, status] of [
+      [asMaster(), 200],
+      [asReplica(), 503],
+    ] as const) {
+      bed.supervisor.pictures = [picture];
+      for (const method of ['HEAD', 'OPTIONS']) {
+        for (const path of ['/primary', '/v2/ping/net/1/se/']) {
+          const reply = await ask(bed, path, { method });
+          expect([reply.status, reply.text]).to.deep.equal([status, '']);
+        }
+      }
+    }
+    const refused = await ask(bed, '/primary', { method: 'POST' });
+    expect([refused.status, refused.headers['allow']]).to.deep.equal([405, 'GET, HEAD, OPTIONS']);
+  });
+
+  it('answer whatever name the balancer has for the monitor', async () => {
+    bed.supervisor.pictures = [asMaster({ picture: { monitors: [sampleMonitor({ isSelf: true })] } })];
+    const headers = { Host: 'redis.example' };
+    expect((await ask(bed, '/primary', { headers })).status).to.equal(200);
+    expect((await ask(bed, '/v2/ping/net/1/', { headers })).status).to.equal(200);
+  });
+});

@@ -1,0 +1,85 @@
+import { readFileSync } from 'node:fs';
+import { expect } from 'chai';
+import type { HostLoss, Preview, ServerProspect } from '../../../../sentinel/index.js';
+import { AppError, ERROR_CODES } from '../../../../src/platform/errors.js';
+import { errorAnswer } from '../../../../src/api/documents/error.js';
+import { factDocument } from '../../../../src/api/documents/fact.js';
+import { groupDocument } from '../../../../src/api/documents/group.js';
+import { groupSummary } from '../../../../src/api/documents/group-summary.js';
+import { PROBE_PATHS } from '../../../../src/ports/http/probes/probes.js';
+import { ROUTES } from '../../../../src/ports/http/routes.js';
+import { EVERY_NOTE } from '../../../kit/monitor/every-note.js';
+import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
+import { NOW_UNIX_MS, samplePicture } from '../../../kit/monitor/sample-picture.js';
+
+const page = readFileSync(new URL('../../../../docs/reference/http.md', import.meta.url), 'utf8');
+const document = groupDocument({ picture: samplePicture(), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+
+type Kind = ServerProspect['kind'] | HostLoss['kind'] | Exclude<Preview['kind'], 'answered'>;
+
+/** The compiler refuses this list if a kind is missing. */
+const FORECASTS: Readonly<Record<Kind, 1>> = {
+  isMaster: 1,
+  successor: 1,
+  excluded: 1,
+  masterStays: 1,
+  masterReplaced: 1,
+  noSuccessor: 1,
+  paused: 1,
+  backoff: 1,
+  quorumLost: 1,
+  move: 1,
+  promotion: 1,
+  forcedPromotion: 1,
+  reset: 1,
+  newOrder: 1,
+};
+
+describe('docs/reference/http.md', () => {
+  it('lists every route, and no other', () => {
+    const listed = [...page.matchAll(/^\| (GET|PUT|POST|DELETE) \| `([^`]+)` \|/gm)].map(([, method, path]) => ({
+      method,
+      path,
+    }));
+    expect(listed).to.deep.equal([...ROUTES, ...PROBE_PATHS.map((path) => ({ method: 'GET', path }))]);
+  });
+
+  it('shows a group with exactly the fields that it has', () => {
+    const sample: unknown = JSON.parse(/```json\n([^]*?)```/.exec(page)?.[1] ?? '');
+    expect(sample).to.have.all.keys(Object.keys(document));
+    expect(sample).to.include({ last_changed_at: document.last_changed_at, last_changed_seconds: 50 });
+  });
+
+  it('lists every field of servers, evidence, monitors and summaries', () => {
+    const [server] = document.servers;
+    const parts = [server, server?.evidence[0], document.monitors[0], groupSummary(document)];
+    for (const part of parts) for (const field of Object.keys(part ?? {})) expect(page).to.include(`\`${field}\``);
+  });
+
+  it('lists every kind of a status', () => {
+    for (const status of EVERY_STATUS) expect(page).to.include(`\`${factDocument(status, '').kind}\``);
+  });
+
+  it('lists every kind of a note with its fields, and no other', () => {
+    const section = page.slice(page.indexOf('The kinds of a note are'), page.indexOf('The kinds of `muted`'));
+    const rows = [...section.matchAll(/^\| `(.+?)` \| (.+?) \|/gm)];
+    const listed = rows.map(([, kind, fields]) => `${kind}: ${fields?.replaceAll('`', '')}`);
+    const known = EVERY_NOTE.map((note) => {
+      const { kind, text: _text, ...fields } = factDocument(note, '');
+      return `${kind}: ${Object.keys(fields).join(', ')}`;
+    });
+    expect(listed).to.have.members(known);
+  });
+
+  it('lists every kind of a forecast', () => {
+    for (const kind of Object.keys(FORECASTS)) expect(page).to.include(`| \`${factDocument({ kind }, '').kind}\` |`);
+  });
+
+  it('gives each error code its real HTTP status', () => {
+    for (const code of ERROR_CODES) {
+      const { status } = errorAnswer(new AppError(code, ''));
+      if (status === 500 && code !== 'E_INTERNAL') expect(page).not.to.include(`\`${code}\``);
+      else expect(page).to.match(new RegExp(`^\\| ${status} \\|.*\`${code}\``, 'm'));
+    }
+  });
+});

@@ -1,0 +1,177 @@
+import { expect } from 'chai';
+import { monitorId } from '../../../../sentinel/index.js';
+import { systemTimers } from '../../../../src/platform/timers.js';
+import { createHttpServer } from '../../../../src/ports/http/server.js';
+import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
+import { createReception } from '../../../kit/monitor/reception.js';
+import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { sampleMonitor, samplePicture } from '../../../kit/monitor/sample-picture.js';
+
+describe('the HTTP server', () => {
+  let bed: HttpBed;
+
+  beforeEach(async () => {
+    bed = await startHttpBed();
+  });
+
+  afterEach(() => bed.server.close());
+
+  it('lists the groups with their state', async () => {
+    bed.supervisor.pictures = [samplePicture(), samplePicture({ group: 'billing', hasQuorum: false })];
+    const { status, json } = await ask(bed, '/api/v1/groups');
+    expect(status).to.equal(200);
+    expect(json).to.have.property('groups').with.length(2);
+    expect(json).to.have.nested.property('groups[0].state', 'ok');
+    expect(json).to.have.nested.property('groups[1].state', 'no-quorum');
+  });
+
+  it('never repeats that the host is safe to restart, however long the last check took', async () => {
+    const { host } = bed.supervisor;
+    const safe = host.check();
+    host.check = () => {
+      // Blocks the thread, as a busy machine does.
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+      return safe;
+    };
+    expect((await ask(bed, '/api/v1/host')).json).to.include({ is_safe: true });
+    host.check = () => ({ ...safe, is_safe: false });
+    expect((await ask(bed, '/api/v1/host')).json).to.include({ is_safe: false });
+  });
+
+  it('shows one group as indented JSON that must not be cached', async () => {
+    const { status, headers, json, text } = await ask(bed, '/api/v1/groups/telemetry');
+    expect(status).to.equal(200);
+    expect(headers['content-type']).to.equal('application/json; charset=utf-8');
+    expect(headers['cache-control']).to.equal('no-store');
+    expect(headers).not.to.have.any.keys('x-powered-by', 'etag');
+    expect(json).to.include({ group: 'telemetry', engine: 'redis', master: '10.0.0.5', last_changed_seconds: 50 });
+    expect(text).to.match(/^\{\n {2}"group": "telemetry",\n/);
+  });
+
+  it('lists the known groups in the answer for an unknown group', async () => {
+    const { status, json } = await ask(bed, '/api/v1/groups/nope');
+    expect(status).to.equal(404);
+    expect(json).to.deep.equal({
+      error: { code: 'E_UNKNOWN_GROUP', message: 'there is no group "nope"', hint: 'The groups are telemetry.' },
+    });
+  });
+
+  it('lists the known paths in the answer for an unknown path', async () => {
+    const { status, json } = await ask(bed, '/nope');
+    expect(status).to.equal(404);
+    expect(json).to.have.nested.property('error.code', 'E_USAGE');
+    expect(json).to.have.nested.property('error.hint').that.includes('PUT /api/v1/groups/:name/order');
+  });
+
+  it('names the allowed method in the answer for another method', async () => {
+    const { status, headers, json } = await ask(bed, '/healthz', { method: 'DELETE' });
+    expect([status, headers['allow']]).to.deep.equal([405, 'GET']);
+    expect(json).to.have.nested.property('error.message', 'DELETE is not possible here');
+  });
+
+  it('answers a path that cannot be decoded with 400', async () => {
+    const { status, json } = await ask(bed, '/api/v1/groups/%ff');
+    expect(status).to.equal(400);
+    expect(json).to.have.nested.property('error.code', 'E_USAGE');
+  });
+
+  it('is healthy while this monitor can vote, whatever the state of the others', async () => {
+    const others = sampleMonitor({
+      monitor: monitorId('10.0.0.6:26379'),
+      isLive: false,
+      muted: { kind: 'diskFailed', reason: 'disk full' },
+    });
+    bed.supervisor.pictures = [
+      samplePicture({ monitors: [sampleMonitor({ isSelf: true }), others], hasQuorum: false }),
+    ];
+    const { status, json } = await ask(bed, '/healthz');
+    expect([status, json]).to.deep.equal([200, { status: 'ok', reasons: [] }]);
+  });
+
+  it('is not healthy while this monitor cannot vote', async () => {
+    bed.supervisor.pictures = [
+      samplePicture({
+        monitors: [sampleMonitor({ isSelf: true, muted: { kind: 'diskFailed', reason: 'the disk is full' } })],
+      }),
+    ];
+    const { status, json } = await ask(bed, '/healthz');
+    expect([status, json]).to.deep.equal([503, { status: 'failing', reasons: ['telemetry: the disk is full'] }]);
+  });
+
+  for (const path of ['/api/v1/groups', '/api/v1/groups/telemetry']) {
+    it(`answers ${path} with 503 while this monitor starts, not with an empty list of groups`, async () => {
+      bed.supervisor.picture = () => undefined;
+      const { status, json } = await ask(bed, path);
+      expect(status).to.equal(503);
+      expect(json).to.have.nested.property('error.code', 'E_NO_MASTER');
+      expect(json).to.have.nested.property('error.hint', 'Ask again in a moment, or ask another monitor.');
+    });
+  }
+
+  it('sends the metrics with their own content type', async () => {
+    const { status, headers, text } = await ask(bed, '/metrics');
+    expect([status, headers['content-type'], text]).to.deep.equal([
+      200,
+      'text/plain; version=0.0.4; charset=utf-8',
+      'up 1\n',
+    ]);
+  });
+
+  it('hides the details of an internal error from the client, and logs them', async () => {
+    bed.supervisor.picture = () => {
+      throw new Error('at /secret/path');
+    };
+    const { status, text, json } = await ask(bed, '/api/v1/groups/telemetry');
+    expect(status).to.equal(500);
+    expect(json).to.have.nested.property('error.code', 'E_INTERNAL');
+    expect(text).not.to.include('secret');
+    expect(bed.logged).to.have.length(1);
+  });
+
+  it('rejects with E_PORT_IN_USE when the port is taken', async () => {
+    const second = otherServer({ port: bed.server.port });
+    await expectRejection(second.listen(), 'E_PORT_IN_USE', `HTTP port in use: 127.0.0.1:${bed.server.port}`);
+  });
+
+  it('rejects with E_LISTEN when the address is not of this host', async () => {
+    await expectRejection(
+      otherServer({ host: '192.0.2.1', port: 0 }).listen(),
+      'E_LISTEN',
+      'cannot listen for HTTP on 192.0.2.1:0',
+    );
+  });
+
+  it('closes although a connection is open, and can be closed twice', async () => {
+    const { server } = await startHttpBed();
+    const { createConnection } = await import('node:net');
+    const socket = createConnection({ host: '127.0.0.1', port: server.port });
+    await new Promise((resolve) => socket.once('connect', resolve));
+    const ended = new Promise((resolve) => socket.once('close', resolve));
+    await server.close();
+    await ended;
+    await server.close();
+  });
+});
+
+function otherServer({ host = '127.0.0.1', port }: { host?: string; port: number }) {
+  const metrics = { text: async () => '', contentType: 'text/plain' };
+  return createHttpServer({
+    ...createReception(),
+    supervisor: createFakeSupervisor(),
+    host,
+    port,
+    secrets: () => [],
+    timers: systemTimers,
+    metrics,
+    log: { error: () => undefined },
+  });
+}
+
+async function expectRejection(attempt: Promise<void>, code: string, message: string): Promise<void> {
+  const error = await attempt.then(
+    () => null,
+    (reason: unknown) => reason,
+  );
+  expect(error).to.be.instanceOf(Error).with.property('code', code);
+  expect(error).to.have.property('message').that.includes(message);
+}

@@ -1,0 +1,211 @@
+import { createConnection, type Socket } from 'node:net';
+import { expect } from 'chai';
+import { ownHostNames } from '../../../../src/ports/http/host-names.js';
+import { ROUTES } from '../../../../src/ports/http/routes.js';
+import { entry } from '../../events/history/entries.js';
+import { waitFor } from '../../../kit/wait-for.js';
+import { ask, sendBytes, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+
+const secret = 'correct horse battery';
+const sampleEvent = entry(5, 1).event;
+
+describe('an unknown client on the HTTP port', () => {
+  let bed: HttpBed;
+  let sockets: Socket[];
+  beforeEach(async () => {
+    sockets = [];
+    bed = await startHttpBed({ secret });
+  });
+  afterEach(async () => {
+    for (const socket of sockets) socket.destroy();
+    await bed.server.close();
+  });
+
+  const connect = (localAddress: string, text: string) => {
+    const socket = createConnection({ host: bed.host, port: bed.server.port, localAddress });
+    sockets.push(socket.on('error', () => undefined));
+    socket.write(text);
+    return socket;
+  };
+
+  for (const name of [
+    '127.0.0.1',
+    '[::1]',
+    'localhost',
+    'ts01',
+    'TS01.example.org',
+    'ts01.example.org.',
+    'quorate.local',
+  ]) {
+    it(`may use the name ${name} for the monitor`, async () => {
+      const { status } = await ask(bed, '/api/v1/groups', { headers: { Host: `${name}:8379` } });
+      expect(status).to.equal(200);
+    });
+  }
+
+  it('can read only the health if it uses a foreign name', async () => {
+    const headers = { Host: 'rebound.example:8379' };
+    const { status, json } = await ask(bed, '/api/v1/groups', { headers });
+    expect(status).to.equal(400);
+    expect(json).to.have.nested.property('error.code', 'E_HOST_NAME');
+    expect(json).to.have.nested.property('error.hint').that.includes('monitor.http_names');
+    expect((await ask(bed, '/metrics', { headers })).status).to.equal(400);
+    expect((await ask(bed, '/healthz', { headers })).status).to.equal(200);
+  });
+
+  it('must send changes with a JSON body, even an empty one', async () => {
+    bed = await startHttpBed();
+    for (const body of [{}, { rawBody: '{}', headers: { 'Content-Type': 'text/plain' } }, { body: [] }]) {
+      const { status } = await ask(bed, '/api/v1/groups/telemetry/lost/x/drop', { method: 'POST', ...body });
+      expect(status).to.equal(400);
+    }
+    const { status } = await ask(bed, '/api/v1/groups/telemetry/lost/x/drop', { method: 'POST', body: {} });
+    expect(status).to.equal(404);
+  });
+
+  it('leaves a line in the log when it requests a change, and so does an authorized client', async () => {
+    await ask(bed, '/api/v1/groups/telemetry/failover', { method: 'POST', body: {} });
+    await ask(bed, '/api/v1/groups');
+    const open = await startHttpBed();
+    await ask(open, '/api/v1/groups/telemetry/failover', {
+      method: 'POST',
+      body: { accept_loss_bytes: 1 },
+      headers: { 'Quorate-User': 'J%C3%BCrgen' },
+    });
+    await open.server.close();
+    const shown = [...bed.reception.entries, ...open.reception.entries].map(({ by, request, given, outcome }) => [
+      by,
+      request,
+      given,
+      outcome,
+    ]);
+    const request = 'POST /api/v1/groups/telemetry/failover';
+    expect(shown).to.deep.equal([
+      [null, request, '', 'E_UNAUTHORIZED'],
+      ['own host', request, '{"accept_loss_bytes":1}', 'done'],
+    ]);
+    expect(bed.reception.entries[0]).to.include({ port: 'HTTP', group: 'telemetry' });
+    expect(open.reception.entries[0]).to.include({ user: 'Jürgen' });
+  });
+
+  for (const { method, path } of ROUTES.filter((route) => route.method !== 'GET')) {
+    const asked = path.replace(':name', 'telemetry').replace(':id', 'x');
+    it(`leaves a line in the log with ${method} ${path}, whatever the reason of a refusal`, async () => {
+      const foreign = { Host: 'rebound.example:8379' };
+      await ask(bed, asked, { method, body: {} });
+      await ask(bed, asked, { method, body: {}, headers: foreign });
+      await ask(bed, `${asked}?nope=1`, { method, body: {} });
+      const shown = bed.reception.entries.map(({ by, request, group, outcome }) => [by, request, group, outcome]);
+      const request = `${method} ${asked}`;
+      expect(shown).to.deep.equal(
+        ['E_UNAUTHORIZED', 'E_HOST_NAME', 'E_USAGE'].map((code) => [
+          null,
+          request,
+          path.includes(':name') ? 'telemetry' : null,
+          code,
+        ]),
+      );
+    });
+
+    it(`leaves a line in the log with ${method} ${path} when it has the right to it`, async () => {
+      const open = await startHttpBed();
+      await ask(open, asked, { method, body: {} });
+      await open.server.close();
+      expect(open.reception.entries.map(({ by, request }) => [by, request])).to.deep.equal([
+        ['own host', `${method} ${asked}`],
+      ]);
+    });
+  }
+
+  it('gets the answers to several requests in one packet in their order', async () => {
+    const requests = ['/healthz', '/nope', '/metrics'].map((path) => `GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
+    const answer = await sendBytes(bed, [Buffer.from(requests.join(''))]);
+    expect(answer.match(/HTTP\/1\.1 \d+/g)).to.deep.equal(['HTTP/1.1 200', 'HTTP/1.1 404', 'HTTP/1.1 200']);
+  });
+
+  describe('that does not read its answers', () => {
+    const EVENTS = '/api/v1/groups/telemetry/events?limit=1000';
+    const get = `GET ${EVENTS} HTTP/1.1\r\nHost: a\r\n\r\n`;
+    /** Each answer has 1000 such events: more than the buffers of the kernel hold. */
+    const tellEvents = (characters: number) => {
+      let asked = 0;
+      const event = { ...sampleEvent, text: 'x'.repeat(characters) };
+      const events = Array.from({ length: 1200 }, () => event);
+      bed.supervisor.events = () => {
+        asked += 1;
+        return events;
+      };
+      return () => asked;
+    };
+
+    it('is disconnected when too many bytes wait for it', async () => {
+      tellEvents(20_000);
+      connect('127.71.3.1', get).pause();
+      await waitFor('the limit', () => bed.reception.limits.counts().get('memory') === 1);
+      expect((await ask(bed, '/healthz', { from: '127.71.3.2' })).status).to.equal(200);
+    });
+
+    it('gets no further answer before it has read the last one', async () => {
+      const asked = tellEvents(6000);
+      const socket = connect('127.71.3.1', get.repeat(3)).pause();
+      await waitFor('the first answer', () => asked() === 1);
+      for (let n = 0; n < 5; n += 1) await ask(bed, '/healthz', { from: '127.71.3.2' });
+      expect(asked()).to.equal(1);
+      socket.resume();
+      await waitFor('the other answers', () => asked() === 3);
+    });
+  });
+
+  it('gets at most 1000 events in one answer', async () => {
+    bed.supervisor.events = () => Array.from({ length: 1200 }, () => sampleEvent);
+    const { json } = await ask(bed, '/api/v1/groups/telemetry/events?limit=4000');
+    expect(json).to.have.property('events').with.length(1000);
+  });
+
+  it('does not delay other clients with thousands of requests in one packet', async () => {
+    let answered = 0;
+    const count = (text: Buffer): void => void (answered += String(text).split('HTTP/1.1 ').length - 1);
+    for (let n = 0; n < 20; n += 1)
+      connect('127.71.1.1', 'GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(1500)).on('data', count);
+    const answeredMeanwhile: number[] = [];
+    for (let n = 0; n < 30; n += 1) {
+      const before = answered;
+      expect((await ask(bed, '/healthz', { from: '127.71.1.2' })).status).to.equal(200);
+      answeredMeanwhile.push(answered - before);
+    }
+    expect(answeredMeanwhile.toSorted((a, b) => a - b)[15]).to.be.below(10);
+  });
+
+  it('is told that the monitor is busy if its request does not get its turn', async () => {
+    const busy = await startHttpBed({ turns: { take: () => undefined, close: () => undefined } });
+    const { status } = await ask(busy, '/healthz');
+    await busy.server.close();
+    expect(status).to.equal(503);
+    expect(busy.reception.limits.counts().get('unfinished_request') ?? 0).to.equal(0);
+  });
+
+  it('does not take the connections of other clients with headers that never end', async () => {
+    for (let n = 0; n < 700; n += 1) connect(`127.71.1.${1 + (n % 20)}`, 'GET /healthz HTTP/1.1\r\nHost:');
+    expect((await ask(bed, '/healthz', { from: '127.71.2.1' })).status).to.equal(200);
+    expect((await ask(bed, '/metrics', { from: '127.71.1.1' })).status).to.equal(200);
+    expect(bed.reception.limits.counts().get('places')).to.be.above(100);
+    const areGone = () => sockets.every(({ destroyed }) => destroyed);
+    for (const socket of sockets) socket.resume();
+    await waitFor('all half heads to be ended', areGone, 10_000);
+    expect(bed.reception.limits.counts().get('unfinished_request')).to.be.above(100);
+  });
+});
+
+describe('the names of a host', () => {
+  it('are its own names, and the same names with its search domains', () => {
+    const resolvConf =
+      '# search no.example\nnameserver 10.0.0.1\nsearch  prod.example.org example.org\ndomain old.example\n';
+    expect(ownHostNames('ts01', resolvConf)).to.deep.equal([
+      'ts01',
+      'ts01.prod.example.org',
+      'ts01.example.org',
+      'ts01.old.example',
+    ]);
+    expect(ownHostNames('ts01.example.net', '')).to.deep.equal(['ts01.example.net']);
+  });
+});

@@ -1,0 +1,208 @@
+import { readFileSync } from 'node:fs';
+import { expect } from 'chai';
+import { epoch, serverId, type GroupPicture } from '../../../../sentinel/index.js';
+import { createMetrics, type Metrics } from '../../../../src/ports/metrics/metrics.js';
+import { eventNames } from '../../../../src/texts/event-names.js';
+import { createManualTimers, type ManualTimers } from '../../../kit/manual-timers.js';
+import { createFakeSupervisor, type FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
+import { NOW_UNIX_MS, samplePicture, sampleServer } from '../../../kit/monitor/sample-picture.js';
+import { parseExposition, type Family } from './exposition.js';
+
+const limits = { counts: () => new Map([['time', 3] as const]) };
+const DOCS = new URL('../../../../docs/reference/metrics.md', import.meta.url);
+
+describe('the metrics', () => {
+  let supervisor: FakeSupervisor;
+  let metrics: Metrics;
+  let timers: ManualTimers;
+
+  beforeEach(() => {
+    supervisor = createFakeSupervisor();
+    timers = createManualTimers();
+    metrics = createMetrics({ supervisor, limits, timers });
+  });
+
+  afterEach(() => metrics.close());
+
+  const scrape = async () => new Map(parseExposition(await metrics.text()).map((family) => [family.name, family]));
+  const valueOf = async (name: string, labels: Record<string, string>) => {
+    const family = (await scrape()).get(name);
+    return family?.samples.find((sample) => isSubset(labels, sample.labels))?.value;
+  };
+
+  it('are in the text format, and their names follow the rules of Prometheus', async () => {
+    expect(metrics.contentType).to.equal('text/plain; version=0.0.4; charset=utf-8');
+    for (const { name, kind, help } of (await scrape()).values()) {
+      expect(name).to.match(/^(quorate|process)_[a-z_]+$/);
+      expect(help, name).to.match(/\.$/);
+      if (kind === 'counter') expect(name).to.match(/_total$/);
+      expect(name).not.to.match(/_(ms|milliseconds|minutes|kilobytes)(_|$)/);
+    }
+  });
+
+  it('describe each group', async () => {
+    const group = { group: 'telemetry' };
+    expect(await valueOf('quorate_epoch', group)).to.equal(7);
+    expect(await valueOf('quorate_table_version', group)).to.equal(12);
+    expect(await valueOf('quorate_monitors_live', group)).to.equal(3);
+    expect(await valueOf('quorate_monitors', group)).to.equal(3);
+    expect(await valueOf('quorate_has_quorum', group)).to.equal(1);
+    expect(await valueOf('quorate_last_change_timestamp_seconds', group)).to.equal((NOW_UNIX_MS - 50_000) / 1000);
+  });
+
+  for (const [what, changes, value] of [
+    ['a master that serves', {}, 1],
+    ['one that refuses writes', { writeStop: { cause: 'no-lease' } }, 0],
+    ['one that this monitor cannot reach', { servers: [sampleServer({ isSdown: true })] }, 0],
+    ['a promotion under way', { phase: 'promoting' }, 0],
+    ['no table yet', { master: null }, 0],
+  ] as const) {
+    it(`show whether clients can write, with ${what}`, async () => {
+      supervisor.pictures = [samplePicture(changes)];
+      expect(await valueOf('quorate_master_takes_writes', { group: 'telemetry' })).to.equal(value);
+    });
+  }
+
+  it('show why the master refuses writes', async () => {
+    supervisor.pictures = [samplePicture({ writeStop: { cause: 'cannot-save' } })];
+    expect(await valueOf('quorate_master_refuses_writes', { group: 'telemetry', cause: 'cannot-save' })).to.equal(1);
+  });
+
+  it('show what is left of the lease, and nothing where leases are off', async () => {
+    const left = async (lease: Partial<GroupPicture['lease']>) => {
+      supervisor.pictures = [
+        samplePicture({ lease: { isOn: true, keeper: null, heldMs: null, promises: [], ...lease } }),
+      ];
+      return await valueOf('quorate_lease_left_seconds', { group: 'telemetry' });
+    };
+    expect(await left({ heldMs: 1250 })).to.equal(1.25);
+    expect(await left({ heldMs: null })).to.equal(0);
+    expect(await left({ isOn: false })).to.equal(undefined);
+  });
+
+  it('count the events that wait for each channel, and keep its recipients private', async () => {
+    const state = { sender: null, last_sent_at: null, problem: null };
+    supervisor.notifications = () => [
+      { channel: 'mail ops@example.com, boss@example.com', waiting: 3, ...state },
+      { channel: 'syslog 10.0.0.26', waiting: 0, ...state },
+    ];
+    expect(await valueOf('quorate_notifications_waiting', { group: 'telemetry', channel: 'mail' })).to.equal(3);
+    expect(await valueOf('quorate_notifications_waiting', { group: 'telemetry', channel: 'syslog' })).to.equal(0);
+    expect(await metrics.text()).not.to.include('example.com');
+  });
+
+  it('measure how late timers run', async () => {
+    timers.advance(500);
+    const lateMs = timers.nowMs() + 1200;
+    timers.nowMs = () => lateMs;
+    timers.advance(500);
+    const samples = (await scrape()).get('quorate_event_loop_delay_seconds')?.samples;
+    const bucket = (le: string) => samples?.find(({ labels }) => labels['le'] === le)?.value;
+    expect([bucket('0.001'), bucket('0.5'), bucket('1')]).to.deep.equal([1, 1, 2]);
+  });
+
+  it('describe each server', async () => {
+    const master = { group: 'telemetry', server: '10.0.0.5:6379' };
+    const replica = { group: 'telemetry', server: '10.0.0.6:6379' };
+    expect(await valueOf('quorate_server_up', master)).to.equal(1);
+    expect(await valueOf('quorate_server_role', { ...master, role: 'master' })).to.equal(1);
+    expect(await valueOf('quorate_server_role', { ...master, role: 'replica' })).to.equal(0);
+    expect(await valueOf('quorate_server_role', { ...replica, role: 'replica' })).to.equal(1);
+    expect(await valueOf('quorate_replica_lag_bytes', replica)).to.equal(17);
+    expect(await valueOf('quorate_replica_lag_bytes', master)).to.equal(undefined);
+    expect(await valueOf('quorate_probe_duration_seconds', master)).to.equal(0.0025);
+    expect(await valueOf('quorate_probe_duration_seconds', replica)).to.equal(undefined);
+  });
+
+  it('describe the process', async () => {
+    expect(await valueOf('quorate_build_info', { version: '0.1.0', monitor: '10.0.0.5:26379' })).to.equal(1);
+    expect(await valueOf('process_start_time_seconds', {})).to.equal(NOW_UNIX_MS / 1000 - 3600);
+    expect(await valueOf('process_resident_memory_bytes', {})).to.be.above(1e6);
+    expect(await valueOf('process_cpu_seconds_total', {})).to.be.above(0);
+  });
+
+  for (const [name, changes] of [
+    ['this monitor finds down', { isSdown: true }],
+    ['the quorum finds down', { isOdown: true }],
+    ['never answered', { answeredAgoMs: null }],
+  ] as const) {
+    it(`show a server as not up that ${name}`, async () => {
+      supervisor.pictures = [samplePicture({ servers: [sampleServer(changes)] })];
+      expect(await valueOf('quorate_server_up', { server: '10.0.0.5:6379' })).to.equal(0);
+    });
+  }
+
+  it('are read again at each scrape, without servers that are gone', async () => {
+    await metrics.text();
+    const servers = [sampleServer({ server: serverId('10.0.0.9:6379'), role: null })];
+    supervisor.pictures = [samplePicture({ epoch: epoch(8), hasQuorum: false, sinceUnixMs: null, servers })];
+    const families = await scrape();
+    expect(valuesOf(families.get('quorate_epoch'))).to.deep.equal([8]);
+    expect(valuesOf(families.get('quorate_has_quorum'))).to.deep.equal([0]);
+    expect(valuesOf(families.get('quorate_last_change_timestamp_seconds'))).to.deep.equal([]);
+    expect(families.get('quorate_server_up')?.samples.map(({ labels }) => labels['server'])).to.deep.equal([
+      '10.0.0.9:6379',
+    ]);
+  });
+
+  it('include every counter from the start, so that the first event is an increase', async () => {
+    const counters = [...(await scrape()).values()].filter(({ name }) => /^quorate_(?!client_).*_total$/.test(name));
+    expect(counters.map(({ name, samples }) => [name, samples.length])).to.deep.equal([
+      ['quorate_events_total', eventNames().length],
+      ['quorate_failovers_total', 20],
+      ['quorate_fence_rungs_total', 12],
+    ]);
+    expect(counters.flatMap((family) => valuesOf(family) ?? []).filter((value) => value !== 0)).to.deep.equal([]);
+  });
+
+  it('count events and failovers, with the time of each phase', async () => {
+    const master = serverId('10.0.0.5:6379');
+    expect(await valueOf('quorate_failovers_total', { cause: 'master-down', outcome: 'done' })).to.equal(0);
+    expect(await valueOf('quorate_failover_phase_duration_seconds', { phase: 'election', le: '+Inf' })).to.equal(0);
+    supervisor.announce('telemetry', { kind: 'masterDown', server: master, agreeing: 2, quorum: 2 });
+    supervisor.announce('telemetry', {
+      kind: 'failoverEnded',
+      epoch: epoch(2),
+      failover: {
+        cause: 'master-down',
+        outcome: 'done',
+        phases: [
+          { phase: 'election', durationMs: 20 },
+          { phase: 'promotion', durationMs: 4 },
+        ],
+      },
+    });
+    expect(await valueOf('quorate_events_total', { event: 'master-down' })).to.equal(1);
+    expect(await valueOf('quorate_failovers_total', { cause: 'master-down', outcome: 'done' })).to.equal(1);
+    const phases = (await scrape()).get('quorate_failover_phase_duration_seconds');
+    const election = phases?.samples.filter(({ labels }) => labels['phase'] === 'election') ?? [];
+    expect(election.find(({ name }) => name.endsWith('_sum'))?.value).to.equal(0.02);
+    expect(election.find(({ labels }) => labels['le'] === '0.025')?.value).to.equal(1);
+    expect(election.find(({ labels }) => labels['le'] === '0.01')?.value).to.equal(0);
+  });
+
+  it('of two monitors in one process are separate, and end when they are closed', async () => {
+    const second = createMetrics({ supervisor, limits, timers });
+    expect(supervisor.listeners.size).to.equal(2);
+    second.close();
+    expect(supervisor.listeners.size).to.equal(1);
+    expect(timers.waiting()).to.have.length(1);
+    expect(await metrics.text()).to.include('quorate_epoch{group="telemetry"} 7');
+  });
+
+  it('are exactly those of docs/reference/metrics.md, with the same type and text', async () => {
+    const documented = [...readFileSync(DOCS, 'utf8').matchAll(/^\| `(\w+)` \| (\w+) \|[^|]*\| (.+) \|$/gm)].map(
+      ([, name, kind, help]) => ({ name, kind, help }),
+    );
+    const registered = [...(await scrape()).values()].map(({ name, kind, help }) => ({ name, kind, help }));
+    expect(documented).to.have.deep.members(registered);
+  });
+});
+
+function isSubset(wanted: Record<string, string>, labels: Readonly<Record<string, string>>): boolean {
+  return Object.entries(wanted).every(([name, value]) => labels[name] === value);
+}
+
+function valuesOf(family: Family | undefined): number[] | undefined {
+  return family?.samples.map(({ value }) => value);
+}

@@ -1,0 +1,118 @@
+import { expect } from 'chai';
+import { monitorId } from '../../../../sentinel/index.js';
+import { createLiveStream, type Viewer } from '../../../../src/ports/page/live-stream.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
+import { NOW_UNIX_MS, samplePicture } from '../../../kit/monitor/sample-picture.js';
+
+const PEER = monitorId('10.0.0.6:26379');
+const BILLING = samplePicture({ group: 'billing' });
+
+/** A stream about two groups, on a clock that only the test moves. */
+function createBed() {
+  const timers = createManualTimers();
+  const supervisor = createFakeSupervisor([samplePicture(), BILLING]);
+  const stream = createLiveStream({
+    supervisor,
+    turns: { take: (_sender, work) => void work(() => false) },
+    lag: { lags: () => new Map() },
+    timers,
+    nowUnixMs: () => NOW_UNIX_MS + timers.nowMs(),
+  });
+  return { timers, supervisor, view: (group: string | null = null) => view(stream, group) };
+}
+
+/** A client that reads everything, as `overview billing`. */
+function view(stream: ReturnType<typeof createLiveStream>, group: string | null) {
+  let text = '';
+  let leave = (): void => undefined;
+  const response = {
+    writableNeedDrain: false,
+    write: (chunk: string) => (text += chunk) !== '',
+    once: (_event: string, run: () => void) => void (leave = run),
+  };
+  stream.serve({ sender: '10.0.0.1', group, response: response as unknown as Viewer['response'] });
+  return {
+    response,
+    leave: () => leave(),
+    /** The messages since the last call. */
+    read: (): string[] => {
+      const messages = [...text.matchAll(/^event: (\S+)\ndata: (.*)\n\n/gm)];
+      text = '';
+      return messages.map(([, event, data = '']) => {
+        const content: unknown = JSON.parse(data);
+        return typeof content === 'object' && content !== null && 'group' in content
+          ? `${event} ${String(content.group)}`
+          : `${event}`;
+      });
+    },
+  };
+}
+
+describe('the live stream', () => {
+  it('begins with an overview of all groups, and then says only that nothing has changed', () => {
+    const { timers, view } = createBed();
+    const viewer = view();
+    expect(viewer.read()).to.deep.equal(['overview telemetry', 'overview billing', 'now']);
+    timers.advance(1000);
+    expect(viewer.read()).to.deep.equal(['now']);
+  });
+
+  it('sends all about one group to those who look at it, as often as it changes', () => {
+    const { timers, view } = createBed();
+    view();
+    const viewer = view('billing');
+    const parts = ['group billing', 'change', 'history', 'lag', 'addresses billing'];
+    expect(viewer.read()).to.deep.equal(['overview telemetry', 'overview billing', ...parts, 'now']);
+    timers.advance(1000);
+    expect(viewer.read()).to.deep.equal(['group billing', 'now']);
+  });
+
+  it('tells a change within 50 ms of its event', () => {
+    const { supervisor, timers, view } = createBed();
+    const viewer = view();
+    viewer.read();
+    supervisor.pictures = [samplePicture({ phase: 'promoting' }), BILLING];
+    supervisor.announce('telemetry', { kind: 'monitorHeard', monitor: PEER });
+    supervisor.announce('telemetry', { kind: 'monitorHeard', monitor: PEER });
+    timers.advance(50);
+    expect(viewer.read()).to.deep.equal(['overview telemetry', 'now']);
+  });
+
+  it('sends nothing to a client that does not read, and later only the latest state', () => {
+    const { supervisor, timers, view } = createBed();
+    const viewer = view();
+    viewer.read();
+    viewer.response.writableNeedDrain = true;
+    for (const phase of ['promoting', 'stable', 'handover'] as const) {
+      supervisor.pictures = [samplePicture({ phase }), BILLING];
+      timers.advance(1000);
+    }
+    expect(viewer.read()).to.deep.equal([]);
+    viewer.response.writableNeedDrain = false;
+    timers.advance(1000);
+    expect(viewer.read()).to.deep.equal(['overview telemetry', 'now']);
+  });
+
+  it('looks at hundreds of groups one part after the other, and sends something every second', () => {
+    const { supervisor, timers, view } = createBed();
+    const groupsIn = (phase: 'stable' | 'handover') =>
+      Array.from({ length: 450 }, (_, n) => samplePicture({ group: `g${n}`, phase }));
+    supervisor.pictures = groupsIn('stable');
+    const viewer = view();
+    expect(viewer.read()).to.have.length(451);
+    supervisor.pictures = groupsIn('handover');
+    const counts = [1, 2, 3].map(() => {
+      timers.advance(1000);
+      return viewer.read().length;
+    });
+    expect(counts).to.have.members([201, 201, 51]);
+  });
+
+  it('does nothing while nobody looks', () => {
+    const { supervisor, timers, view } = createBed();
+    const viewers = [view(), view('billing')];
+    for (const viewer of viewers) viewer.leave();
+    expect([timers.waiting(), supervisor.listeners.size]).to.deep.equal([[], 0]);
+  });
+});

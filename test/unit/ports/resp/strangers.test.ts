@@ -1,0 +1,254 @@
+import { expect } from 'chai';
+import { serverId } from '../../../../sentinel/index.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+import { waitFor } from '../../../kit/wait-for.js';
+import { startTestServer, type TestServer } from './test-server.js';
+
+const QUORATED = { password: null, isSentinel: false };
+const WITH_PASSWORD = { password: 'secret', isSentinel: false };
+const DROP_IN = { password: null, isSentinel: true };
+const DROP_IN_WITH_PASSWORD = { password: 'secret', isSentinel: true };
+
+/** The commands that client libraries need. */
+const LOOKING = [
+  'PING',
+  'HELLO 3',
+  'CLIENT SETNAME me',
+  'CLIENT SETINFO LIB-NAME redis-py',
+  'CLIENT ID',
+  'CLIENT GETNAME',
+  'COMMAND DOCS',
+  'ROLE',
+  'INFO',
+  'SENTINEL GET-MASTER-ADDR-BY-NAME telemetry',
+  'SENTINEL MASTERS',
+  'SENTINEL MASTER telemetry',
+  'SENTINEL REPLICAS telemetry',
+  'SENTINEL SLAVES telemetry',
+  'SENTINEL SENTINELS telemetry',
+  'SENTINEL CKQUORUM telemetry',
+  'SENTINEL MYID',
+  'SUBSCRIBE +switch-master',
+  'PSUBSCRIBE *',
+];
+const ACTING = [
+  'SENTINEL FAILOVER telemetry',
+  'SENTINEL SIMULATE-FAILURE crash-after-election',
+  'CLIENT LIST',
+  'CLIENT KILL TYPE pubsub',
+  'CLIENT INFO',
+  'ACL WHOAMI',
+];
+/** The commands that genuine Sentinels send to each other. */
+const NEIGHBOURLY = ['PUBLISH __sentinel__:hello x', 'SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.5 6379 1 *'];
+
+describe('an unknown client on the RESP port', () => {
+  let bed: TestServer;
+  afterEach(() => bed.close());
+
+  /** Sends each command from a new client, and returns the answers. */
+  const answers = async (requests: readonly string[], login: readonly string[] = []) => {
+    const all: string[] = [];
+    for (const request of requests) {
+      const client = await bed.client();
+      if (login.length > 0) await client.ask(...login);
+      all.push(await client.ask(...request.split(' ')));
+      client.close();
+    }
+    return all;
+  };
+
+  for (const rights of [QUORATED, WITH_PASSWORD]) {
+    describe(`of quorated ${rights.password === null ? 'without' : 'with'} a password`, () => {
+      beforeEach(async () => {
+        bed = await startTestServer({ rights });
+      });
+
+      it('may send the commands that client libraries need', async () => {
+        for (const [place, answer] of (await answers(LOOKING)).entries()) {
+          expect(answer, LOOKING[place]).to.match(/^[^-]/);
+        }
+      });
+
+      it('may send no other commands', async () => {
+        for (const [place, answer] of (await answers([...ACTING, ...NEIGHBOURLY])).entries()) {
+          expect(answer, [...ACTING, ...NEIGHBOURLY][place]).to.match(/^-(NOPERM|NOAUTH) /);
+        }
+        expect([bed.supervisor.requests, bed.supervisor.crashPoints]).to.deep.equal([[], []]);
+      });
+    });
+  }
+
+  it('is told which setting to change, or which command of ts does the same', async () => {
+    bed = await startTestServer({ rights: QUORATED });
+    expect(await answers(['SENTINEL FAILOVER telemetry', 'CLIENT LIST'])).to.deep.equal([
+      '-NOPERM SENTINEL FAILOVER needs a login, and this monitor has no password: run ts failover, or set monitor.password_file\r\n',
+      '-NOPERM CLIENT LIST needs a login, and this monitor has no password: set monitor.password_file\r\n',
+    ]);
+  });
+
+  it('gets no rights from a login if there is no password', async () => {
+    bed = await startTestServer({ rights: QUORATED });
+    const [answer] = await answers(['SENTINEL FAILOVER telemetry'], ['AUTH', 'default', 'anything']);
+    expect(answer).to.match(/^-NOPERM /);
+  });
+
+  it('may change something after a login', async () => {
+    bed = await startTestServer({ rights: WITH_PASSWORD });
+    for (const answer of await answers(ACTING, ['AUTH', 'secret'])) expect(answer).to.match(/^[^-]/);
+    expect(bed.supervisor.requests).to.have.length(1);
+  });
+
+  it('may change something in drop-in mode from the own host, and send the commands of a Sentinel', async () => {
+    bed = await startTestServer({ rights: DROP_IN });
+    for (const answer of await answers([...ACTING, ...NEIGHBOURLY])) expect(answer).to.match(/^[^-]/);
+  });
+
+  it('may not even read in drop-in mode with a password', async () => {
+    bed = await startTestServer({ rights: DROP_IN_WITH_PASSWORD });
+    for (const request of ['PING', 'SENTINEL MASTERS', 'PUBLISH __sentinel__:hello x', 'HELLO 3', 'CLIENT LIST']) {
+      const client = await bed.client();
+      client.write(`${request}\r\n`);
+      expect(await client.take('-NOAUTH '), request).to.equal('-NOAUTH ');
+    }
+  });
+
+  it('cannot end a monitor with SIMULATE-FAILURE if it was started without the option for that', async () => {
+    bed = await startTestServer({ rights: WITH_PASSWORD, allowsSimulatedFailures: false });
+    const [answer] = await answers(['SENTINEL SIMULATE-FAILURE crash-after-election'], ['AUTH', 'secret']);
+    expect(answer).to.match(/^-ERR .* started with --allow-simulated-failures/);
+    expect(bed.supervisor.crashPoints).to.deep.equal([]);
+  });
+
+  it('leaves a line in the log when it requests a change, and so does a client with a login', async () => {
+    bed = await startTestServer({ rights: WITH_PASSWORD });
+    await answers(['SENTINEL FAILOVER telemetry', 'PING', 'AUTH wrong']);
+    await answers(['SENTINEL FAILOVER telemetry'], ['AUTH', 'secret']);
+    const shown = bed.reception.entries.map(({ by, request, group, given, outcome }) => [
+      by,
+      request,
+      group,
+      given,
+      outcome,
+    ]);
+    expect(shown).to.deep.equal([
+      [null, 'SENTINEL FAILOVER', 'telemetry', 'telemetry', 'NOAUTH'],
+      [null, 'AUTH', null, '', 'WRONGPASS'],
+      ['password', 'SENTINEL FAILOVER', 'telemetry', 'telemetry', 'done'],
+    ]);
+    expect(bed.reception.entries[0]?.from).to.match(/^127\.0\.0\.1:\d+$/);
+  });
+
+  it('may try some passwords and must then wait, but clients at other addresses need not', async () => {
+    bed = await startTestServer({ rights: WITH_PASSWORD });
+    const client = await bed.client('127.71.1.1');
+    for (let n = 0; n < 11; n += 1) expect(await client.ask('AUTH', `${n}`)).to.match(/^-WRONGPASS /);
+    expect(await client.ask('AUTH', 'secret')).to.match(/^-ERR Too many wrong passwords/);
+    expect(bed.reception.limits.counts().get('passwords')).to.equal(1);
+    expect(await (await bed.client('127.71.1.2')).ask('AUTH', 'secret')).to.equal('+OK\r\n');
+  });
+
+  it('may have 16 subscriptions with short names', async () => {
+    bed = await startTestServer({ rights: QUORATED });
+    const client = await bed.client();
+    await client.ask('HELLO', '3');
+    const names = Array.from({ length: 17 }, (_, n) => `*[${n}]`);
+    expect(await client.ask('PSUBSCRIBE', ...names)).to.match(/^-ERR too many subscriptions: 16 are possible/);
+    expect(await client.ask('PSUBSCRIBE', '*'.repeat(65))).to.equal('-ERR channel name is too long\r\n');
+    expect(bed.reception.limits.counts().get('subscriptions')).to.equal(2);
+  });
+
+  it('may send only small requests', async () => {
+    bed = await startTestServer({ rights: QUORATED });
+    for (const request of ['*2\r\n$4\r\nPING\r\n$4000000\r\n', `PING ${'x'.repeat(9000)}`]) {
+      const client = await bed.client();
+      client.write(request);
+      expect(await client.rest()).to.match(/^-ERR Protocol error/);
+    }
+    expect(bed.reception.limits.counts().get('request_size')).to.equal(2);
+  });
+
+  describe('after some time', () => {
+    let timers: ReturnType<typeof createManualTimers>;
+    beforeEach(async () => {
+      timers = createManualTimers();
+      bed = await startTestServer({ rights: QUORATED, timers });
+    });
+
+    it('is disconnected if a request does not end', async () => {
+      const [slow, whole] = [await bed.client(), await bed.client()];
+      slow.write('*2\r\n$4\r\nPI');
+      await whole.ask('PING');
+      timers.advance(4000);
+      slow.write('NG');
+      expect(await whole.ask('PING')).to.equal('+PONG\r\n');
+      timers.advance(2000);
+      expect(await slow.rest()).to.equal('');
+      expect(await whole.ask('PING')).to.equal('+PONG\r\n');
+      expect(bed.reception.limits.counts().get('unfinished_request')).to.equal(1);
+    });
+
+    it('is disconnected if it sends nothing for five minutes and has no subscriptions', async () => {
+      const [idle, listening] = [await bed.client(), await bed.client()];
+      await idle.ask('PING');
+      listening.write('SUBSCRIBE +switch-master\r\n');
+      await listening.take('*3\r\n$9\r\nsubscribe\r\n');
+      timers.advance(299_000);
+      expect(await idle.ask('PING')).to.equal('+PONG\r\n');
+      // No connection is closed while the server answers it.
+      await waitFor('the idle one to be ended', () => {
+        timers.advance(302_000);
+        return idle.isClosed;
+      });
+      expect(await idle.rest()).to.equal('');
+      expect(listening.isClosed).to.equal(false);
+    });
+  });
+
+  it('loses its connection to a newer one from its address, but not after a login', async () => {
+    bed = await startTestServer({ rights: WITH_PASSWORD, maxClientsOfOneSender: 3 });
+    const operator = await bed.client();
+    await operator.ask('AUTH', 'secret');
+    const [first, second] = [await bed.client(), await bed.client()];
+    await first.ask('PING');
+    await second.ask('PING');
+    const third = await bed.client();
+    expect(await third.ask('PING')).to.equal('+PONG\r\n');
+    expect(await first.rest()).to.equal('');
+    expect([operator.isClosed, second.isClosed]).to.deep.equal([false, false]);
+    expect(bed.reception.limits.counts().get('places_of_sender')).to.equal(1);
+  });
+
+  it('cannot take a connection from the links of monitors', async () => {
+    let links = 0;
+    bed = await startTestServer({ rights: QUORATED, maxClients: 2, handOver: () => void (links += 1) });
+    for (let n = 0; n < 5; n += 1) {
+      (await bed.client()).write('QUORATE LINK HELLO {}\r\n');
+      await waitFor('a link', () => links > n);
+    }
+    const [first, second] = [await bed.client(), await bed.client()];
+    expect(await first.ask('PING')).to.equal('+PONG\r\n');
+    expect(await second.ask('PING')).to.equal('+PONG\r\n');
+    expect([links, bed.reception.limits.counts().get('places')]).to.deep.equal([5, 0]);
+  });
+});
+
+describe('a flood on the RESP port', () => {
+  let bed: TestServer;
+  beforeEach(async () => {
+    bed = await startTestServer({ rights: QUORATED });
+  });
+  afterEach(() => bed.close());
+
+  it('does not delay events for other clients', async () => {
+    const listening = await bed.client('127.71.1.2');
+    listening.write('SUBSCRIBE +sdown\r\n');
+    await listening.take('*3\r\n$9\r\nsubscribe\r\n$6\r\n+sdown\r\n:1\r\n');
+    const flood = await bed.client('127.71.1.1');
+    flood.socket.removeAllListeners('data').resume();
+    for (let n = 0; n < 20; n += 1) flood.write('INFO\r\n'.repeat(4000));
+    await (await bed.client('127.71.1.2')).ask('PING');
+    bed.supervisor.announce('telemetry', { kind: 'serverDown', server: serverId('10.0.0.5:1'), evidence: 'silent' });
+    expect(await listening.take('*3\r\n$7\r\nmessage\r\n')).to.equal('*3\r\n$7\r\nmessage\r\n');
+  });
+});

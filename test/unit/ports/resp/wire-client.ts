@@ -1,0 +1,94 @@
+import { connect, type Socket } from 'node:net';
+import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
+
+/** A connection that returns the received bytes unchanged. */
+export interface WireClient {
+  readonly socket: Socket;
+  readonly isClosed: boolean;
+  write(bytes: string | Buffer): void;
+  command(...args: string[]): void;
+  /** Waits until as many characters as in `text` have arrived, and returns them, so that the test can compare. */
+  take(text: string): Promise<string>;
+  /** Waits until the other side has closed. Returns the bytes that were not read yet. */
+  rest(): Promise<string>;
+  /** Sends PING and returns everything before its answer. */
+  ask(...args: string[]): Promise<string>;
+  close(): void;
+}
+
+const DEADLINE_MS = 5000;
+
+export function wireClient(port: number, localAddress = '127.0.0.1'): Promise<WireClient> {
+  return new Promise((resolve, reject) => {
+    const socket = connect({ port, host: '127.0.0.1', localAddress, noDelay: true });
+    socket.once('error', reject);
+    socket.once('connect', () => {
+      socket.off('error', reject);
+      resolve(wrap(socket));
+    });
+  });
+}
+
+function wrap(socket: Socket): WireClient {
+  let received = '';
+  let isClosed = false;
+  const waiters = new Set<() => void>();
+  const wake = (): void => {
+    for (const waiter of waiters) waiter();
+  };
+  socket.setEncoding('utf8');
+  socket.on('data', (text: string) => {
+    received += text;
+    wake();
+  });
+  socket.on('error', wake);
+  socket.on('close', () => {
+    isClosed = true;
+    wake();
+  });
+
+  const until = (isThere: () => boolean, what: string): Promise<void> =>
+    new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        waiters.delete(check);
+        reject(new Error(`waited for ${what}; received so far: ${JSON.stringify(received.slice(0, 500))}`));
+      }, DEADLINE_MS);
+      const check = (): void => {
+        if (!isThere() && !isClosed) return;
+        clearTimeout(timer);
+        waiters.delete(check);
+        resolve();
+      };
+      waiters.add(check);
+      check();
+    });
+  const cut = (length: number): string => {
+    const head = received.slice(0, length);
+    received = received.slice(length);
+    return head;
+  };
+  const client: WireClient = {
+    socket,
+    get isClosed() {
+      return isClosed;
+    },
+    write: (bytes) => void socket.write(bytes),
+    command: (...args) => void socket.write(encodeCommand(args)),
+    async take(text) {
+      await until(() => received.length >= text.length, JSON.stringify(text));
+      return cut(text.length);
+    },
+    async rest() {
+      await until(() => isClosed, 'the end of the connection');
+      return cut(received.length);
+    },
+    async ask(...args) {
+      const mark = '$6\r\n(mark)\r\n';
+      socket.write(Buffer.concat([encodeCommand(args), encodeCommand(['PING', '(mark)'])]));
+      await until(() => received.includes(mark), `the answer to ${args.join(' ')}`);
+      return cut(received.indexOf(mark) + mark.length).slice(0, -mark.length);
+    },
+    close: () => void socket.destroy(),
+  };
+  return client;
+}

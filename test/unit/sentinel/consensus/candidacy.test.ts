@@ -1,0 +1,78 @@
+import { expect } from 'chai';
+import { isMyTurn } from '../../../../sentinel/consensus/candidacy.js';
+import { writableServers } from '../../../../src/simulator/model/group-health.js';
+import { startClients } from '../../../../src/simulator/world/clients.js';
+import { World } from '../../../../src/simulator/world/world.js';
+import type { Heartbeat } from '../../../../sentinel/model/message.js';
+import { Lab, M, S, at, beatOf, viewOf } from '../../../kit/worlds/lab.js';
+
+const lease = { lengthMs: 5000, marginMs: 500, unguardedMs: 12_000 };
+
+describe('the candidates for a failover', () => {
+  for (const [delayMs, onsetMs] of [
+    [200, 0],
+    [1000, 1200],
+  ] as const) {
+    it(`do not compete if messages began to take ${delayMs} ms only ${onsetMs} ms before the master died`, () => {
+      const settings = { quorum: null, downAfterMs: 5000, maxLagBytes: 1_000_000, lease };
+      const world = new World({ monitors: 5, seed: 1, settings });
+      startClients(world, 40);
+      world.run(10_000);
+      world.network.delayMs = delayMs;
+      world.run(onsetMs);
+      world.killServer(5);
+      world.run(10 * delayMs);
+      expect(writableServers(world)).to.have.lengthOf(1);
+    });
+  }
+});
+
+describe('the turn of a candidate', () => {
+  it('does not come while only its own side reaches the best server, until the others have had time to probe it', () => {
+    const views = [6, 7].map((n) => viewOf(S(n), { isDown: true, evidence: 'silent' }));
+    const lab = Lab.well({ self: 6 })
+      .passWell(1100)
+      .feed({ kind: 'unlinked', peer: M(5), isClosed: false });
+    const { state } = lab.hear(7, beatOf({ views }));
+    const isTurnAfter = (ms: number): boolean => {
+      const sinceMs = state.now - ms;
+      return isMyTurn(state, { state: 'looking', cause: 'failover', sinceMs, standAtMs: null, hasDespaired: false });
+    };
+    expect([isTurnAfter(500), isTurnAfter(1000)]).to.deep.equal([false, true]);
+  });
+});
+
+describe('an election that cannot succeed', () => {
+  const down = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
+  /** Monitor 6 and one other voter remain after the loss of host 5. */
+  const withVoter = (lab: Lab, said: Partial<Heartbeat>): Lab => {
+    for (let n = 0; n < 20; n++) {
+      lab.hear(7, beatOf({ views: down, ...said }));
+      lab.see(5, { kind: 'refused' }).seeReplicas().pass(50);
+    }
+    return lab;
+  };
+  const alone = (): Lab => Lab.well({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+
+  for (const [why, said] of [
+    ['abstains after its restart', { abstainsMs: 5000 }],
+    ['knows that every replica lacks too many writes', { floor: at(9000) }],
+  ] as const) {
+    it(`is not begun while a voter that is needed ${why}`, () => {
+      const lab = withVoter(alone(), said);
+      expect(lab.sent('voteRequest')).to.have.length(0);
+      expect(withVoter(lab, {}).sent('voteRequest')).not.to.have.length(0);
+    });
+  }
+
+  it('is not expected of a voter whose floor is from a history that the group has left', () => {
+    expect(withVoter(alone(), { floor: at(9000, 'old') }).sent('voteRequest')).not.to.have.length(0);
+  });
+
+  it('is not begun for an operator either: the request waits for the voters', () => {
+    const lab = Lab.well({ self: 5 }).meet({ abstainsMs: 5000 }, { abstainsMs: 5000 });
+    lab.ask({ kind: 'order', order: [S(5), S(7), S(6)] });
+    expect(lab.sent('voteRequest')).to.have.length(0);
+    expect(lab.meet().sent('voteRequest')).not.to.have.length(0);
+  });
+});

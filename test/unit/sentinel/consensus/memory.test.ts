@@ -1,0 +1,129 @@
+import { expect } from 'chai';
+import { E, Lab, M, S, beatOf, tableOf } from '../../../kit/worlds/lab.js';
+
+describe('a monitor without memory', () => {
+  const blankBeat = { promised: E(0), version: null, muted: { kind: 'noMemory' } } as const;
+
+  it('votes again after it has heard enough monitors and earlier elections have ended, and promises their highest epoch', () => {
+    const lab = new Lab({ record: null });
+    lab.feed({ kind: 'linked', peer: M(5) }).hear(5, beatOf({ promised: E(4) }));
+    lab.hear(5, { kind: 'table', table: tableOf() });
+    expect(lab.state.isBlank).to.equal(true);
+    lab.feed({ kind: 'linked', peer: M(7) }).hear(7, beatOf({ promised: E(9) }));
+    expect(lab.state.isBlank).to.equal(true);
+    lab
+      .pass(lab.state.periods.electionMs)
+      .hear(5, beatOf({ promised: E(4) }))
+      .hear(7, beatOf({ promised: E(9) }));
+    expect(lab.state.isBlank).to.equal(false);
+    expect(lab.state.record).to.include({ promised: 9, votedFor: null });
+    expect(lab.wanted('persist').at(-1)?.record.promised).to.equal(9);
+  });
+
+  it('does not vote again when it has heard only former voters, which may not know its last vote', () => {
+    const lab = new Lab({ record: null, self: 7, settings: { quorum: null } });
+    const version = { epoch: E(4), version: 11 };
+    for (const n of [5, 6]) lab.feed({ kind: 'linked', peer: M(n) });
+    lab.pass(lab.state.periods.electionMs + 50);
+    for (const n of [5, 6]) lab.hear(n, beatOf({ promised: E(4), version }));
+    lab.hear(5, { kind: 'table', table: tableOf({ ...version, voters: [M(7), M(8), M(9)] }) });
+    expect(lab.state.isBlank).to.equal(true);
+    for (const n of [8, 9]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, beatOf({ promised: E(10), version }));
+    expect(lab.state.isBlank).to.equal(false);
+    expect(lab.state.record).to.include({ promised: 10, votedFor: null });
+  });
+
+  it('begins a new group when the other monitors have no memory either', () => {
+    const lab = new Lab({ record: null });
+    lab.meet(blankBeat, blankBeat);
+    expect(lab.state.isBlank).to.equal(false);
+  });
+
+  it('learns the table, but does not lead and accepts no request', () => {
+    const lab = new Lab({ record: null });
+    lab.feed({ kind: 'linked', peer: M(5) }).hear(5, beatOf());
+    lab.hear(5, { kind: 'table', table: tableOf() }).seeAll();
+    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    lab.hear(5, { kind: 'ask', id: 'x', change: { kind: 'failover', acceptLossBytes: 0 } });
+    expect(lab.state.record.table).to.deep.equal(tableOf());
+    expect(lab.sent('voteRequest')).to.have.length(0);
+    expect(lab.sent('asked')[0]?.outcome).to.include({ kind: 'monitorMuted' });
+  });
+
+  it('acknowledges no write', () => {
+    const lab = new Lab({ record: null });
+    lab.hear(5, { kind: 'write', epoch: E(1), table: tableOf() });
+    expect(lab.sent('written')).to.have.length(0);
+  });
+
+  it('votes at once when it is the only voter', () => {
+    const lab = new Lab({ record: null, settings: { voters: [M(6)], quorum: 1 } });
+    lab.pass(10);
+    expect(lab.state.isBlank).to.equal(false);
+  });
+});
+
+describe('a monitor whose disk fails', () => {
+  const FULL = { kind: 'diskFailed', reason: 'ENOSPC' };
+  const muted = (): Lab => Lab.well().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
+
+  it('announces this once, and tells the others that it cannot vote', () => {
+    const lab = muted().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
+    expect(lab.announced().filter((name) => name === 'monitorMuted')).to.have.length(1);
+    expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 1, muted: FULL });
+  });
+
+  it('tells the others the epoch that it has promised, even if that promise is not on its disk', () => {
+    const lab = muted().hear(7, { kind: 'table', table: tableOf({ epoch: E(2), version: 2 }) });
+    expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 2, kept: 1, muted: FULL });
+  });
+
+  it('tries to write again every second, and votes again when that succeeds', () => {
+    const lab = muted();
+    lab.take();
+    lab.passWell(2100);
+    expect(lab.wanted('persist')).to.have.length(2);
+    lab.feed({ kind: 'persisted', record: lab.state.record });
+    expect(lab.announced()).to.include('monitorUnmuted');
+    expect(lab.state.muted).to.equal(null);
+  });
+
+  it('still learns which server is the master, and writes that to disk with the next attempt', () => {
+    const lab = muted();
+    lab.take();
+    const table = tableOf({ epoch: E(2), version: 3, master: S(7) });
+    lab.hear(7, { kind: 'table', table });
+    expect(lab.wanted('persist')).to.have.length(0);
+    expect(lab.announced()).to.include('masterChanged');
+    lab.passWell(1000);
+    expect(lab.wanted('persist')[0]?.record.table).to.deep.equal(table);
+  });
+
+  it('stays muted until its newest record is on disk', () => {
+    const lab = muted();
+    const { record } = lab.state;
+    lab.hear(7, { kind: 'table', table: tableOf({ epoch: E(2), version: 3, master: S(7) }) });
+    lab.take();
+    lab.feed({ kind: 'persisted', record });
+    expect(lab.state.muted).to.deep.equal(FULL);
+    const [retry] = lab.wanted('persist');
+    expect(retry?.record.promised).to.equal(2);
+    lab.feed({ kind: 'persisted', record: retry?.record ?? record });
+    expect(lab.state.muted).to.equal(null);
+    expect(lab.sent('heartbeat').at(-1)).to.include({ promised: 2, muted: null });
+  });
+
+  it('stops leading', () => {
+    const lab = Lab.well({ self: 5 });
+    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    expect(lab.leadership).to.equal('campaigning');
+    lab.feed({ kind: 'persistFailed', reason: 'EROFS' });
+    expect(lab.leadership).to.equal('idle');
+  });
+
+  it('hands requests to a monitor that can vote', () => {
+    const lab = Lab.well({ self: 5 }).feed({ kind: 'persistFailed', reason: 'EROFS' });
+    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    expect(lab.sent('ask')).to.have.length(1);
+  });
+});

@@ -1,0 +1,181 @@
+import { expect } from 'chai';
+import { deadline, inspect, takeEffects, tick } from '../../../sentinel/core.js';
+import { E, Lab, M, S, recordOf, reportOf, tableOf } from '../../kit/worlds/lab.js';
+import { World } from '../../../src/simulator/world/world.js';
+import { agreedMaster, isWell } from '../../../src/simulator/model/group-health.js';
+import { MOST_MEMBERS } from '../../../sentinel/model/table.js';
+
+describe('the core', () => {
+  it('hands out its effects once', () => {
+    const { state } = new Lab();
+    tick(state, 10);
+    expect(takeEffects(state)).not.to.have.length(0);
+    expect(takeEffects(state)).to.have.length(0);
+  });
+
+  it('asks for its next tick in 2 to 250 ms', () => {
+    const lab = Lab.well();
+    for (let n = 0; n < 50; n++) {
+      const at = deadline(lab.state);
+      expect(at).to.be.within(lab.now + 2, lab.now + 250);
+      tick(lab.state, at);
+    }
+  });
+
+  describe('with an own server that is probed seldom', () => {
+    /** Ticks only when the core asks for it. @returns how often it has asked in ten seconds */
+    function countTicks(lab: Lab): number {
+      let ticks = 0;
+      for (const untilMs = lab.now + 10_000; lab.now < untilMs; ticks++) {
+        tick(lab.state, deadline(lab.state));
+        lab.meet().answerLooks().answerLooks();
+      }
+      return ticks;
+    }
+    const settings = { downAfterMs: 5000, ownProbes: 3 };
+
+    it('wakes up only for the probes of that server, and does everything else then', () => {
+      const lab = Lab.well({ settings }).passWell(2000);
+      // This probe puts the third server out of step.
+      lab.pass(150).feed({ kind: 'connectionLost', server: S(7) });
+      lab.answerLooks().take();
+      expect(countTicks(lab)).to.be.within(24, 26);
+      expect(lab.wanted('probe').filter(({ server }) => server === S(7)).length).to.be.within(8, 9);
+      expect(lab.sent('heartbeat').length / 2).to.be.within(8, 9);
+    });
+
+    it('still ticks four times a second while a server is not as the table says', () => {
+      const lab = Lab.well({ settings }).passWell(2000);
+      lab.see(7, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } }));
+      expect(countTicks(lab)).to.be.at.least(40);
+    });
+  });
+
+  it('returns a picture that later steps do not change', () => {
+    const lab = Lab.well();
+    const picture = inspect(lab.state);
+    lab.see(6, { kind: 'refused' });
+    expect(picture.servers[1]).to.deep.include({ server: S(6), status: { kind: 'ok' }, isSdown: false });
+    const status = { kind: 'suspect', evidence: 'refused' };
+    expect(inspect(lab.state).servers[1]).to.deep.include({ status, isSdown: true });
+  });
+
+  it('shows the lag of each replica, and none for the master', () => {
+    const lab = Lab.well().see(6, reportOf('replica', { position: { history: 'h0', offset: 400, ancestors: [] } }));
+    expect(inspect(lab.state).servers.map(({ lagBytes }) => lagBytes)).to.deep.equal([null, 600, 0]);
+  });
+
+  it('shows the leader, and the epoch that each monitor has promised', () => {
+    const lab = Lab.well().meet({ leads: E(1) }, { promised: E(3) });
+    const { leader, monitors } = inspect(lab.state);
+    expect(leader).to.equal(M(5));
+    expect(monitors.map(({ monitor, isLive, promised }) => [monitor, isLive, promised])).to.deep.equal([
+      [M(5), true, 1],
+      [M(6), true, 1],
+      [M(7), true, 3],
+    ]);
+  });
+
+  it('announces that a peer is lost, and may stand for election at once if that peer led', () => {
+    const lab = Lab.well();
+    lab.state.standDownUntilMs = lab.now + 400;
+    lab.feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    expect(lab.announced()).to.include('monitorLost');
+    expect(lab.state.standDownUntilMs).to.equal(lab.now);
+    lab.feed({ kind: 'unlinked', peer: M(9), isClosed: true });
+  });
+
+  it('continues from the record that its last run left on disk', () => {
+    const table = tableOf({ epoch: E(7), version: 12, master: S(7) });
+    const lab = new Lab({ record: recordOf({ promised: E(8), votedFor: null, table }) });
+    expect(inspect(lab.state)).to.include({ epoch: 7, version: 12, master: S(7), phase: 'stable' });
+    expect(lab.state.isBlank).to.equal(false);
+  });
+});
+
+describe('discovery', () => {
+  const settings = { discovers: true, servers: [S(5)], voters: [M(6)], quorum: 2 };
+
+  it('adds the replicas that the master reports and the monitors that announce themselves, and keeps them on disk', () => {
+    const lab = new Lab({ record: null, settings });
+    lab.pass(10).see(5, reportOf('master', { replicas: [S(6), S(7)] }));
+    lab.feed({ kind: 'discovered', monitor: M(5), former: null });
+    lab.feed({ kind: 'discovered', monitor: M(5), former: null });
+    expect(lab.announced().filter((name) => name === 'replicaFound' || name === 'monitorFound')).to.have.length(3);
+    expect(lab.wanted('persist').at(-1)?.record.discovered).to.deep.equal({
+      servers: [S(5), S(6), S(7)],
+      monitors: [M(5)],
+    });
+    expect(inspect(lab.state).order).to.deep.equal([S(5), S(6), S(7)]);
+  });
+
+  it('counts its own monitor once after a change of its address', () => {
+    const before = new Lab({ record: null, settings: { ...settings, voters: [5, 6, 7].map(M) } });
+    const moved = new Lab({ self: 9, record: before.state.record, settings });
+    expect(inspect(moved.state).monitors.map(({ monitor }) => monitor)).to.have.members([5, 7, 9].map(M));
+  });
+
+  it('ignores the replicas that a replica reports', () => {
+    const lab = new Lab({ record: null, settings });
+    lab.pass(10).see(5, reportOf('replica', { replicas: [S(9)] }));
+    expect(inspect(lab.state).order).to.deep.equal([S(5)]);
+  });
+
+  it('adds as many members as a group can have, and a note says that others are ignored until a reset', () => {
+    const lab = new Lab({ record: null, settings });
+    const replicas = Array.from({ length: MOST_MEMBERS + 8 }, (_, n) => S(6 + n));
+    lab.pass(10).see(5, reportOf('master', { replicas }));
+    for (let n = 7; n < MOST_MEMBERS + 15; n += 1) lab.feed({ kind: 'discovered', monitor: M(n), former: null });
+    const { servers, monitors } = lab.state.record.discovered;
+    expect([servers.length, monitors.length]).to.deep.equal([MOST_MEMBERS, MOST_MEMBERS]);
+    expect(lab.notes().join(' ')).to.match(/others are ignored. SENTINEL RESET \S+ forgets/);
+    lab.feed({ kind: 'reset' });
+    expect(lab.announced()).to.include('groupReset');
+    expect(lab.state.record.discovered.monitors.length).to.be.below(MOST_MEMBERS);
+  });
+
+  it('forgets only monitors that do not answer: one that knew nobody would be a majority by itself', () => {
+    const lab = new Lab({ record: null, settings });
+    for (const n of [5, 7, 8]) lab.feed({ kind: 'discovered', monitor: M(n), former: null });
+    lab.meet().feed({ kind: 'reset' });
+    expect(lab.state.record.discovered.monitors).to.have.members([M(5), M(7)]);
+  });
+
+  it('is off when the configuration names all monitors and servers', () => {
+    const lab = Lab.well().feed({ kind: 'discovered', monitor: M(9), former: null });
+    lab.see(5, reportOf('master', { replicas: [S(9)] }));
+    expect(inspect(lab.state).monitors).to.have.length(3);
+    expect(inspect(lab.state).servers).to.have.length(3);
+  });
+});
+
+describe('a planned move', () => {
+  it('loses no write that was acknowledged to a client', () => {
+    let written = 0;
+    const world: World = new World({
+      onEffect: () => {
+        for (const server of world.servers.values()) {
+          if (!server.isWritable) continue;
+          server.write(10);
+          written += 10;
+        }
+        return true;
+      },
+    });
+    world.runUntil('first table', () => isWell(world));
+    for (const order of [
+      [6, 5, 7],
+      [7, 6, 5],
+      [5, 6, 7],
+    ]) {
+      world.request(6, `${order[0]}`, { kind: 'order', order: order.map((n) => world.server(n).id) });
+      world.runUntil(
+        `master ${order[0]}`,
+        () => isWell(world) && agreedMaster(world) === world.server(order[0] ?? 5).id,
+      );
+      world.run(500);
+    }
+    world.run(1);
+    for (const server of world.servers.values()) expect(server.position.offset).to.equal(written);
+  });
+});

@@ -1,0 +1,223 @@
+import { expect } from 'chai';
+import type { Effect } from '../../../../sentinel/index.js';
+import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
+import { World } from '../../../../src/simulator/world/world.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const SAVED = 5000;
+/** Less than `maxLagBytes`. */
+const UNSAVED = 100;
+
+describe('a master that crashes and is back from its snapshot at once', () => {
+  let losses: (number | null)[] = [];
+
+  function started(settings: { lease?: typeof lease }): World {
+    losses = [];
+    const onEffect = (_host: unknown, effect: Effect): void => {
+      if (effect.kind === 'announce' && effect.announcement.kind === 'writesLost')
+        losses.push(effect.announcement.bytes);
+    };
+    const world = new World({ settings, watch: [() => ({ onEffect })] });
+    world.runUntil('first table', () => isWell(world));
+    world.write(world.server(5), SAVED);
+    world.run(3000);
+    return world;
+  }
+
+  function crash(world: World, server: ModelServer, downMs = 0): void {
+    restart(world, server, downMs);
+    world.run(2000);
+    world.runUntil('all are well', () => isWell(world), 2000);
+  }
+
+  for (const [what, settings, diskMs, quietMs] of [
+    ['with leases', { lease }, 1, 3000],
+    ['without leases', {}, 1, 3000],
+    ['if the restart is faster than the disks of the voters', { lease }, 30, 3000],
+    ['also if no monitor has seen these writes', { lease }, 1, 15],
+  ] as const) {
+    it(`is replaced by a replica that has its later writes, ${what}`, () => {
+      for (let downMs = 0; downMs < 40; downMs += 3) {
+        const world = started(settings);
+        for (const host of world.hosts.values()) host.diskMs = diskMs;
+        world.write(world.server(5), UNSAVED);
+        world.run(quietMs);
+        crash(world, world.server(5), downMs);
+        const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
+        expect(offsets, `down for ${downMs} ms`).to.deep.equal([SAVED + UNSAVED]);
+      }
+    });
+  }
+
+  it('is replaced if it has no snapshot, also in the first moments of a group', () => {
+    for (let afterMs = 5; afterMs < 300; afterMs += 10) {
+      const world = new World({ settings: { lease }, prepare: (made) => made.server(5).write(SAVED) });
+      world.runUntil('first table', () => [5, 6, 7].every((n) => world.state(n).record.table !== null));
+      world.run(afterMs);
+      world.killServer(5);
+      world.server(5).restart('empty');
+      world.run(4000);
+      const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
+      expect(offsets, `restart after ${afterMs} ms`).to.deep.equal([SAVED]);
+    }
+  });
+
+  it('has the loss reported if its successor lacks writes that the monitors have seen', () => {
+    const world = started({ lease });
+    for (const n of [6, 7]) holdBackCopy(world.server(n));
+    world.write(world.server(5), UNSAVED);
+    world.run(2000);
+    world.killServer(5);
+    world.runUntil('a successor', () => world.server(6).isWritable, 3000);
+    expect(losses).to.deep.equal([UNSAVED]);
+  });
+
+  it('stays the master if it lacks nothing', () => {
+    const world = started({ lease });
+    crash(world, world.server(5));
+    expect(writableServers(world)).to.deep.equal([world.server(5).id]);
+    expect(losses).to.deep.equal([]);
+  });
+
+  for (const [what, hinder] of [
+    ['no replica may be promoted', (world: World) => [6, 7].map((n) => (world.server(n).priority = 0))],
+    ['failovers are paused', pauseFailovers],
+    ['no replica has had a link for long', (world: World) => world.run(12_000)],
+  ] as const) {
+    it(`is opened only after reboot_after, and the loss is reported, if ${what}`, () => {
+      const world = started({ lease });
+      const master = world.server(5);
+      world.write(master, UNSAVED);
+      world.run(2000);
+      for (const n of [6, 7]) holdBackCopy(world.server(n));
+      hinder(world);
+      world.run(2000);
+      restart(world, master);
+      world.run(9000);
+      expect(writableServers(world)).to.deep.equal([]);
+      world.runUntil('writes', () => master.isWritable, 5000);
+      expect(new Set(losses)).to.deep.equal(new Set([UNSAVED]));
+    });
+  }
+
+  for (const [what, settings, hinder] of [
+    ['failovers are paused, and nothing can fence it', {}, pauseFailovers],
+    ['it has taken more writes before most monitors see it', {}, (world: World) => [6, 7].map((n) => world.pause(n))],
+  ] as const) {
+    it(`goes on taking writes if ${what}`, () => {
+      const world = started(settings);
+      const master = world.server(5);
+      world.write(master, UNSAVED);
+      world.run(2000);
+      for (const n of [6, 7]) holdBackCopy(world.server(n));
+      hinder(world);
+      restart(world, master);
+      world.runUntil('writes', () => master.isWritable, 300);
+      world.write(master, 2 * UNSAVED);
+      for (const n of [6, 7]) world.wake(n);
+      world.run(3000);
+      expect(writableServers(world)).to.deep.equal([master.id]);
+    });
+  }
+
+  it('is replaced by the replica that has its later writes, although the first one in the order hangs', () => {
+    const world = started({ lease });
+    world.server(6).isHung = true;
+    world.write(world.server(5), UNSAVED);
+    world.run(300);
+    restart(world, world.server(5));
+    world.run(4000);
+    expect(writableServers(world)).to.deep.equal([world.server(7).id]);
+  });
+
+  it('stays the master if the only replica that has more than it hangs', () => {
+    const world = started({ lease });
+    world.server(7).lagBytes = 2 * UNSAVED;
+    world.write(world.server(5), 2 * UNSAVED);
+    world.run(2000);
+    world.server(6).isHung = true;
+    world.run(100);
+    world.killServer(5);
+    world.server(5).goBackTo(SAVED + UNSAVED);
+    world.server(5).restart();
+    world.run(4000);
+    expect(writableServers(world)).to.deep.equal([world.server(5).id]);
+  });
+
+  it('takes writes at once after two restarts without a loss, while its replicas are away', () => {
+    const world = started({ lease });
+    const master = world.server(5);
+    for (const n of [6, 7]) world.killServer(n);
+    world.run(1500);
+    restart(world, master);
+    world.run(1500);
+    world.write(master, UNSAVED);
+    world.run(5000);
+    for (const n of [5, 6, 7]) world.kill(n);
+    world.killServer(5);
+    master.restart();
+    for (const n of [5, 6, 7]) world.start(n);
+    world.run(3000);
+    expect(writableServers(world)).to.deep.equal([master.id]);
+  });
+
+  it('is replaced although most monitors were restarted with it', () => {
+    const world = started({ lease });
+    world.write(world.server(5), UNSAVED);
+    world.run(2000);
+    for (const n of [6, 7]) holdBackCopy(world.server(n));
+    for (const n of [6, 7]) world.kill(n);
+    restart(world, world.server(5));
+    for (const n of [6, 7]) world.start(n);
+    world.run(4000);
+    expect(writableServers(world)).to.deep.equal([world.server(6).id]);
+  });
+
+  it('can still be replaced by replicas that were away, if it then ends for good', () => {
+    const world = started({ lease });
+    world.write(world.server(5), UNSAVED);
+    world.run(2000);
+    for (const n of [6, 7]) world.server(n).isHung = true;
+    world.run(1500);
+    restart(world, world.server(5));
+    world.run(1500);
+    world.killServer(5);
+    for (const n of [6, 7]) world.server(n).wake();
+    world.runUntil('a successor', () => world.server(6).isWritable, 3000);
+  });
+
+  it('has its new position remembered, also if the snapshot is older than its promotion', () => {
+    const world = started({ lease });
+    world.write(world.server(5), UNSAVED);
+    world.run(1000);
+    world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+    world.run(3000);
+    for (const n of [5, 7]) world.server(n).priority = 0;
+    world.run(3000);
+    const master = world.server(6);
+    restart(world, master);
+    world.runUntil('all are well', () => master.isWritable && isWell(world), 15_000);
+    world.write(master, 10);
+    world.run(3000);
+    expect(world.state(7).record.floor).to.include({ history: master.position.history, offset: SAVED + 10 });
+  });
+});
+
+function restart(world: World, server: ModelServer, downMs = 0): void {
+  world.killServer(server.n);
+  world.run(downMs);
+  server.goBackTo(SAVED);
+  server.restart();
+}
+
+/** The replica gets nothing from the first master any more, as while Redis delays a full copy. */
+function holdBackCopy(replica: ModelServer): void {
+  const replicate = replica.replicate.bind(replica);
+  replica.replicate = (upstream) => replicate(upstream?.n === 5 ? null : upstream);
+}
+
+function pauseFailovers(world: World): void {
+  world.request(5, 'pause', { kind: 'pause', pause: { forMs: 3_600_000, untilUnixMs: 3_600_000, reason: '' } });
+  world.run(500);
+}

@@ -1,0 +1,47 @@
+import { expect } from 'chai';
+import { bestForcible } from '../../../../sentinel/detection/force.js';
+import { previewOf } from '../../../../sentinel/index.js';
+import { Lab, S, at, reportOf, type LabOptions } from '../../../kit/worlds/lab.js';
+import { mourn } from '../../../kit/worlds/leadership-lab.js';
+
+describe('the server that is suggested for a forced promotion', () => {
+  /** All servers were restarted from their logs. The last master, 5, came back as a replica. */
+  function afterRestart(hasData: boolean): Lab {
+    const lab = Lab.well({ self: 7 });
+    const on = (history: string, offset: number) => ({ history, offset, ancestors: [] });
+    lab.see(5, reportOf('replica', { instance: 'new', position: on('x', 0), hasData }));
+    lab.see(6, reportOf('master', { instance: 'new', position: on('y', 50), hasData: true }));
+    return lab.see(7, reportOf('replica', { instance: 'new', position: on('z', 0), hasData: true }));
+  }
+
+  it('is the last master if no history can be compared, whatever the offsets are', () => {
+    expect(bestForcible(afterRestart(true).state)).to.equal(S(5));
+  });
+
+  it('is not the last master if that is empty', () => {
+    expect(bestForcible(afterRestart(false).state)).to.equal(S(6));
+  });
+});
+
+describe('a forced promotion', () => {
+  /** The master was last seen at offset 1000. */
+  function afterLoss(settings: LabOptions['settings'] = {}): Lab {
+    const lab = Lab.well({ self: 6, settings });
+    mourn(lab);
+    lab.pass(100);
+    mourn(lab);
+    lab.see(6, reportOf('replica', { position: at(1000) })).see(7, reportOf('replica', { position: at(1176) }));
+    lab.state.leadership = { state: 'idle' };
+    return lab;
+  }
+
+  it('names the writes that another replica got after the last probe of the master', () => {
+    expect(previewOf(afterLoss().state, { kind: 'force', server: S(6) })).to.include({ missingBytes: 176 });
+  });
+
+  it('is suggested for a barred server last, and says that it is barred', () => {
+    const { state } = afterLoss({ neverPromoted: [S(7)] });
+    expect(bestForcible(state)).to.equal(S(6));
+    expect(previewOf(state, { kind: 'force', server: S(7) })).to.include({ isBarred: true });
+  });
+});

@@ -1,0 +1,47 @@
+import { expect } from 'chai';
+import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
+import { World } from '../../../../src/simulator/world/world.js';
+
+const COMPLETE = 5000;
+
+describe('a successor whose stream ends in an incomplete record', () => {
+  for (const [what, bytes] of [
+    ['less', 500],
+    ['more', 3000],
+  ] as const) {
+    it(`stays the master when it drops ${what} than maxLagBytes`, () => {
+      const world = new World({ settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 } } });
+      world.runUntil('first table', () => isWell(world));
+      world.write(world.server(5), COMPLETE + bytes);
+      world.run(3000);
+      const successor = world.server(6);
+      forkWhenOpened(successor);
+      // The other standby is slow to change over to the new history.
+      const replicate = world.server(7).replicate.bind(world.server(7));
+      world.server(7).replicate = () => replicate(null);
+      world.killServer(5);
+      world.runUntil('a new master', () => successor.isWritable, 3000);
+      for (let waitedMs = 0; waitedMs < 3000; waitedMs += 10) {
+        world.run(10);
+        expect(writableServers(world), `after ${waitedMs} ms`).to.deep.equal([successor.id]);
+      }
+    });
+  }
+});
+
+/** As PostgreSQL: a promoted standby stays in the old history until it is opened. */
+function forkWhenOpened(server: ModelServer): void {
+  const [promote, fence] = [server.promote.bind(server), server.fence.bind(server)];
+  server.promote = () => {
+    Object.assign(server, { role: 'master', master: null, isFenced: true });
+    return { isDone: true, position: server.position };
+  };
+  server.fence = (isFenced) => {
+    if (isFenced) return fence(true);
+    server.fence = fence;
+    server.role = 'replica';
+    server.goBackTo(COMPLETE);
+    return promote({ opens: true, isReturn: false });
+  };
+}

@@ -1,0 +1,47 @@
+import { expect } from 'chai';
+import { isGivenUp, loneWitness } from '../../../../sentinel/detection/reach.js';
+import { Lab, M, S, beatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+
+const OUT_OF_REACH = { isDown: true, evidence: 'silent' } as const;
+const master = viewOf(S(5), { role: 'master', follows: null, ...OUT_OF_REACH });
+
+/** The keeper of a master that only the keeper reaches. The other monitors reach both replicas. */
+function lonely(): Lab {
+  const views = [master, viewOf(S(6)), viewOf(S(7))];
+  return Lab.well({ self: 5 }).passWell(1100).meet({ views }, { views });
+}
+
+describe('a master that a majority cannot reach', () => {
+  it('is given up, and its keeper is the only one that still finds it well', () => {
+    const { state } = lonely();
+    expect([isGivenUp(state, S(5)), loneWitness(state, S(5))]).to.deep.equal([true, M(5)]);
+  });
+
+  it('gets no promise of a lease any more, although its keeper asks for one', () => {
+    const lab = Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 } } }).passWell(1100);
+    const request = beatOf({ lease: { lengthMs: 1000 } });
+    lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).seeReplicas().hear(5, request);
+    expect(lab.sent('leased')).to.have.length(1);
+    lab.hear(7, beatOf({ views: [master, viewOf(S(6)), viewOf(S(7))] })).hear(5, request);
+    expect(lab.sent('leased')).to.have.length(1);
+  });
+
+  it('stays where each monitor reaches only the server of its own host: another master would be no better', () => {
+    const only = (n: number) => [master, ...[6, 7].map((each) => viewOf(S(each), each === n ? {} : OUT_OF_REACH))];
+    const lab = lonely().see(6, { kind: 'refused' }).see(7, { kind: 'refused' });
+    expect(isGivenUp(lab.meet({ views: only(6) }, { views: only(7) }).state, S(5))).to.equal(false);
+  });
+
+  it('stays if no replica could be promoted: its own keeper may have blocked it, and must open it again', () => {
+    const lab = lonely();
+    for (const n of [6, 7]) lab.see(n, reportOf('replica', { isUnpromotable: true }));
+    expect(isGivenUp(lab.state, S(5))).to.equal(false);
+  });
+
+  it('may be found again by a monitor whose link has just come back', () => {
+    const lab = lonely().feed({ kind: 'unlinked', peer: M(7), isClosed: false });
+    const views = [master, viewOf(S(6)), viewOf(S(7))];
+    const { state } = lab.meet({ views }, { views });
+    expect([isGivenUp(state, S(5)), loneWitness(state, S(5))]).to.deep.equal([true, null]);
+  });
+});

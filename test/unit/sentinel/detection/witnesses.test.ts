@@ -1,0 +1,179 @@
+import { expect } from 'chai';
+import { successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
+import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../../sentinel/detection/witnesses.js';
+import type { ProbeResult, ServerReport } from '../../../../sentinel/model/report.js';
+import { E, Lab, M, S, beatOf, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { failed, inMove, vote } from '../../../kit/worlds/leadership-lab.js';
+
+const settings = { acknowledgements: 1 };
+const REFUSED = { kind: 'refused' } as const;
+
+/** Monitor 6 after the end of master 5. It has begun an election if it finds a successor. */
+function withoutMaster(seventh: ProbeResult, acknowledgements = 1): Lab {
+  const lab = Lab.well({ self: 6, settings: { acknowledgements } });
+  const down = { isDown: true, evidence: 'refused' } as const;
+  const views = [viewOf(S(5), down), viewOf(S(6)), viewOf(S(7), seventh.kind === 'refused' ? down : {})];
+  for (let n = 0; n < 30 && lab.leadership !== 'campaigning'; n++) {
+    lab.see(5, REFUSED).see(7, seventh).see(6, reportOf('replica'));
+    lab.hear(5, beatOf({ views })).hear(7, beatOf({ views })).pass(50);
+  }
+  return lab;
+}
+
+/** Lets the monitor win its election and store its plan. @returns its orders to promote */
+function promotions(lab: Lab) {
+  vote(lab, true);
+  const { epoch, version } = lab.state.record.table ?? expect.fail('there is no table');
+  return lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch }).wanted('promote');
+}
+
+describe('the number of witnesses', () => {
+  it('is the least with which every set of replicas that may have acknowledged a write is met', () => {
+    for (const count of [2, 3, 4, 5]) {
+      const servers = Array.from({ length: count }, (_, place) => S(5 + place));
+      for (let acknowledgements = 1; acknowledgements < count; acknowledgements += 1) {
+        const { state } = new Lab({ record: null, settings: { servers, acknowledgements } });
+        const [holders, asked] = [1 + acknowledgements, 1 + neededWitnesses(state)];
+        expect(holders + asked, `${acknowledgements} of ${count}`).to.equal(count + 1);
+      }
+    }
+  });
+
+  it('is 0 if replication is asynchronous', () => {
+    expect(neededWitnesses(new Lab().state)).to.equal(0);
+  });
+});
+
+describe('a failover with acknowledgements: 1', () => {
+  it('orders the successor to get the writes of one witness', () => {
+    expect(promotions(withoutMaster(reportOf('replica')))[0]).to.include({ server: S(6), witnesses: 1 });
+  });
+
+  for (const [what, seventh] of [
+    ['is down', REFUSED],
+    ['has no data', reportOf('replica', { position: null, hasData: false })],
+  ] as const) {
+    it(`promotes nobody while the other replica ${what}, and says what the operator can do`, () => {
+      const lab = withoutMaster(seventh);
+      expect([whyUnfit(lab.state, S(6)), successors(lab.state)]).to.deep.equal(['unconfirmed', []]);
+      expect(lab.sent('voteRequest')).to.deep.equal([]);
+      expect(lab.notes().join()).to.include('--accept-loss');
+    });
+  }
+
+  it('needs no witness after --accept-loss', () => {
+    const lab = withoutMaster(REFUSED).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    lab.ask({ kind: 'failover', acceptLossBytes: 1 });
+    const [promotion] = promotions(lab);
+    expect(promotion)
+      .to.include({ server: S(6) })
+      .and.not.have.property('witnesses');
+  });
+
+  it('does not take a successor for promoted that says it is master, but has failed to get the writes', () => {
+    const lab = withoutMaster(reportOf('replica'));
+    promotions(lab);
+    lab.see(6, reportOf('master', { isFenced: true })).take();
+    failed(lab, 'promote', 6);
+    expect(lab.state.record.table).to.include({ phase: 'promoting', master: S(5) });
+    expect(lab.wanted('promote')[0]).to.include({ witnesses: 1 });
+  });
+});
+
+describe('the detachment of witnesses', () => {
+  const table = tableOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
+  const during = (self: number, acknowledgements = 1) =>
+    new Lab({ self, record: recordOf({ promised: E(2), table }), settings: { acknowledgements } });
+
+  it('is for the servers that are neither master nor successor, and only if witnesses are needed', () => {
+    const labs = [during(5), during(6), during(7), during(7, 0), Lab.well({ self: 7, settings })];
+    const expected = [null, null, { master: S(5), epoch: 2 }, null, null];
+    expect(labs.map(({ state }) => detachmentHere(state))).to.deep.equal(expected);
+  });
+
+  it('begins only when the plan is on the disk of the keeper', () => {
+    const { state } = during(7);
+    state.durable = recordOf();
+    expect(detachmentHere(state)).to.equal(null);
+  });
+
+  it('is not needed when the keeper of the master has confirmed its fence under the same plan', () => {
+    const lab = during(6).meet();
+    const isConfirmed = (epoch: number, more: object) =>
+      isFenceConfirmed(lab.hear(5, beatOf({ version: { epoch: E(epoch), version: 2 }, ...more })).state, E(2));
+    const fenced = { masterFence: 'own' };
+    expect([isConfirmed(2, {}), isConfirmed(1, fenced), isConfirmed(2, fenced)]).to.deep.equal([false, false, true]);
+  });
+
+  it('is not needed either when a third monitor has heard that, which is passed on no further', () => {
+    const version = { epoch: E(2), version: 2 };
+    const told = during(7).meet({ version, masterFence: 'own' }).pass(1000);
+    expect(told.sent('heartbeat').at(-1)).to.include({ masterFence: 'heard' });
+    const lab = during(6).meet({}, { version, masterFence: 'heard' }).pass(1000);
+    expect(isFenceConfirmed(lab.state, E(2))).to.equal(true);
+    expect(lab.sent('heartbeat').at(-1)).not.to.have.property('masterFence');
+  });
+
+  it('ends when the failover is abandoned: the replica is told to follow the same master again', () => {
+    const upstream = { master: S(5), isLinked: false, downMs: 0, isSyncing: false, isDetached: true } as const;
+    const lab = Lab.well({ self: 7, settings }).see(7, reportOf('replica', { upstream })).passWell(600);
+    expect(lab.wanted('follow')[0]).to.include({ server: S(7), master: S(5) });
+  });
+});
+
+describe('replicas that lack more than max_lag of a lost master', () => {
+  function whyNot(last: Partial<ServerReport>) {
+    const lab = Lab.well({ self: 6, settings });
+    const position = lab.state.record.floor ?? expect.fail('there is no floor');
+    const ahead = reportOf('master', {
+      position: { ...position, offset: position.offset + 1e9 },
+
+      ...last,
+    });
+    for (let n = 0; n < 3; n++) lab.see(5, ahead);
+    for (let n = 0; n < 5; n++) lab.see(5, REFUSED).see(6, reportOf('replica')).see(7, reportOf('replica')).pass(50);
+    return whyUnfit(lab.state, S(6));
+  }
+
+  it('can take its place if its commits waited for them', () => {
+    expect(whyNot({ isSyncAssured: true })).to.equal(null);
+  });
+
+  it('cannot if it may have gone on without them', () => {
+    expect(whyNot({})).to.equal('too-far-behind');
+  });
+});
+
+describe('no witness is needed', () => {
+  for (const acknowledgements of [0, 2]) {
+    it(`with acknowledgements: ${acknowledgements} and two replicas`, () => {
+      const [promotion] = promotions(withoutMaster(REFUSED, acknowledgements));
+      expect(promotion)
+        .to.include({ server: S(6) })
+        .and.not.have.property('witnesses');
+    });
+  }
+
+  it('in a planned move', () => {
+    const [promotion] = inMove('promoting', settings).wanted('promote');
+    expect(promotion)
+      .to.include({ server: S(6) })
+      .and.not.have.property('witnesses');
+  });
+});
+
+describe('a master that lacks synchronous replicas', () => {
+  const shortage = { linked: 0, needed: 1, isSync: true } as const;
+
+  it('has the status and the note "sync lost" while it takes writes', () => {
+    const lab = Lab.well({ settings }).see(5, reportOf('master', { shortage }));
+    expect(lab.status(5)).to.include('sync lost');
+    expect(lab.notes().join()).to.include('A failover could lose these writes');
+    expect(lab.see(5, reportOf('master')).notes()).to.deep.equal([]);
+  });
+
+  it('has neither while its commits wait', () => {
+    const lab = Lab.well({ settings }).see(5, reportOf('master', { shortage, refusal: 'few-replicas' }));
+    expect(`${lab.status(5)} ${lab.notes().join()}`).to.not.match(/sync lost|could lose/);
+  });
+});

@@ -1,0 +1,36 @@
+import { expect } from 'chai';
+import { M, S, beatOf, reportOf, type Lab } from '../../../kit/worlds/lab.js';
+import { inOpening } from '../../../kit/worlds/leadership-lab.js';
+
+const FENCED = reportOf('master', { isFenced: true });
+
+function hang(lab: Lab, ms: number): Lab {
+  for (let passedMs = 0; passedMs < ms; passedMs += 50)
+    lab
+      .hear(7, beatOf({ version: lab.state.record.table }))
+      .see(6, { kind: 'silent' })
+      .pass(50);
+  return lab;
+}
+
+describe('a new master that hangs when its keeper ends', () => {
+  let lab: Lab;
+  const openings = () => lab.wanted('unfence').filter(({ server }) => server === S(6));
+
+  beforeEach(() => {
+    lab = hang(inOpening().see(6, FENCED).pass(400).see(6, FENCED), 400);
+    lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+  });
+
+  it('is opened by the leader only when it answers again', () => {
+    hang(lab, 300);
+    expect(openings()).to.have.length(0);
+    lab.see(6, FENCED);
+    expect(openings()).to.have.length(1);
+  });
+
+  it('is given up when it is down, and has got no command that would open it later', () => {
+    expect(hang(lab, 2000).leadership).not.to.equal('opening');
+    expect(openings()).to.have.length(0);
+  });
+});

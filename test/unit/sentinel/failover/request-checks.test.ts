@@ -1,0 +1,267 @@
+import { expect } from 'chai';
+import type { Change } from '../../../../sentinel/model/request.js';
+import { E, Lab, M, S, at, beatOf, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+
+const order = (...list: readonly number[]): Change => ({ kind: 'order', order: list.map(S) });
+const move: Change = { kind: 'failover', acceptLossBytes: 0 };
+const REFUSED = { kind: 'refused' } as const;
+const CANNOT_SAVE = reportOf('replica', { refusal: 'cannot-save' });
+
+const well = (): Lab => Lab.well({ self: 5 });
+const down = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
+
+/** The quorum finds the master down, and no server can take its place. */
+function stuck(): Lab {
+  const lab = Lab.well({ self: 5, record: recordOf({ floor: at(9000) }) });
+  lab.see(5, REFUSED).meet({ views: down }, { views: down }).pass(80).seeReplicas().pass(10);
+  return lab;
+}
+
+describe('an operator’s request', () => {
+  const rows: readonly [string, () => Lab, Change, string, string][] = [
+    ['a server twice', well, order(6, 6, 7), 'E_DOUBLED_SERVER', '10.0.0.6:6379 is named twice'],
+    ['a server of no group', well, order(6, 5, 9), 'E_UNKNOWN_SERVER', '10.0.0.9:6379 is not a server of this group'],
+    ['a server left out', well, order(6, 5), 'E_MISSING_SERVER', 'missing: 10.0.0.7:6379'],
+    ['no order at all', well, order(), 'E_MISSING_SERVER', 'missing: 10.0.0.5:6379, 10.0.0.6:6379'],
+    [
+      'no quorum',
+      () => new Lab({ self: 5 }).seeAll(),
+      order(6, 5, 7),
+      'E_NO_QUORUM',
+      '1 of 3 monitors are present, 2 are needed',
+    ],
+    [
+      'a successor that does not answer',
+      () => well().see(6, REFUSED),
+      order(6, 5, 7),
+      'E_NOT_ELIGIBLE',
+      'cannot be master: it does not answer',
+    ],
+    [
+      'a successor that may not be master',
+      () => well().see(6, reportOf('replica', { priority: 0 })),
+      order(6, 5, 7),
+      'E_NOT_ELIGIBLE',
+      'its priority is 0',
+    ],
+    [
+      'a successor that would refuse the writes that the master takes',
+      () => well().see(6, reportOf('replica', { refusal: 'cannot-save' })),
+      order(6, 5, 7),
+      'E_NOT_ELIGIBLE',
+      '10.0.0.6:6379 (cannot save) would refuse writes as master: make room on the disk, or see the log. Nothing was',
+    ],
+    [
+      'a failover while no replica can save',
+      () => well().see(6, CANNOT_SAVE).see(7, CANNOT_SAVE),
+      move,
+      'E_NOT_ELIGIBLE',
+      '10.0.0.6:6379 (cannot save) and 10.0.0.7:6379 (cannot save) would refuse writes as master: make room',
+    ],
+    [
+      'another order while the master does not answer',
+      () => well().see(5, { kind: 'silent' }),
+      order(5, 7, 6),
+      'E_NOT_ELIGIBLE',
+      'does not answer',
+    ],
+    [
+      'another master while the master is down',
+      () => well().see(5, REFUSED),
+      order(6, 5, 7),
+      'E_BUSY',
+      'wait for the failover',
+    ],
+    [
+      'a failover before the quorum agreed',
+      () => well().see(5, REFUSED),
+      move,
+      'E_BUSY',
+      'the quorum has not agreed yet',
+    ],
+    ['a failover without a replica', () => noReplica(), move, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
+    ['a failover without a table', () => noTable(), move, 'E_NO_MASTER', 'has no master yet'],
+    ['a failover that is stuck', () => stuck(), move, 'E_NO_REPLICA', 'it lacks more of the writes'],
+    [
+      'another change under way',
+      () => well().ask(order(6, 5, 7), 'first'),
+      order(7, 5, 6),
+      'E_BUSY',
+      'the order 10.0.0.6:6379',
+    ],
+    [
+      'an unfinished change of another monitor',
+      () => resuming(),
+      order(7, 5, 6),
+      'E_BUSY',
+      'a change is being finished',
+    ],
+  ];
+  for (const [what, build, change, code, text] of rows) {
+    it(`${what}: ${code}`, () => {
+      const lab = build();
+      lab.ask(change);
+      const outcome = lab.answer();
+      expect(outcome).to.include({ isDone: false, code });
+      expect(outcome?.text).to.contain(text);
+    });
+  }
+
+  it('succeeds at once when nothing has to change', () => {
+    const lab = well().ask(order(5, 6, 7));
+    expect(lab.answer()).to.deep.include({ isDone: true });
+    expect(lab.leadership).to.equal('idle');
+  });
+
+  it('for a failover chooses a replica that can save', () => {
+    expect(well().see(6, CANNOT_SAVE).ask(move).leadership).to.equal('campaigning');
+  });
+
+  it('for a successor that refuses writes is carried out if the master refuses them, too', () => {
+    const lab = well()
+      .seeAll({ refusal: 'memory-full' })
+      .ask(order(6, 5, 7));
+    expect(lab.leadership).to.equal('campaigning');
+  });
+
+  it('is passed to the keeper of the master, and the answer is passed back', () => {
+    const lab = Lab.well({ self: 6 }).ask(order(6, 5, 7));
+    expect(lab.sent('ask')).to.deep.equal([{ kind: 'ask', id: 'r', change: order(6, 5, 7) }]);
+    lab.hear(5, { kind: 'asked', id: 'r', outcome: { kind: 'onlyServer', server: S(5) } });
+    expect(lab.answer()).to.include({ code: 'E_NO_REPLICA', text: '10.0.0.5:6379 is the only server of the group' });
+  });
+
+  it('that was passed to the keeper of the master is answered when that keeper is lost', () => {
+    const lab = Lab.well({ self: 6 })
+      .ask(order(6, 5, 7))
+      .feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
+  });
+
+  it('is answered after ten seconds at the latest', () => {
+    const lab = Lab.well({ self: 6 })
+      .ask(order(6, 5, 7))
+      .passWell(9900);
+    expect(lab.answer()).to.equal(undefined);
+    lab.passWell(200);
+    expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
+  });
+
+  it('that fails because the keeper of the master is silent gets an answer that names it and says what to do', () => {
+    const lab = Lab.well({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: false });
+    lab.ask(move);
+    for (let passedMs = 0; passedMs < 10_100; passedMs += 50) {
+      lab.pass(50).hear(7, beatOf()).answerLooks();
+      if (lab.leadership === 'campaigning') lab.hear(7, { ...refusalOf(lab), freeInMs: 500 });
+    }
+    expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
+    expect(lab.answer()?.text).to.include('10.0.0.5:26379, the monitor beside the master, does not answer 10.0.0.6:');
+    expect(lab.answer()?.text).to.include('mend the network between the two, or ask another monitor');
+  });
+
+  it('that still waits is refused as soon as the keeper of a new master has the lease', () => {
+    const lab = Lab.well({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 } } });
+    lab
+      .passWell(1200)
+      .ask({ kind: 'add', monitor: M(8), server: S(8), before: null })
+      .passWell(100);
+    const table = tableOf({ epoch: E(2), version: 3, master: S(6) });
+    lab.hear(6, { kind: 'table', table });
+    expect(lab.answer()).to.equal(undefined);
+    const version = { epoch: E(2), version: 3 };
+    lab.hear(6, beatOf({ promised: E(2), version, master: S(6), lease: { lengthMs: 1000 } }));
+    expect(lab.answer()).to.include({ code: 'E_BUSY' });
+  });
+
+  it('an answer to an unknown request is ignored', () => {
+    const lab = well().hear(6, { kind: 'asked', id: 'x', outcome: { kind: 'late' } });
+    expect(lab.wanted('answer')).to.have.length(0);
+  });
+
+  it('the same request twice is carried out once, and answered twice', () => {
+    const lab = well()
+      .ask(order(6, 5, 7), 'a')
+      .ask(order(6, 5, 7), 'b');
+    expect(lab.sent('voteRequest')).to.have.length(2);
+    for (const n of [6, 7]) lab.hear(n, refusalOf(lab));
+    for (const id of ['a', 'b']) expect(lab.answer(id)).to.include({ code: 'E_NO_QUORUM' });
+  });
+
+  it('that accepts a loss of writes is carried out, although no monitor would begin such a failover by itself', () => {
+    const lab = stuck().ask({ kind: 'failover', acceptLossBytes: 20_000 });
+    expect(lab.leadership).to.equal('campaigning');
+  });
+
+  it('is refused when its leader had to finish another change instead', () => {
+    const lab = well().ask(order(6, 5, 7));
+    const table = tableOf({ version: 2, phase: 'promoting', target: S(7) });
+    const vote = {
+      kind: 'vote',
+      epoch: lab.state.record.promised,
+      isGranted: true,
+      refusal: null,
+      freeInMs: 0,
+      floor: null,
+    } as const;
+    lab.hear(7, { ...vote, promised: vote.epoch, table });
+    for (const phase of ['recorded', 'promoted', 'settled']) finishStep(lab, phase);
+    expect(lab.state.record.table).to.include({ phase: 'stable', master: S(7) });
+    expect(lab.answer()).to.include({ isDone: false, code: 'E_BUSY' });
+  });
+
+  it('is carried out in the epoch of the leader, or in a new one if a monitor has promised a later epoch', () => {
+    for (const [promised, kind, epoch] of [
+      [2, 'write', 2],
+      [4, 'voteRequest', 5],
+    ] as const) {
+      const lab = well().ask(order(5, 7, 6), 'first');
+      for (const n of [6, 7]) lab.hear(n, { ...refusalOf(lab), isGranted: true });
+      finishStep(lab, 'recorded');
+      lab.pass(10);
+      expect(lab.leadership).to.equal('leading');
+      lab.meet({ promised: E(promised) }, { promised: E(2) }).take();
+      lab.ask(order(6, 5, 7));
+      expect(lab.sent(kind)[0]).to.include({ epoch });
+    }
+  });
+});
+
+function noReplica(): Lab {
+  const lab = Lab.well({ self: 5 });
+  return lab.see(6, reportOf('replica', { priority: 0 })).see(7, reportOf('replica', { priority: 0 }));
+}
+
+function noTable(): Lab {
+  const lab = new Lab({ self: 5, record: recordOf({ table: null, votedFor: null }) });
+  return lab.meet().see(5, reportOf('replica')).seeReplicas();
+}
+
+/** Another monitor was working on a change a moment ago. */
+function resuming(): Lab {
+  const lab = well();
+  return lab.hear(6, { kind: 'table', table: tableOf({ version: 2, phase: 'handover', target: S(6) }) });
+}
+
+function refusalOf(lab: Lab) {
+  const epoch = lab.state.record.promised;
+  return {
+    kind: 'vote',
+    epoch,
+    isGranted: false,
+    refusal: { kind: 'busy' },
+    freeInMs: 0,
+    promised: E(epoch),
+    table: null,
+    floor: null,
+  } as const;
+}
+
+/** Answers the step in progress, as a majority or a server would. */
+function finishStep(lab: Lab, phase: string): void {
+  const table = lab.state.record.table;
+  if (table === null) throw new Error('no table');
+  const { epoch, version } = table;
+  if (phase === 'promoted') {
+    lab.feed({ kind: 'performed', action: 'promote', server: S(7), result: { isDone: true, position: at(1000) } });
+  } else lab.hear(6, { kind: 'written', epoch, version, isStored: true, promised: epoch });
+}

@@ -1,0 +1,135 @@
+import {
+  beatUnderPlan,
+  depose,
+  ended,
+  failed,
+  inConfirming,
+  inFencing,
+  inMove,
+  inOpening,
+  inReturn,
+  inSearch,
+  inUnfencing,
+  mourn,
+  vote,
+} from '../../../kit/worlds/leadership-lab.js';
+import { Lab, S, at, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+
+/**
+ * For every row of the transition table, by its name: brings a monitor to take it, and returns the lab of that monitor.
+ */
+export const WAYS: Readonly<Record<string, () => Lab>> = {
+  'idle on lost': () => after(Lab.well(), (lab) => losing(lab)),
+  'leading on lost': () => after(inMove('leading'), (lab) => losingSix(lab)),
+  'looking on lost': () => after(inSearch(), (lab) => learnAndLose(lab)),
+  'looking on over': () => after(inSearch(), (lab) => lab.hear(5, { kind: 'table', table: tableOf() })),
+  'looking on turn': () => after(inSearch(), (lab) => waitForTurn(lab)),
+  'looking on asked': () => after(despairing(), (lab) => lab.ask({ kind: 'failover', acceptLossBytes: 20_000 })),
+  'idle on asked': () => inMove('campaigning'),
+  'leading on asked': () =>
+    after(inMove('leading'), (lab) =>
+      lab.hear(6, { kind: 'ask', id: 'x', change: { kind: 'order', order: [S(6), S(7), S(5)] } }).answerLooks(),
+    ),
+  'campaigning on elected': () => inMove('recording'),
+  'campaigning on unanswered': () => after(inMove('campaigning'), (lab) => hesitate(lab)),
+  'campaigning on notElected': () => after(inMove('campaigning'), (lab) => vote(lab, false)),
+  'recording on unanswered': () => after(inMove('recording'), (lab) => lab.pass(300)),
+  'recording on recorded': () => inMove('nearing'),
+  'recording on late': () => after(inMove('recording'), (lab) => lab.pass(900)),
+  'confirming on fenced': () => after(inConfirming(), (lab) => lab.hear(5, beatUnderPlan(lab, { masterFence: 'own' }))),
+  'confirming on late': () => inFencing(),
+  'confirming on deposed': () => after(inConfirming(), depose),
+  'fencing on done': () => after(inFencing(), (lab) => ended(lab, 'powerOff', 5)),
+  'fencing on failed': () => after(inFencing(), (lab) => failed(lab, 'powerOff', 5)),
+  'fencing on asked': () => after(inFencing(), (lab) => lab.ask({ kind: 'force', server: S(6) })),
+  'fencing on deposed': () => after(inFencing(), depose),
+  'nearing on near': () => inMove('holding'),
+  'nearing on late': () => after(inMove('nearing'), (lab) => lab.pass(500)),
+  'nearing on failed': () => after(inMove('nearing'), mourn),
+  'holding on done': () => inMove('equalising'),
+  'holding on failed': () => inReturn(),
+  'equalising on equal': () => inMove('demoting'),
+  'equalising on late': () => after(inMove('equalising'), (lab) => lab.pass(500)),
+  'equalising on failed': () => after(inMove('equalising'), mourn),
+  'demoting on done': () => inMove('promoting'),
+  'demoting on failed': () => after(inMove('demoting'), (lab) => failed(lab, 'follow', 5)),
+  'promoting on done': () => inMove('settling'),
+  'promoting on failed': () => after(inMove('promoting'), (lab) => failed(lab, 'promote', 6)),
+  'promoting on late': () =>
+    after(inMove('promoting', { hasVirtualAddress: true }), (lab) => {
+      ended(lab, 'promote', 6);
+      lab.pass(500);
+    }),
+  'returning on done': () => after(inReturn(), (lab) => ended(lab, 'promote', 5)),
+  'returning on failed': () => after(inReturn(), (lab) => failed(lab, 'promote', 5)),
+  'settling on unanswered': () => after(inMove('settling'), (lab) => lab.pass(300)),
+  'settling on recorded': () => inMove('leading'),
+  'opening on open': () => inMove('leading'),
+  'opening on late': () => after(inOpening(), (lab) => lab.passWell(1050)),
+  'opening on unkept': () => inUnfencing(),
+  'opening on deposed': () => after(inOpening(), depose),
+  'unfencing on done': () => after(inUnfencing(), (lab) => ended(lab, 'unfence', 6)),
+  'unfencing on failed': () => after(inUnfencing(), (lab) => failed(lab, 'unfence', 6)),
+  'unfencing on deposed': () => after(inUnfencing(), depose),
+  'returning on deposed': () => after(inReturn(), depose),
+  ...Object.fromEntries(
+    (
+      [
+        'campaigning',
+        'leading',
+        'recording',
+        'nearing',
+        'holding',
+        'equalising',
+        'demoting',
+        'promoting',
+        'settling',
+      ] as const
+    ).map((state) => [`${state} on deposed`, () => after(inMove(state), depose)]),
+  ),
+};
+
+function after(lab: Lab, act: (lab: Lab) => void): Lab {
+  act(lab);
+  return lab;
+}
+
+/** The voters have promised the epoch, but their votes are not on disk yet. */
+function hesitate(lab: Lab): void {
+  const promised = lab.state.record.promised;
+  for (let n = 0; n < 10; n++) lab.pass(50).meet({ promised }, { promised });
+}
+
+function losing(lab: Lab): void {
+  mourn(lab);
+  lab.pass(100);
+  mourn(lab);
+}
+
+/** The new master, server 6, is lost while the monitor that promoted it still leads. */
+function losingSix(lab: Lab): void {
+  const views = [viewOf(S(6), { isDown: true, evidence: 'refused' })];
+  lab.see(6, { kind: 'refused' }).pass(100).meet({ views }, { views }).see(6, { kind: 'refused' });
+  for (let n = 0; n < 12; n++) lab.pass(50).meet({ views }, { views }).see(6, { kind: 'refused' });
+}
+
+/** Another monitor sends the first table. Every monitor finds the master in it down. */
+function learnAndLose(lab: Lab): void {
+  const views = [viewOf(S(7), { isDown: true, evidence: 'refused' })];
+  lab.pass(5).see(7, { kind: 'refused' }).meet({ version: null, views }, { version: null, views });
+  lab.hear(5, { kind: 'table', table: tableOf({ master: S(7) }) });
+}
+
+function waitForTurn(lab: Lab): void {
+  for (let n = 0; n < 50 && lab.leadership === 'looking'; n++)
+    lab.pass(10).meet({ version: null }, { version: null }).seeAll();
+}
+
+/** The master is lost, and the replicas lack too many writes. */
+function despairing(): Lab {
+  const lab = Lab.well({ self: 5, record: recordOf({ floor: at(9000) }) });
+  mourn(lab);
+  lab.pass(80);
+  lab.see(6, reportOf('replica')).see(7, reportOf('replica')).pass(10);
+  return lab;
+}

@@ -1,0 +1,36 @@
+import { expect } from 'chai';
+import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { World } from '../../../../src/simulator/world/world.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const BYTES = 5000;
+
+describe('a master that restarts without its data during a planned move', () => {
+  for (const [what, settings, diskMs, isUndone] of [
+    ['with leases', { lease }, 1, false],
+    ['with leases, if the move goes back', { lease }, 1, true],
+    ['without leases', {}, 1, false],
+    ['without leases, if the move goes back', {}, 1, true],
+    ['with 35 ms for a record, if the move goes back', { lease }, 35, true],
+    ['with 100 ms for a record', { lease }, 100, false],
+  ] as const) {
+    it(`is replaced by a server that has them, ${what}`, () => {
+      for (let afterMs = diskMs - 1; afterMs < diskMs + 20; afterMs++) {
+        const world = new World({ settings });
+        world.runUntil('first table', () => isWell(world));
+        world.write(world.server(5), BYTES);
+        world.run(3000);
+        for (const host of world.hosts.values()) host.diskMs = diskMs;
+        world.server(6).failsToPromote = isUndone;
+        world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+        world.run(afterMs);
+        world.killServer(5);
+        world.server(5).restart('empty');
+        world.run(2000);
+        world.runUntil(`all are well after a restart at ${afterMs} ms`, () => isWell(world));
+        const offsets = writableServers(world).map((id) => world.servers.get(id)?.position.offset);
+        expect(offsets, `restart at ${afterMs} ms`).to.deep.equal([BYTES]);
+      }
+    });
+  }
+});

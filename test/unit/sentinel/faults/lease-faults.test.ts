@@ -1,0 +1,69 @@
+import { expect } from 'chai';
+import * as fc from 'fast-check';
+import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
+import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
+import { WATCH, plans, live, runs } from '../../../kit/worlds/random-faults.js';
+import { World } from '../../../../src/simulator/world/world.js';
+import { keepBusy } from '../../../../src/simulator/model/host.js';
+import { hasOneMaster, isWell, picturesOf, summaryOf } from '../../../../src/simulator/model/group-health.js';
+
+/** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
+const BOUND_MS = 8000;
+
+/** A master without replicas stops taking writes after this time. `unguardedMs` is a little longer. */
+const REPLICA_LIMIT_MS = 1000;
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: REPLICA_LIMIT_MS + 500 };
+
+describe('under random faults, with leases', () => {
+  it('three monitors never let two servers take writes, and end with one master', () => {
+    fc.assert(
+      fc.property(plans(3, 14), (leadership) => endsWell(live(leadership, options()))),
+      runs(1),
+    );
+  });
+
+  it('five monitors never let two servers take writes, and end with one master', () => {
+    const property = fc.property(plans(5, 14), (leadership) =>
+      endsWell(live(leadership, { ...options(), monitors: 5, servers: 5 })),
+    );
+    fc.assert(property, runs(1 / 3));
+  });
+});
+
+describe('a keeper that gets CPU time only at intervals', () => {
+  it('fences a slow server before the promises end, although its own steps seem to be in time', () => {
+    const clockOf = (n: number) => ({ rate: n === 5 ? 0.95 : 1.05, offsetMs: 0 });
+    const world = new World({ settings: { lease }, watch: [watchLeases], clockOf });
+    world.run(3000);
+    keepBusy(world.host(5), 120, world.now);
+    world.run(2000);
+    expect(world.server(5).isWritable).to.equal(true);
+    world.server(5).slowMs = 1000;
+    world.network.cut(5);
+    world.run(2000);
+    expect(world.server(5).isWritable).to.equal(false);
+  });
+});
+
+function options() {
+  return {
+    settings: { lease },
+    watch: [...WATCH, watchWriters, watchLeases],
+    prepare: (world: World) => {
+      for (const server of world.servers.values())
+        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_LIMIT_MS } });
+    },
+  };
+}
+
+function endsWell(world: World): void {
+  const isExplained = (): boolean => picturesOf(world).every(({ notes }) => notes.length > 0);
+  for (let passedMs = 0; passedMs < BOUND_MS && !isWell(world); passedMs += 50) {
+    // A server that was stopped, because it could not be fenced in time, is started again, as systemd does.
+    for (const server of world.servers.values()) if (!server.isUp) server.restart();
+    world.run(50);
+  }
+  if (!isWell(world) && isExplained()) return;
+  const text = `${world.log.slice(-80).join('\n')}\n${summaryOf(world)}`;
+  expect(hasOneMaster(world) && isWell(world), text).to.equal(true);
+}

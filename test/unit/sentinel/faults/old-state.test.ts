@@ -1,0 +1,35 @@
+import { expect } from 'chai';
+import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { World } from '../../../../src/simulator/world/world.js';
+import { E, Lab, M, S, beatOf } from '../../../kit/worlds/lab.js';
+import { WATCH } from '../../../kit/worlds/random-faults.js';
+
+describe('a monitor whose state file was replaced by an old copy', () => {
+  it('hears what it had promised in the first heartbeat on a new link', () => {
+    const lab = Lab.well({ self: 6 }).hear(7, beatOf({ promised: E(9), kept: E(9) }));
+    lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true });
+    lab.take();
+    lab.feed({ kind: 'linked', peer: M(7) });
+    const [first] = lab.sent('heartbeat');
+    expect(first?.echoes).to.deep.include({ monitor: M(7), seq: 0, heldMs: 0, kept: 9 });
+  });
+
+  it('begins without memory before it can vote, and votes again when it has heard the others', () => {
+    const world = new World({ watch: WATCH });
+    world.runUntil('rest', () => isWell(world));
+    const old = world.host(7).disk;
+    world.killServer(5);
+    world.runUntil('a new master', () => writableServers(world).includes(S(6)));
+    world.server(5).restart();
+    world.runUntil('rest', () => isWell(world));
+    const promised = world.state(7).record.promised;
+    expect(promised).to.be.above(old?.promised ?? 0);
+    world.processes.loseDisk(world.host(7), old);
+    world.start(7);
+    world.run(4);
+    expect(world.state(7).isBlank).to.equal(true);
+    world.runUntil('memory', () => !world.state(7).isBlank);
+    expect(world.state(7).record.promised).to.be.at.least(promised);
+    world.runUntil('rest', () => isWell(world));
+  });
+});

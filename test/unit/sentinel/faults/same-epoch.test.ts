@@ -1,0 +1,91 @@
+import { expect } from 'chai';
+import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
+import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
+import { agreedMaster, isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
+import { World } from '../../../../src/simulator/world/world.js';
+import { WATCH } from '../../../kit/worlds/random-faults.js';
+import { S, reportOf } from '../../../kit/worlds/lab.js';
+import { failed, inMove, inReturn } from '../../../kit/worlds/leadership-lab.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 2500 };
+
+/** Longer than the time limit of an action: the server does what it is told, but its answer comes too late. */
+const TOO_SLOW_MS = 350;
+
+describe('the leader of an epoch in which leases were given', () => {
+  it('does not replace a master that is only too slow to confirm its role', () => {
+    const world = wellWorld(3);
+    Object.assign(world.server(5), { slowMs: TOO_SLOW_MS, failsToHold: true });
+    world.request(5, 'r', { kind: 'failover', acceptLossBytes: 0 });
+    world.run(1500);
+    expect(world.answers.get('r')).to.include({ isDone: false, code: 'E_TIMEOUT' });
+    expect(writableServers(world)).to.deep.equal([S(5)]);
+    world.server(5).slowMs = 0;
+    world.runUntil('rest', () => isWell(world), 5000);
+    expect(agreedMaster(world)).to.equal(S(5));
+  });
+
+  it('asks the voters before it replaces a master that only the leader cannot reach, even if an operator asks for it', () => {
+    const world = wellWorld(1);
+    world.server(7).priority = 0;
+    world.kill(6);
+    world.killServer(5);
+    world.runUntil('a leader that is not the keeper', () => world.server(6).role === 'master');
+    world.start(6);
+    world.server(5).restart();
+    world.runUntil('rest', () => isWell(world));
+    world.run(3000);
+    const leader = [5, 7].find((n) => world.state(n).leadership.state === 'leading') ?? 0;
+    world.network.cut(leader, [6]);
+    world.runUntil('its own verdict', () => world.state(leader).isOdown);
+    world.request(leader, 'r', { kind: 'failover', acceptLossBytes: 0 });
+    world.run(1500);
+    expect(writableServers(world)).to.deep.equal([S(6)]);
+  });
+
+  it('waits until its own hung server is fenced, even if an operator asks for a failover', () => {
+    const world = wellWorld(3);
+    world.server(5).isHung = true;
+    world.runUntil('the verdict of the quorum', () => world.state(5).isOdown);
+    world.request(5, 'r', { kind: 'failover', acceptLossBytes: 0 });
+    world.runUntil('a new master', () => world.server(6).role === 'master');
+    expect(world.server(5).isUp).to.equal(false);
+  });
+
+  it('accepts a successor that answered too late, when its report shows that it is a master', () => {
+    const lab = inMove('promoting');
+    lab.see(6, reportOf('master'));
+    failed(lab, 'promote', 6);
+    expect(lab.leadership).to.equal('settling');
+    expect(lab.state.record.table).to.include({ phase: 'stable', master: S(6) });
+  });
+
+  it('asks the old master three times to take its role back, and then gives up', () => {
+    const lab = inMove('holding', { lease });
+    failed(lab, 'hold', 5);
+    lab.take();
+    for (let n = 0; n < 2; n++) failed(lab, 'promote', 5);
+    expect(lab.leadership).to.equal('returning');
+    expect(lab.wanted('promote').map(({ server, isReturn }) => [server, isReturn])).to.deep.equal(
+      Array.from({ length: 2 }, () => [S(5), true]),
+    );
+    failed(lab, 'promote', 5);
+    expect(lab.leadership).to.equal('idle');
+  });
+
+  it('replaces such a master at once when leases are off', () => {
+    const lab = inReturn();
+    failed(lab, 'promote', 5);
+    expect(lab.leadership).to.equal('recording');
+  });
+});
+
+/** Three healthy hosts. The world throws as soon as two servers take writes. */
+function wellWorld(quorum: number): World {
+  const world = new World({ settings: { lease, quorum }, watch: [...WATCH, watchWriters, watchLeases] });
+  for (const server of world.servers.values())
+    Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: 2000 } });
+  world.runUntil('rest', () => isWell(world));
+  world.run(2000);
+  return world;
+}

@@ -1,0 +1,331 @@
+import { expect } from 'chai';
+import { tick } from '../../../../sentinel/core.js';
+import { lastWatchdogOrder, watchdogOrder } from '../../../../sentinel/fencing/guard.js';
+import { leastReplicas } from '../../../../sentinel/members/members.js';
+import { E, Lab, M, S, at, reportOf, tableOf } from '../../../kit/worlds/lab.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+
+/** The keeper of the master. It has a lease, and its server is open. */
+function open(): Lab {
+  const lab = Lab.well({ self: 5, settings: { lease, minHealthyReplicas: null } }).passWell(300);
+  grant(lab);
+  done(lab, 'unfence');
+  lab.take();
+  return lab;
+}
+
+function grant(lab: Lab): void {
+  lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
+}
+
+function done(lab: Lab, action: 'fence' | 'unfence', isDone = true): void {
+  const result = isDone ? ({ isDone, position: null } as const) : ({ isDone, reason: 'no' } as const);
+  lab.feed({ kind: 'performed', action, server: S(5), result });
+}
+
+/** Time passes and the server answers, but no voter does. */
+function lonely(lab: Lab, ms: number): void {
+  for (let left = ms; left > 0; left -= 50) lab.pass(50).answerLooks();
+}
+
+describe('the guard of the own server', () => {
+  it('opens the master under a lease, and not before', () => {
+    const lab = Lab.well({ self: 5, settings: { lease } });
+    expect(lab.wanted('unfence')).to.have.length(0);
+    grant(lab);
+    expect(lab.wanted('unfence')).to.deep.equal([{ kind: 'unfence', server: S(5) }]);
+  });
+
+  it('fences before the lease ends, and opens again when it comes back', () => {
+    const lab = open();
+    lonely(lab, 500);
+    expect(lab.wanted('fence')).to.have.length(0);
+    lonely(lab, 300);
+    const [fence] = lab.wanted('fence');
+    expect(fence).to.deep.equal({ kind: 'fence', server: S(5), askMs: 90, limitMs: 200, keepsClients: false });
+    expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
+    done(lab, 'fence');
+    lab.take();
+    grant(lab);
+    expect(lab.wanted('unfence')).to.have.length(1);
+  });
+
+  it('gives a master that started fenced as long to answer as any server, but not one that it has opened', () => {
+    const lab = open();
+    lonely(lab, 800);
+    expect(lab.wanted('fence')[0]?.askMs).to.equal(90);
+    done(lab, 'fence');
+    lab.take();
+    const restarted = reportOf('master', { instance: 'next', isFenced: true });
+    lab.see(5, restarted).pass(60).see(5, restarted);
+    expect(lab.wanted('fence').map(({ askMs }) => askMs)).to.deep.equal([lab.state.config.downAfterMs]);
+  });
+
+  it('allows twice the time for each further attempt to stop a server that hangs', () => {
+    const lab = open().see(5, { kind: 'silent' }).pass(1100);
+    for (let n = 0; n < 6; n++) {
+      done(lab, 'fence', false);
+      lab.pass(60);
+    }
+    const limitsMs = lab.wanted('fence').map(({ limitMs }) => limitMs);
+    expect(limitsMs).to.deep.equal([200, 600, 1200, 2400, 4800, 4800, 4800]);
+  });
+
+  it('fences the server of a host that is added again, although an earlier fence was still in progress', () => {
+    const former = [{ monitor: M(7), server: S(7), atUnixMs: 1 }];
+    const without = { order: [S(5), S(6)], voters: [M(5), M(6)], former };
+    const next = { order: [S(5), S(6), S(7)], voters: [M(5), M(6), M(7)], former: [] };
+    const lab = Lab.well({ self: 7, settings: { lease } }).passWell(300);
+    lab.hear(5, { kind: 'table', table: tableOf({ version: 8, ...without }) });
+    lab.see(7, reportOf('master', { isFenced: false })).pass(100);
+    expect(lab.state.guard.state).to.equal('fencing');
+    lab.hear(5, { kind: 'table', table: tableOf({ version: 9, ...without, next }) });
+    lab.feed({ kind: 'performed', action: 'fence', server: S(7), result: { isDone: true, position: null } });
+    lab.hear(5, { kind: 'table', table: tableOf({ version: 10, ...next }) }).take();
+    lab.see(7, reportOf('master', { isFenced: false })).pass(100);
+    expect(lab.wanted('fence')).to.have.length(1);
+  });
+
+  it('keeps the lease of a server that is down until a command to open it has failed', () => {
+    for (const isOpened of [false, true]) {
+      const lab = Lab.well({ self: 5, settings: { lease } });
+      grant(lab);
+      lab.see(5, { kind: 'refused' });
+      expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
+      expect(lab.sent('release')).to.deep.equal([]);
+      done(lab, 'unfence', isOpened);
+      expect(lab.state.guard.state).to.equal(isOpened ? 'open' : 'fenced');
+      expect(lab.sent('release').length > 0).to.equal(!isOpened);
+    }
+  });
+
+  it('does not open a server that reports itself as a replica', () => {
+    const lab = Lab.well({ self: 5, settings: { lease } }).see(5, reportOf('replica'));
+    grant(lab);
+    expect(lab.wanted('unfence')).to.have.length(0);
+    lab.see(5, reportOf('master', { isFenced: true }));
+    expect(lab.wanted('unfence')).to.have.length(1);
+  });
+
+  it('keeps an open server open after a pause that was shorter than the lease', () => {
+    const lab = open();
+    grant(lab);
+    tick(lab.state, lab.now + 600);
+    expect(lab.announced()).to.include('monitorPaused');
+    expect(lab.wanted('fence')).to.have.length(0);
+  });
+
+  it('assumes that a restarted server takes writes, and fences it', () => {
+    const lab = open();
+    lonely(lab, 800);
+    done(lab, 'fence');
+    lab.take();
+    lab.pass(10).see(5, reportOf('master', { instance: 'another process', isFenced: false }));
+    expect(lab.state.guard.state).to.equal('unknown');
+    lonely(lab, 150);
+    expect(lab.wanted('fence')).to.have.length(1);
+  });
+
+  it('repeats a fence that has failed', () => {
+    const lab = open();
+    lonely(lab, 800);
+    done(lab, 'fence', false);
+    lab.take();
+    lonely(lab, 100);
+    expect(lab.wanted('fence').length).to.be.greaterThan(0);
+  });
+
+  it('keeps a replica fenced, and leaves its readers connected', () => {
+    const lab = new Lab({ self: 6, settings: { lease } }).meet().seeAll();
+    expect(lab.wanted('fence').at(-1)).to.deep.equal({
+      kind: 'fence',
+      server: S(6),
+      askMs: 90,
+      limitMs: 200,
+      keepsClients: true,
+    });
+  });
+
+  it('fences at once when another server is master', () => {
+    const lab = open().hear(6, { kind: 'table', table: tableOf({ epoch: E(2), version: 2, master: S(6) }) });
+    expect(lab.wanted('fence')).to.have.length(1);
+  });
+
+  it('fences at once after a pause', () => {
+    const lab = open();
+    lab.feed({ kind: 'linked', peer: M(6) }, 5000);
+    expect(lab.wanted('fence')).to.have.length(1);
+  });
+
+  it('does not fence the master while a restarted keeper may still get its lease back', () => {
+    const lab = Lab.well({ self: 5, settings: { lease } });
+    lonely(lab, 400);
+    expect(lab.wanted('fence')).to.have.length(0);
+    lonely(lab, 200);
+    expect(lab.wanted('fence').length).to.be.greaterThan(0);
+  });
+
+  it('gives a restarted keeper more time to get its lease back when leases are long', () => {
+    const lab = Lab.well({ self: 5, settings: { lease: { ...lease, lengthMs: 15_000 } } });
+    lonely(lab, 1400);
+    expect(lab.wanted('fence')).to.have.length(0);
+    lonely(lab, 200);
+    expect(lab.wanted('fence').length).to.be.greaterThan(0);
+  });
+
+  it('does not stop a server that answers, although it came back without its data', () => {
+    const lab = open();
+    for (let n = 0; n < 10; n++)
+      lab.pass(20).see(5, reportOf('master', { instance: 'new', position: at(1000, 'new') }));
+    expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
+    expect(lab.wanted('fence')[0]).to.include({ askMs: 90, limitMs: 200 });
+  });
+
+  it('leaves the only master open until there is a first table, however long the other monitors take', () => {
+    const lab = new Lab({ self: 5, record: null, settings: { lease } });
+    for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
+    expect(lab.wanted('fence')).to.deep.equal([]);
+    lab.see(6, reportOf('master')).pass(50);
+    expect(lab.wanted('fence')[0]).to.include({ askMs: 1000, limitMs: 2000 });
+  });
+
+  it('fences the only master without a table when no other server answers, because its host may be cut off', () => {
+    const lab = new Lab({ self: 5, record: null, settings: { lease } });
+    for (let n = 0; n < 9; n++) lab.pass(50).see(5, reportOf('master'));
+    expect(lab.wanted('fence')).to.deep.equal([]);
+    for (let n = 0; n < 3; n++) lab.pass(50).see(5, reportOf('master'));
+    expect(lab.wanted('fence')).to.have.length(1);
+  });
+
+  it('leaves the only master open after the first table while its keeper asks for the first lease', () => {
+    const lab = new Lab({ self: 5, record: null, settings: { lease } });
+    for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
+    lab.hear(6, { kind: 'table', table: tableOf() });
+    lonely(lab, 400);
+    expect(lab.wanted('fence')).to.deep.equal([]);
+    lonely(lab, 200);
+    expect(lab.wanted('fence').length).to.be.greaterThan(0);
+  });
+
+  it('does not wait for a first lease twice when the monitor lost its disk and others have the table', () => {
+    const lab = new Lab({ self: 5, record: null, settings: { lease } }).meet().seeAll();
+    lonely(lab, 400);
+    lab.hear(6, { kind: 'table', table: tableOf() }).take();
+    lonely(lab, 200);
+    expect(lab.wanted('fence').length).to.be.greaterThan(0);
+  });
+
+  describe('when the members change', () => {
+    const copying = { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } };
+    /** Time passes under a lease, and the server stays open. */
+    const serve = (lab: Lab): void => {
+      for (let n = 0; n < 30; n++) grant(lab.pass(50).answerLooks());
+      expect(lab.state.guard.state).to.equal('open');
+    };
+    const change = (lab: Lab, version: number, ...servers: number[]): void =>
+      void lab.hear(6, { kind: 'table', table: tableOf({ version, order: servers.map(S) }) });
+
+    it('sets the number of replicas that an open master needs, once for each new number', () => {
+      const lab = open();
+      serve(lab);
+      expect(lab.wanted('unfence')).to.deep.equal([]);
+      for (const [version, servers] of [
+        [5, 6, 7, 8, 9],
+        [5, 6, 7, 8],
+        [5, 6, 7],
+        [5, 6],
+      ].entries()) {
+        lab.take();
+        const before = leastReplicas(lab.state);
+        change(lab, version + 2, ...servers);
+        serve(lab);
+        const isOther = leastReplicas(lab.state) !== before;
+        expect(lab.wanted('unfence'), servers.join()).to.deep.equal(isOther ? [{ kind: 'unfence', server: S(5) }] : []);
+        if (isOther) done(lab, 'unfence');
+      }
+      expect(lab.wanted('fence')).to.deep.equal([]);
+    });
+
+    it('does not require more replicas than are linked, and raises the number when they are', () => {
+      const lab = open().see(7, reportOf('replica', copying));
+      change(lab, 2, 5, 6, 7, 8);
+      serve(lab);
+      expect(lab.wanted('unfence')).to.deep.equal([]);
+      lab.see(7, reportOf('replica'));
+      serve(lab);
+      expect(lab.wanted('unfence')).to.have.length(1);
+    });
+
+    it('tries again when the server did not accept the number', () => {
+      const lab = open();
+      change(lab, 2, 5, 6, 7, 8);
+      serve(lab);
+      done(lab, 'unfence', false);
+      lab.take();
+      serve(lab);
+      expect(lab.wanted('unfence')).to.have.length(1);
+    });
+  });
+
+  it('ignores the result of an attempt to open another server', () => {
+    const lab = Lab.well({ self: 5, settings: { lease } });
+    grant(lab);
+    expect(lab.state.guard.state).to.equal('opening');
+    lab.feed({ kind: 'performed', action: 'unfence', server: S(6), result: { isDone: false, reason: 'no' } });
+    expect(lab.state.guard.state).to.equal('opening');
+    done(lab, 'unfence');
+    expect(lab.state.guard.state).to.equal('open');
+  });
+
+  it('fences its server again when another program has opened it', () => {
+    const lab = open();
+    lonely(lab, 800);
+    done(lab, 'fence');
+    lab.take();
+    for (let n = 0; n < 8; n++) lab.pass(50).see(5, reportOf('master', { isFenced: false }));
+    expect(lab.wanted('fence').length).to.be.greaterThan(0);
+  });
+});
+
+describe('the watchdog of the own server', () => {
+  const server = S(5);
+
+  it('is armed in the step that opens the server, and expires before the promises of the voters', () => {
+    const lab = Lab.well({ self: 5, settings: { lease } });
+    grant(lab);
+    expect(lab.wanted('unfence')).to.have.length(1);
+    const order = watchdogOrder(lab.state);
+    expect(order).to.deep.include({ kind: 'renew', server });
+    expect(order?.kind === 'renew' && order.untilMs).to.be.within(lab.now + 500, lab.now + 900);
+  });
+
+  it('is left to expire without a lease, until the fence is proven', () => {
+    const lab = open();
+    lonely(lab, 800);
+    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'expire', server });
+    done(lab, 'fence', false);
+    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'expire', server });
+    lonely(lab, 100);
+    done(lab, 'fence');
+    expect(watchdogOrder(lab.state)).to.deep.equal({ kind: 'disarm', server });
+  });
+
+  it('is disarmed for a replica, and does not exist without leases', () => {
+    expect(watchdogOrder(Lab.well({ self: 6, settings: { lease } }).state)).to.deep.equal({
+      kind: 'disarm',
+      server: S(6),
+    });
+    expect(watchdogOrder(Lab.well({ self: 5 }).state)).to.equal(null);
+  });
+
+  it('stays armed when the monitor is stopped, unless failovers are paused and it has the lease', () => {
+    const lab = open();
+    expect(lastWatchdogOrder(lab.state)?.kind).to.equal('renew');
+    const pause = { forMs: 60_000, untilUnixMs: lab.now + 60_000, reason: 'work' };
+    lab.state.record = { ...lab.state.record, table: { ...lab.state.record.table!, pause } };
+    expect([watchdogOrder(lab.state)?.kind, lastWatchdogOrder(lab.state)?.kind]).to.deep.equal(['renew', 'disarm']);
+    lonely(lab, 800);
+    expect(lastWatchdogOrder(lab.state)?.kind).to.equal('expire');
+  });
+});

@@ -1,0 +1,275 @@
+import { expect } from 'chai';
+import type { Action } from '../../../../sentinel/model/action.js';
+import { inspect } from '../../../../sentinel/core.js';
+import { E, Lab, M, S, reportOf, tableOf } from '../../../kit/worlds/lab.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+const settings = { lease, hasVirtualAddress: true };
+type AddressAction = 'claimVirtualAddress' | 'releaseVirtualAddress';
+
+/** The keeper of the master, whose server is about to be opened. */
+function keeper(): Lab {
+  const lab = Lab.well({ self: 5, settings }).passWell(300);
+  grant(lab);
+  return lab;
+}
+
+/** The same keeper with an open server and the addresses on its host. */
+function holder(): Lab {
+  const lab = opened(keeper());
+  addressed(lab, 'claimVirtualAddress');
+  lab.take();
+  return lab;
+}
+
+function opened(lab: Lab): Lab {
+  return lab.feed({ kind: 'performed', action: 'unfence', server: S(5), result: { isDone: true, position: null } });
+}
+
+function grant(lab: Lab): void {
+  lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
+}
+
+function addressed(lab: Lab, action: AddressAction, isDone = true): void {
+  lab.feed({ kind: 'virtualAddressMoved', action, result: isDone ? { isDone } : { isDone, reason: 'no permission' } });
+}
+
+/** Time passes and the server answers, but no voter does. */
+function lonely(lab: Lab, ms: number): void {
+  for (let left = ms; left > 0; left -= 50) lab.pass(50).answerLooks();
+}
+
+describe('the virtual addresses of a group', () => {
+  it('are claimed when the server of the keeper is open, and not before', () => {
+    const lab = keeper();
+    expect(lab.wanted('claimVirtualAddress')).to.deep.equal([]);
+    opened(lab);
+    const [claim, ...more] = lab.wanted('claimVirtualAddress');
+    expect(more).to.deep.equal([]);
+    expect(claim?.untilMs).to.equal(lab.state.lease.heldUntilMs - 200);
+  });
+
+  it('are prepared once on the host of the next master, and on no other host', () => {
+    const table = tableOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
+    const target = Lab.well({ self: 6, settings }).hear(7, { kind: 'table', table }).passWell(100);
+    expect(target.wanted('prepareVirtualAddress')).to.have.length(1);
+    const other = Lab.well({ self: 7, settings }).hear(6, { kind: 'table', table }).passWell(100);
+    expect(other.wanted('prepareVirtualAddress')).to.deep.equal([]);
+  });
+
+  it('are prepared again when a fenced server is opened', () => {
+    expect(keeper().wanted('prepareVirtualAddress')).to.have.length(1);
+    const lab = holder();
+    lonely(lab, 800);
+    addressed(lab, 'releaseVirtualAddress');
+    lab.feed({ kind: 'performed', action: 'fence', server: S(5), result: { isDone: true, position: null } });
+    lab.take();
+    grant(lab);
+    expect(lab.wanted('prepareVirtualAddress')).to.have.length(1);
+  });
+
+  it('are announced when they are on the host', () => {
+    const lab = opened(keeper());
+    expect(inspect(lab.state).virtualAddress).to.equal('claiming');
+    addressed(lab, 'claimVirtualAddress');
+    expect(inspect(lab.state).virtualAddress).to.equal('held');
+    expect(lab.announced()).to.include('virtualAddressTaken');
+  });
+
+  it('are claimed for a longer time whenever the lease is renewed', () => {
+    const lab = holder();
+    const before = lab.state.virtualAddress.untilMs;
+    lonely(lab, 250);
+    expect(lab.wanted('claimVirtualAddress')).to.deep.equal([]);
+    grant(lab);
+    expect(lab.wanted('claimVirtualAddress').at(-1)?.untilMs).to.be.greaterThan(before + 100);
+    expect(lab.wanted('claimVirtualAddress').at(-1)?.untilMs).to.equal(lab.state.lease.heldUntilMs - 200);
+  });
+
+  it('are released together with the fence, before the lease ends', () => {
+    const lab = holder();
+    lonely(lab, 500);
+    expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
+    lonely(lab, 300);
+    expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([{ kind: 'releaseVirtualAddress', limitMs: 200 }]);
+    expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
+    addressed(lab, 'releaseVirtualAddress');
+    expect(lab.announced()).to.include('virtualAddressReleased');
+    expect(inspect(lab.state).virtualAddress).to.equal('free');
+  });
+
+  it('are released at once after a pause', () => {
+    const lab = holder().feed({ kind: 'linked', peer: M(6) }, 5000);
+    expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
+  });
+
+  it('are released at once when another server is master', () => {
+    const lab = holder().hear(6, { kind: 'table', table: tableOf({ epoch: E(2), version: 2, master: S(6) }) });
+    expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
+  });
+
+  it('are removed before the keeper releases its lease', () => {
+    const lab = holder();
+    lab.see(5, { kind: 'refused' }).pass(10).see(5, { kind: 'refused' });
+    expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
+    expect(lab.sent('release')).to.deep.equal([]);
+    addressed(lab, 'releaseVirtualAddress');
+    expect(lab.sent('release').length).to.be.greaterThan(0);
+  });
+
+  it('that cannot be removed delay the release of the lease, and the removal is repeated', () => {
+    const lab = holder();
+    lab.see(5, { kind: 'refused' });
+    addressed(lab, 'releaseVirtualAddress', false);
+    expect(lab.announced()).to.include('virtualAddressProblem');
+    expect(lab.notes().join()).to.include('no permission');
+    lab.take();
+    lab.pass(100);
+    expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
+    expect(lab.sent('release')).to.deep.equal([]);
+  });
+
+  it('that could not be claimed are claimed again with the next lease, and the master stays open', () => {
+    const lab = opened(keeper());
+    addressed(lab, 'claimVirtualAddress', false);
+    expect(lab.notes().join()).to.include('no permission');
+    expect(lab.wanted('fence')).to.deep.equal([]);
+    lab.take();
+    lonely(lab, 250);
+    grant(lab);
+    expect(lab.wanted('claimVirtualAddress')).to.have.length(1);
+    addressed(lab, 'claimVirtualAddress');
+    expect(virtualAddressNotes(lab)).to.deep.equal([]);
+  });
+
+  it('stay while a restarted keeper asks for its lease, and are released if it gets none', () => {
+    const lab = Lab.well({ self: 5, settings });
+    lonely(lab, 400);
+    expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
+    lonely(lab, 200);
+    expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
+  });
+
+  it('are released at the start by every monitor that is not the keeper of the master', () => {
+    const lab = Lab.well({ self: 6, settings }).passWell(600);
+    expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
+    addressed(lab, 'releaseVirtualAddress');
+    lab.take();
+    expect(lab.passWell(600).wanted('releaseVirtualAddress')).to.deep.equal([]);
+    expect(lab.announced()).not.to.include('virtualAddressReleased');
+  });
+
+  it('are neither claimed nor released in a group that has none', () => {
+    const lab = Lab.well({ self: 5, settings: { lease } }).passWell(300);
+    grant(lab);
+    opened(lab);
+    lonely(lab, 800);
+    expect([...lab.wanted('claimVirtualAddress'), ...lab.wanted('releaseVirtualAddress')]).to.deep.equal([]);
+    expect(inspect(lab.state).virtualAddress).to.equal(null);
+  });
+
+  it('cause a note for a minute when another machine uses one of them', () => {
+    const lab = holder().feed({ kind: 'virtualAddressConflict', text: 'it is claimed by 02:00:00:00:00:09' });
+    expect(lab.announced()).to.include('virtualAddressConflict');
+    expect(lab.notes().join()).to.include('02:00:00:00:00:09');
+    lab.passWell(61_000);
+    expect(lab.notes().join()).not.to.include('02:00:00:00:00:09');
+  });
+
+  it('cause a note while something is wrong with them on this host, and one event', () => {
+    const text = 'k.conf is not the file that was made';
+    const lab = holder().feed({ kind: 'virtualAddressDoubt', text }).feed({ kind: 'virtualAddressDoubt', text });
+    expect(lab.announced().filter((name) => name === 'virtualAddressDoubt')).to.have.length(1);
+    lab.passWell(61_000);
+    expect(virtualAddressNotes(lab)).to.deep.equal(['On 10.0.0.5 k.conf is not the file that was made.']);
+    lab.feed({ kind: 'virtualAddressDoubt', text: null });
+    expect(lab.announced()).to.include('virtualAddressDoubtEnded');
+    expect(virtualAddressNotes(lab)).to.deep.equal([]);
+  });
+
+  it('cause the same note on every monitor, whichever host has the problem', () => {
+    const lab = holder().feed({ kind: 'virtualAddressDoubt', text: 'eth0 is down' });
+    const [sent] = lab.sent('heartbeat').slice(-1);
+    expect(sent?.virtualAddressNotes).to.deep.equal([
+      { kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'eth0 is down' },
+    ]);
+    const other = Lab.well({ self: 6, settings: { lease, hasVirtualAddress: true } });
+    other.meet({ virtualAddressNotes: sent?.virtualAddressNotes ?? [] }, {});
+    expect(virtualAddressNotes(other)).to.deep.equal(['On 10.0.0.5 eth0 is down.']);
+    other.meet({}, {});
+    expect(virtualAddressNotes(other)).to.deep.equal([]);
+  });
+
+  it('cause a note for a minute after they were repaired', () => {
+    const lab = holder().feed({ kind: 'virtualAddressMended', text: 'somebody took it away, it is back' });
+    expect(lab.announced()).to.include('virtualAddressMended');
+    expect(virtualAddressNotes(lab)).to.deep.equal(['On 10.0.0.5: somebody took it away, it is back.']);
+    lab.passWell(61_000);
+    expect(virtualAddressNotes(lab)).to.deep.equal([]);
+  });
+
+  it('are released in a planned move when the old master is demoted, before the table names the successor', () => {
+    const lab = holder();
+    demoting(lab);
+    expect(lab.leadership).to.equal('demoting');
+    expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
+    ended(lab, 'follow', 5);
+    expect(lab.leadership).to.equal('promoting');
+    expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
+    ended(lab, 'promote', 6);
+    expect(lab.leadership).to.equal('promoting');
+    addressed(lab, 'releaseVirtualAddress', false);
+    lab.pass(60);
+    expect(lab.leadership).to.equal('promoting');
+    addressed(lab, 'releaseVirtualAddress');
+    expect(lab.leadership).to.equal('settling');
+    expect(lab.state.record.table?.master).to.equal(S(6));
+  });
+
+  it('make a planned move go back when they cannot be removed', () => {
+    const lab = holder();
+    demoting(lab);
+    ended(lab, 'follow', 5);
+    ended(lab, 'promote', 6);
+    lab.take();
+    addressed(lab, 'releaseVirtualAddress', false);
+    for (let n = 0; n < 20; n++) lab.pass(lab.state.config.handoverLimitMs / 20).meet({}, {});
+    expect(lab.leadership).to.equal('returning');
+    expect(lab.wanted('promote')).to.deep.include({ kind: 'promote', server: S(5), opens: false, isReturn: true });
+    ended(lab, 'promote', 5);
+    for (const n of [6, 7]) stored(lab, n);
+    lab.see(5, reportOf('master', { isFenced: false })).pass(1100);
+    expect(lab.state.record.table).to.include({ phase: 'stable', master: S(5) });
+    expect(lab.answer()).to.include({ isDone: false, code: 'E_WENT_BACK' });
+  });
+});
+
+/** Plays a planned move to server 6 until the old master is told to follow. */
+function demoting(lab: Lab): void {
+  lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+  for (const n of [6, 7]) vote(lab, n);
+  for (const n of [6, 7]) stored(lab, n);
+  lab.pass(5).see(5, reportOf('master')).see(6, reportOf('replica')).pass(5);
+  ended(lab, 'hold', 5);
+  lab.see(6, reportOf('replica'));
+}
+
+function ended(lab: Lab, action: Action, n: number): void {
+  lab.feed({ kind: 'performed', action, server: S(n), result: { isDone: true, position: null } });
+}
+
+function vote(lab: Lab, n: number): void {
+  const epoch = lab.state.record.promised;
+  const granted = { isGranted: true, refusal: null, freeInMs: 0, promised: epoch, table: null, floor: null } as const;
+  lab.hear(n, { kind: 'vote', epoch, ...granted });
+}
+
+function stored(lab: Lab, n: number): void {
+  const { promised, table } = lab.state.record;
+  lab.hear(n, { kind: 'written', epoch: promised, version: table?.version ?? 0, isStored: true, promised });
+}
+
+/** All notes except the one about the lease, which is not renewed in these tests. */
+function virtualAddressNotes(lab: Lab): readonly string[] {
+  return lab.notes().filter((note) => !note.includes('refuses writes'));
+}

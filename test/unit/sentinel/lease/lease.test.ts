@@ -1,0 +1,231 @@
+import { expect } from 'chai';
+import { isKeeperGone } from '../../../../sentinel/lease/unguarded.js';
+import { E, Lab, M, NO_LEASE, S, beatOf, recordOf, reportOf, tableOf } from '../../../kit/worlds/lab.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+const asks = (change = {}) => beatOf({ ...NO_LEASE, lease: { lengthMs: 1000 }, ...change });
+const candidacy = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', table: null } as const;
+
+/** A voter that is not the keeper, long after its start. */
+const voter = (): Lab => Lab.well({ self: 6, settings: { lease } }).passWell(1100);
+/** The keeper of the master, long after its start. */
+const keeper = (): Lab => Lab.well({ self: 5, settings: { lease } }).passWell(1100);
+
+describe('a voter and the lease', () => {
+  it('promises a lease to the keeper of the master if both have the same table', () => {
+    const lab = voter().hear(5, asks());
+    expect(lab.sent('leased').at(-1)).to.deep.equal({ kind: 'leased', seq: 7 });
+    expect(lab.state.lease.given).to.include({ keeper: M(5), untilMs: lab.now + 1000 });
+  });
+
+  const refusals: readonly [string, (lab: Lab) => Lab][] = [
+    ['a monitor that is not the keeper of the master', (lab) => lab.hear(7, asks())],
+    ['a keeper with an older table', (lab) => lab.hear(5, asks({ version: { epoch: E(1), version: 0 } }))],
+    ['a keeper when a higher epoch was promised', (lab) => elect(lab).hear(5, asks())],
+  ];
+  for (const [what, act] of refusals) {
+    it(`promises no lease to ${what}`, () => {
+      expect(act(voter()).sent('leased')).to.deep.equal([]);
+    });
+  }
+
+  it('votes for no other monitor until the promise has ended, and tells the candidate how long that takes', () => {
+    const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
+    lab.hear(7, candidacy);
+    const refused = lab.sent('vote').at(-1);
+    expect(refused).to.include({ isGranted: false, freeInMs: 900 });
+    expect(refused?.refusal).to.deep.equal({ kind: 'leasePromised', keeper: M(5), leftMs: 900 });
+    lab.pass(901).hear(7, candidacy);
+    expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
+  });
+
+  it('lets a candidate wait for its answer when the promise ends soon', () => {
+    const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).pass(850);
+    lab.hear(7, candidacy);
+    expect(lab.sent('vote')).to.deep.equal([]);
+    lab.meet().pass(51);
+    expect(lab.sent('vote').map(({ isGranted }) => isGranted)).to.deep.equal([true]);
+  });
+
+  it('does not vote for a candidate that was lost while it waited', () => {
+    const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).pass(850);
+    lab
+      .hear(7, candidacy)
+      .feed({ kind: 'unlinked', peer: M(7), isClosed: true })
+      .pass(100);
+    expect(lab.state.record.votedFor).to.not.equal(M(7));
+  });
+
+  it('votes at once when the keeper has released its lease', () => {
+    const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
+    lab.hear(5, { kind: 'release' }).hear(7, candidacy);
+    expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
+  });
+
+  it('waits after a restart until the longest lease that it may have promised has ended', () => {
+    const lab = Lab.well({ self: 6, record: recordOf({ longestLeaseMs: 700 }), settings: { lease } });
+    lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).hear(7, candidacy);
+    expect(lab.sent('vote').at(-1)).to.include({ isGranted: false, freeInMs: 600 });
+    lab.pass(601).hear(7, candidacy);
+    expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
+  });
+
+  it('promises the old master of a planned move nothing after a restart, while its successor may have a lease', () => {
+    const table = tableOf({ phase: 'handover', target: S(7) });
+    const lab = Lab.well({ self: 6, record: recordOf({ table, longestLeaseMs: 1000 }), settings: { lease } });
+    lab.feed({ kind: 'unlinked', peer: M(7), isClosed: false });
+    expect(lab.hear(5, asks()).sent('leased')).to.have.length(0);
+    expect(lab.pass(1001).hear(5, asks()).sent('leased')).to.have.length(1);
+  });
+
+  it('promises a longer lease than ever before only when that length is on its disk', () => {
+    const lab = voter().hear(5, asks({ lease: { lengthMs: 1500 } }));
+    expect(lab.sent('leased')).to.have.length(0);
+    expect(lab.wanted('persist').at(-1)?.record.longestLeaseMs).to.equal(1500);
+    lab.hear(5, asks({ lease: { lengthMs: 1500 } }));
+    expect(lab.sent('leased')).to.have.length(1);
+  });
+
+  it('keeps a longer promise when it is asked for a shorter one', () => {
+    const lab = voter();
+    for (let times = 0; times < 2; times++) lab.hear(5, asks({ lease: { lengthMs: 1500 } }));
+    const untilMs = lab.now + 1500;
+    lab.pass(10).hear(5, asks({ lease: { lengthMs: 500 } }));
+    expect(lab.sent('leased')).to.have.length(2);
+    expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
+  });
+
+  it('keeps a longer promise also when the table has changed since, and the master has not', () => {
+    const lab = voter();
+    for (let times = 0; times < 2; times++) lab.hear(5, asks({ lease: { lengthMs: 1500 } }));
+    const untilMs = lab.now + 1500;
+    const table = tableOf({ version: 2 });
+    lab.pass(10).hear(5, { kind: 'table', table });
+    lab.hear(5, asks({ version: table, lease: { lengthMs: 500 } }));
+    expect(lab.sent('leased')).to.have.length(2);
+    expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
+  });
+
+  it('promises a lease even if its disk fails, because it then cannot vote for another monitor', () => {
+    const lab = voter().feed({ kind: 'persistFailed', reason: 'ENOSPC' }).hear(5, asks());
+    expect(lab.sent('leased')).to.have.length(1);
+  });
+});
+
+describe('a keeper and the lease', () => {
+  it('does not count an answer to a request from before its restart', () => {
+    const [former = keeper(), present = keeper()] = [0, 60_000].map((unixOffsetMs) =>
+      Lab.well({ self: 5, settings: { lease, unixOffsetMs } }),
+    );
+    const { seq } = former.state.pace;
+    present.pass(500).hear(6, { kind: 'leased', seq });
+    expect(former.state.lease.asked.has(seq)).to.equal(true);
+    expect(present.state.lease.asked.size).to.be.above(0);
+    expect(present.state.lease.promisedUntilMs.size).to.equal(0);
+  });
+
+  it('counts its lease from the moment when it sent the request, and takes off the margin', () => {
+    const lab = keeper();
+    lab.meet();
+    const { seq } = lab.state.pace;
+    const at = lab.state.lease.asked.get(seq)?.atMs ?? Number.NaN;
+    lab.pass(50).hear(6, { kind: 'leased', seq });
+    expect(lab.state.lease.heldUntilMs).to.equal(at + 900);
+  });
+
+  it('votes for another monitor only when its own server is fenced, even if its lease ended long ago', () => {
+    const lab = keeper();
+    lab.pass(50).hear(6, { kind: 'leased', seq: lab.state.pace.seq });
+    lab.see(5, reportOf('master')).pass(3000);
+    expect(lab.state.guard.state).to.equal('fencing');
+    lab.take();
+    lab.hear(7, candidacy);
+    expect(lab.sent('vote').at(-1)?.refusal).to.deep.equal({ kind: 'masterOpen', master: S(5) });
+    expect(lab.state.leadership.state).to.equal('idle');
+    lab.feed({ kind: 'performed', action: 'fence', server: S(5), result: { isDone: true, position: null } });
+    lab.hear(7, { ...candidacy, epoch: E(3) });
+    expect(lab.sent('vote').at(-1)).to.include({ isGranted: true });
+  });
+
+  it('ignores acknowledgements of a monitor without a vote, and of a request that it did not send', () => {
+    const lab = keeper();
+    lab.hear(9, { kind: 'leased', seq: lab.state.pace.seq }).hear(6, { kind: 'leased', seq: 9999 });
+    expect(lab.state.lease.heldUntilMs).to.be.below(lab.now);
+  });
+
+  it('still asks for a lease when the master only refuses writes', () => {
+    const lab = keeper();
+    for (let n = 0; n < 40; n++)
+      lab
+        .pass(50)
+        .see(5, reportOf('master', { isFenced: true }))
+        .meet({}, {});
+    expect(lab.state.serverHealth.get(S(5))?.evidence).to.not.equal('silent');
+    lab.take();
+    lab.pass(300);
+    expect(lab.sent('heartbeat').at(-1)?.lease).to.not.equal(null);
+  });
+
+  it('releases its lease when its server is down, and asks for no other', () => {
+    const lab = keeper().see(5, { kind: 'refused' });
+    expect(lab.sent('release').length).to.be.greaterThan(0);
+    lab.take();
+    lab.pass(300);
+    expect(lab.sent('heartbeat').at(-1)?.lease).to.equal(null);
+  });
+
+  it('drops its lease when another server is master', () => {
+    const lab = keeper();
+    lab.hear(6, { kind: 'leased', seq: lab.state.pace.seq });
+    lab.hear(6, { kind: 'table', table: tableOf({ epoch: E(2), version: 2, master: S(6) }) });
+    expect(lab.state.lease.heldUntilMs).to.equal(Number.NEGATIVE_INFINITY);
+  });
+});
+
+/** Votes for server 7's keeper in epoch 2. */
+function elect(lab: Lab): Lab {
+  lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
+  return lab.hear(7, candidacy);
+}
+
+describe('a keeper that is not heard', () => {
+  const silent = (ms: number): Lab => Lab.well({ self: 6, settings: { lease } }).pass(ms);
+  for (const [what, lab, isGone] of [
+    ['is not gone when it was heard recently', silent(600), false],
+    ['is not gone before two leases have passed', silent(1950), false],
+    ['is gone after two leases', silent(2000), true],
+    ['is gone when its process ended', silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: true }), true],
+    ['is not gone when only its link ended', silent(0).feed({ kind: 'unlinked', peer: M(5), isClosed: false }), false],
+    ['is not gone when a new link began', silent(2000).feed({ kind: 'linked', peer: M(5) }), false],
+  ] as const) {
+    it(what, () => {
+      expect(isKeeperGone(lab.state, S(5))).to.equal(isGone);
+    });
+  }
+
+  it('makes voters wait for a fenced master as long as for an open one, because the leader may be opening it', () => {
+    const lab = Lab.well({ self: 6, settings: { lease, downAfterMs: 500 } }).feed({
+      kind: 'unlinked',
+      peer: M(5),
+      isClosed: true,
+    });
+    const ask = (): string | undefined => {
+      const epoch = E(lab.state.record.promised + 1);
+      lab.take();
+      lab.hear(7, { kind: 'voteRequest', epoch, purpose: 'failover', table: null });
+      return lab.sent('vote').at(-1)?.refusal?.kind;
+    };
+    const watch = (ms: number): void => {
+      for (let left = ms; left > 0; left -= 50)
+        lab
+          .pass(50)
+          .hear(7, beatOf())
+          .see(5, reportOf('master', { isFenced: true }));
+    };
+    watch(2800);
+    expect(lab.state.serverHealth.get(S(5))).to.include({ isDown: true, evidence: 'fenced' });
+    expect(ask()).to.equal('masterUnguarded');
+    watch(500);
+    expect(ask()).to.equal(undefined);
+  });
+});

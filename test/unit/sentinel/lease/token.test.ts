@@ -1,0 +1,98 @@
+import { expect } from 'chai';
+import { isWell } from '../../../../src/simulator/model/group-health.js';
+import { World } from '../../../../src/simulator/world/world.js';
+import { M, S } from '../../../kit/worlds/lab.js';
+
+const lease = { lengthMs: 500, marginMs: 100, unguardedMs: 0 };
+
+describe('fencing tokens', () => {
+  let world: World;
+  let tokens: { readonly by: string; readonly token: number }[];
+  const untilNextToken = (what: () => void) => {
+    const before = tokens.length;
+    what();
+    world.runUntil('the next token', () => tokens.length > before, 10_000);
+    world.runUntil('everything is well', () => isWell(world), 10_000);
+    world.run(1000);
+    return tokens.at(-1)?.by;
+  };
+  /** Like a program that is started again on the same host. */
+  const reopen = () => untilNextToken(() => void world.server(5).fence(true));
+  const epoch = () => world.state(6).record.table?.epoch;
+
+  beforeEach(() => {
+    tokens = [];
+    world = new World({
+      settings: { lease, hasTokens: true },
+      prepare: (made) => made.servers.forEach((server) => Object.assign(server, { startsFenced: true })),
+      onEffect: (by, effect) => {
+        if (effect.kind === 'unfence' && effect.token !== undefined) tokens.push({ by, token: effect.token });
+        return true;
+      },
+    });
+    untilNextToken(() => undefined);
+  });
+  afterEach(() => {
+    const given = tokens.map(({ token }) => token);
+    expect(given).to.deep.equal([...new Set(given)].toSorted((a, b) => a - b));
+  });
+
+  it('rise with each opening on the same host, without an election', () => {
+    const before = epoch();
+    expect([reopen(), reopen()]).to.deep.equal([M(5), M(5)]);
+    expect(epoch()).to.equal(before);
+  });
+
+  for (const disk of ['kept', 'lost', 'restored from a copy'] as const) {
+    it(`rise after a restart of the keeper whose disk was ${disk}`, () => {
+      const copy = world.host(5).disk;
+      reopen();
+      reopen();
+      world.kill(5);
+      world.host(5).disk = { kept: world.host(5).disk, lost: null, 'restored from a copy': copy }[disk];
+      world.start(5);
+      world.run(2000);
+      expect(reopen()).to.equal(M(5));
+    });
+  }
+
+  it('are not needed by a master that works throughout a restart of its keeper', () => {
+    const [before, count] = [epoch(), tokens.length];
+    world.kill(5);
+    world.start(5);
+    world.run(3000);
+    expect([epoch(), tokens.length, world.server(5).isWritable]).to.deep.equal([before, count, true]);
+  });
+
+  it('need no further election for a switchover to a host that was restarted', () => {
+    const moveTo = (n: number, ...rest: number[]) =>
+      untilNextToken(() => world.request(5, `to ${n}`, { kind: 'order', order: [n, ...rest].map((each) => S(each)) }));
+    world.kill(6);
+    world.start(6);
+    world.run(2000);
+    const before = epoch();
+    expect(moveTo(6, 5, 7)).to.equal(M(6));
+    expect(epoch()).to.equal(before);
+  });
+
+  it('are given by a successor whose disk is full', () => {
+    world.host(6).isDiskFull = true;
+    world.killServer(7);
+    const before = tokens.length;
+    world.run(2000);
+    world.killServer(5);
+    world.runUntil('the next token', () => tokens.length > before, 10_000);
+    expect(tokens.at(-1)?.by).to.equal(M(6));
+  });
+
+  it('come from another host if the restarted keeper cannot write a new table', () => {
+    world.kill(5);
+    world.host(5).isDiskFull = true;
+    world.start(5);
+    world.run(2000);
+    const before = tokens.length;
+    world.server(5).fence(true);
+    world.runUntil('the next token', () => tokens.length > before, 20_000);
+    expect(tokens.at(-1)?.by).to.not.equal(M(5));
+  });
+});

@@ -1,0 +1,42 @@
+import { expect } from 'chai';
+import { actionLimitMs, floorPeriodMs, noteSuccess, restAfterFailure } from '../../../../sentinel/members/pace.js';
+import { healthOf } from '../../../../sentinel/state/server-health.js';
+import { E, Lab, M, S, beatOf } from '../../../kit/worlds/lab.js';
+
+describe('the pace of a monitor', () => {
+  it('is slower after each failed attempt to lead, up to a limit, and as quick as before after a success', () => {
+    const lab = Lab.well();
+    const failed = (): number => {
+      restAfterFailure(lab.state, 100);
+      return lab.state.pace.restUntilMs - lab.now;
+    };
+    expect(Array.from({ length: 8 }, failed)).to.deep.equal([100, 200, 400, 800, 1600, 3200, 3200, 3200]);
+    noteSuccess(lab.state);
+    expect(failed()).to.equal(100);
+    failed();
+    lab.pass(60_000);
+    expect(failed()).to.equal(100);
+  });
+
+  it('leaves a slow disk free for promises: the position of the master is written more seldom', () => {
+    const { state } = Lab.well();
+    const usualMs = floorPeriodMs(state);
+    state.pace.diskMs = usualMs;
+    expect(floorPeriodMs(state)).to.equal(10 * usualMs);
+  });
+
+  it('does not take the pause of a peer for a slow network', () => {
+    const lab = Lab.well().pass(15_000);
+    const waited = [...lab.state.pace.sentAtMs.keys()].slice(0, 6);
+    for (const seq of waited) lab.hear(5, beatOf({ echoes: [{ monitor: M(6), seq, heldMs: 0, kept: E(0) }] }));
+    expect(waited).to.have.length(6);
+    expect(lab.state.peers.get(M(5))?.trips).to.deep.equal([]);
+  });
+
+  it('gives an action more time where the answers of the server take longer', () => {
+    const { state } = Lab.well();
+    const usualMs = actionLimitMs(state, S(5));
+    healthOf(state, S(5)).took = [500, 500, 500];
+    expect(actionLimitMs(state, S(5))).to.equal(usualMs + 3000);
+  });
+});

@@ -1,0 +1,24 @@
+import { expect } from 'chai';
+import { requiredReplicas } from '../../../../sentinel/members/strangers.js';
+import { notesOf } from '../../../../sentinel/show/notes.js';
+import { Lab, S, reportOf } from '../../../kit/worlds/lab.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+
+describe('replicas of the master that are no members', () => {
+  for (const [what, named, counted, minHealthyReplicas, required, strangers] of [
+    ['are absent', [6, 7], [6, 7], 1, 1, []],
+    ['raise the number that it requires', [6, 7, 8], [6, 7, 8], 1, 2, [8]],
+    ['do not matter while it does not count them', [6, 7, 8], [6, 7], 1, 1, []],
+    ['are not confused with a member that announces another address', [6, 8], [6, 8], 1, 1, []],
+    ['are only named if it requires none', [6, 7, 8], [6, 7, 8], 0, 0, [8]],
+  ] as const) {
+    it(what, () => {
+      const lab = Lab.well({ self: 5, settings: { lease, minHealthyReplicas } });
+      lab.see(5, reportOf('master', { replicas: named.map(S), countedReplicas: counted.map(S) }));
+      expect(requiredReplicas(lab.state)).to.equal(required);
+      const told = notesOf(lab.state).flatMap((note) => (note.kind === 'strangers' ? note.replicas : []));
+      expect(told).to.deep.equal(strangers.map(S));
+    });
+  }
+});

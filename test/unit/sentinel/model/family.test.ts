@@ -1,0 +1,74 @@
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { forkOf } from '../../../../sentinel/repair/fork.js';
+import { furthest, lagBehind, reachIn } from '../../../../sentinel/model/position.js';
+import type { Position } from '../../../../sentinel/model/report.js';
+import { at } from '../../../kit/worlds/lab.js';
+
+/**
+ * Related histories. Each one forks from an older one (`from` is its index), `bytes` after the beginning of that one.
+ */
+const aFamily = fc
+  .array(fc.record({ from: fc.nat({ max: 7 }), bytes: fc.nat({ max: 4 }) }), { minLength: 1, maxLength: 7 })
+  .map((forks) => {
+    const family = [at(0)];
+    for (const [place, { from, bytes }] of forks.entries()) {
+      const { history, offset, ancestors } = family[from % family.length] ?? at(0);
+      family.push(at(offset + bytes, `h${place + 1}`, { history, forkOffset: offset + bytes }, ...ancestors));
+    }
+    return family;
+  });
+const aPair = fc
+  .tuple(aFamily, fc.nat(), fc.nat(), fc.nat({ max: 6 }), fc.nat({ max: 6 }))
+  .map(([family, a, b, more, most]) => [further(family, a, more), further(family, b, most)] as const);
+
+/** A position in one of the histories, `bytes` after its beginning. */
+function further(family: readonly Position[], place: number, bytes: number): Position {
+  const begin = family[place % family.length] ?? at(0);
+  return { ...begin, offset: begin.offset + bytes };
+}
+
+/** The history in which the byte at `offset` was written. The position's own history counts as endless. */
+function writerOf({ history, ancestors }: Position, offset: number): string {
+  return ancestors.findLast(({ forkOffset }) => offset < forkOffset)?.history ?? history;
+}
+
+/** The first byte of `position` that the reference never had, or the end of `position` if there is none. */
+function firstForeign(reference: Position, position: Position): number {
+  let offset = 0;
+  while (offset < position.offset && writerOf(reference, offset) === writerOf(position, offset)) offset += 1;
+  return offset;
+}
+
+describe('two positions in a family of histories', () => {
+  it('fork at the first byte that differs', () => {
+    fc.assert(
+      fc.property(aPair, ([reference, position]) => {
+        const offset = firstForeign(reference, position);
+        expect(forkOf(reference, position)).to.deep.include({ offset, bytes: position.offset - offset });
+      }),
+    );
+  });
+
+  it('are compared up to that byte, unless the position continues a history that the reference has left', () => {
+    fc.assert(
+      fc.property(aPair, ([reference, position]) => {
+        const offset = firstForeign(reference, position);
+        const line = [reference, ...reference.ancestors].map(({ history }) => history);
+        const isAstray = offset < position.offset && line.includes(writerOf(position, offset));
+        expect(reachIn(reference, position)).to.equal(isAstray ? null : offset);
+        expect(lagBehind(reference, position)).to.equal(isAstray ? null : Math.max(0, reference.offset - offset));
+      }),
+    );
+  });
+
+  it('have the same furthest one in either order, if one of them contains the other', () => {
+    fc.assert(
+      fc.property(aPair, ([a, b]) => {
+        if (firstForeign(a, b) < b.offset || a.history === b.history) return;
+        fc.pre([a, ...a.ancestors].some(({ history }) => history === b.history));
+        expect([furthest(a, b), furthest(b, a)]).to.deep.equal([a, a]);
+      }),
+    );
+  });
+});

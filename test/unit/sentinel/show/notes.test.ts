@@ -1,0 +1,167 @@
+import { expect } from 'chai';
+import { mourn } from '../../../kit/worlds/leadership-lab.js';
+import type { CoreConfig } from '../../../../sentinel/model/config.js';
+import type { View } from '../../../../sentinel/model/message.js';
+import type { ProbeResult } from '../../../../sentinel/model/report.js';
+import { Lab, M, S, at, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+
+const noTable = recordOf({ table: null, votedFor: null });
+const start = (): Lab => new Lab({ record: noTable }).meet({ version: null }, { version: null });
+
+/** The master is lost, and both replicas lack too many writes. */
+function despairing(): Lab {
+  const lab = Lab.well({ self: 5, record: recordOf({ floor: at(9000) }) });
+  mourn(lab);
+  return lab.pass(10).seeReplicas();
+}
+
+describe('the notes below the table', () => {
+  const rows: readonly [string, () => Lab, readonly string[]][] = [
+    ['nothing, when all is well', () => Lab.well(), []],
+    [
+      'no quorum, and the missing monitors',
+      () => new Lab().seeAll(),
+      ['No quorum: 1 of 3 monitors are present, 2 are needed; missing: 10.0.0.5:26379, 10.0.0.7:26379.'],
+    ],
+    [
+      'a monitor that is absent',
+      () => Lab.well().feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
+      ['Monitor 10.0.0.7:26379 does not answer'],
+    ],
+    ['no lease', () => refusing(null), ['refuses writes: too few monitors grant a lease']],
+    ['no right to open the master', () => refusing('NOPERM'), ['its monitor has no right to open it (NOPERM)']],
+    [
+      'a master that cannot save, and the server that will replace it soon',
+      () => told({ refusal: 'cannot-save' }),
+      ['cannot write its data to its disk. 10.0.0.6:6379 is about to take its place.'],
+    ],
+    [
+      'a master that cannot save, and no replica that can replace it',
+      () => repliedBy(told({ refusal: 'cannot-save' }), reportOf('replica', { refusal: 'cannot-save' })),
+      ['cannot write its data to its disk. No replica can take its place.'],
+    ],
+    ['a full memory', () => told({ refusal: 'memory-full' }), ['has reached its memory limit']],
+    [
+      'too few replicas, without counting dead ones',
+      () => repliedBy(told({ refusal: 'few-replicas' }, { minHealthyReplicas: 1 }), { kind: 'refused' }),
+      ['0 of its replicas are connected, but it needs 1 (min_healthy_replicas'],
+    ],
+    [
+      'too few replicas for the limit that the server itself has',
+      () => told({ refusal: 'few-replicas' }).see(5, reportOf('master', { shortage: { linked: 2, needed: 3 } })),
+      ['2 of its replicas are connected, but it needs 3 ('],
+    ],
+    [
+      'nothing about the writes of a master that is down',
+      () => told({ role: 'master', refusal: 'cannot-save', isDown: true, evidence: 'refused' }),
+      [],
+    ],
+    ['a master that was fenced by hand', () => told({ evidence: 'fenced' }), ['somebody fenced it by hand']],
+    [
+      'only that this host is not a member, if that is so',
+      () => Lab.well({ self: 9 }).feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
+      ['This monitor is not a member of group telemetry yet. On a member: ts add host 10.0.0.9.'],
+    ],
+    [
+      'that a new host is not a member yet, and nothing about two masters',
+      newcomer,
+      [
+        'If they run as a group already, this monitor is not a member yet. On a member: ts add host 10.0.0.8.',
+        'Monitor 10.0.0.8:26379 does not vote: it has no memory of this group yet.',
+      ],
+    ],
+    [
+      'a monitor that cannot write',
+      () => Lab.well().meet({ muted: { kind: 'diskFailed', reason: 'ENOSPC' } }, {}),
+      ['Monitor 10.0.0.5:26379 does not vote: ENOSPC.'],
+    ],
+    [
+      'a keeper that asks for a longer lease than it gets',
+      () => Lab.well().meet({ lease: { lengthMs: 3_600_000 } }, {}),
+      ['Monitor 10.0.0.5:26379 asks for a lease of 3600 s, and this one promises 60 s at most'],
+    ],
+    [
+      'two monitors that cannot write, and therefore no quorum',
+      () =>
+        Lab.well().meet({ muted: { kind: 'diskFailed', reason: 'A' } }, { muted: { kind: 'diskFailed', reason: 'B' } }),
+      ['1 of 3 monitors are present and able to vote, 2 are needed.', 'does not vote: A.', 'does not vote: B.'],
+    ],
+    [
+      'two masters before the first table',
+      () => start().see(5, reportOf('master')).see(6, reportOf('master')),
+      ['10.0.0.5:6379 and 10.0.0.6:6379 both say that they are master.'],
+    ],
+    [
+      'no master before the first table',
+      () => start().see(5, reportOf('replica')).seeReplicas(),
+      [
+        'No server says that it is master. Choose one, and name it first in this command: ts add server 10.0.0.5 10.0.0.6 10.0.0.7.',
+      ],
+    ],
+    ['a missing master before the first table', () => start().seeReplicas(), ['Waiting for 10.0.0.5:6379.']],
+    [
+      'missing replicas before the first table',
+      () => start().see(5, reportOf('master')),
+      ['Waiting for 10.0.0.6:6379, 10.0.0.7:6379.'],
+    ],
+    ['nothing, when the first table can be written', () => start().seeAll(), []],
+    [
+      'a lost master without a successor',
+      despairing,
+      [
+        'The master 10.0.0.5:6379 is down and no replica can be promoted: 10.0.0.6:6379 (it lacks more of the writes than max_lag allows), 10.0.0.7:6379 (it lacks more of the writes than max_lag allows).',
+      ],
+    ],
+    [
+      'a successor that is not master yet',
+      () => promoting(),
+      ['10.0.0.6:6379 is being promoted in the place of 10.0.0.5:6379, and is not master yet.'],
+    ],
+    [
+      'a server that cannot be supervised',
+      () => Lab.well().see(7, { kind: 'faulty', fault: 'too-old', detail: 'version 2.4' }),
+      ['10.0.0.7:6379: version 2.4 (seen by 10.0.0.6:26379).'],
+    ],
+  ];
+  for (const [what, build, expected] of rows) {
+    it(`say: ${what}`, () => {
+      const notes = build().notes();
+      expect(notes, notes.join('\n')).to.have.length(expected.length);
+      for (const [place, text] of expected.entries()) expect(notes[place]).to.contain(text);
+    });
+  }
+
+  it('say that the only server of a group must be started again', () => {
+    const record = recordOf({ table: tableOf({ order: [S(5)], voters: [M(5)] }) });
+    const lab = new Lab({ self: 5, record, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 } });
+    lab.see(5, reportOf('master')).see(5, { kind: 'refused' });
+    expect(lab.notes()).to.deep.equal(['The server 10.0.0.5:6379 is down and there is no other: start it again.']);
+  });
+});
+
+/** Host 8 has a monitor and a server, but was not added to the group of three yet. */
+function newcomer(): Lab {
+  const all = [5, 6, 7, 8];
+  const lab = new Lab({ self: 8, record: null, settings: { voters: all.map(M), servers: all.map(S) } });
+  return lab.pass(10).seeAll().see(8, reportOf('master'));
+}
+
+/** The monitor beside the master has no lease, and says why. */
+function refusing(obstacle: string | null): Lab {
+  return Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 } } }).meet({ obstacle });
+}
+
+/** Both peers say this of the master. */
+function told(change: Partial<View>, settings: Partial<CoreConfig> = {}): Lab {
+  const views = [viewOf(S(5), { role: 'master', ...change }), viewOf(S(6)), viewOf(S(7))];
+  return Lab.well({ settings }).meet({ views }, { views });
+}
+
+/** Both replicas give this answer. */
+function repliedBy(lab: Lab, answer: ProbeResult): Lab {
+  return lab.see(6, answer).see(7, answer);
+}
+
+function promoting(): Lab {
+  return new Lab({ record: recordOf({ table: tableOf({ phase: 'promoting', target: S(6) }) }) }).meet();
+}

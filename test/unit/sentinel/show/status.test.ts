@@ -1,0 +1,168 @@
+import { expect } from 'chai';
+import { readFileSync } from 'node:fs';
+import { inspect } from '../../../../sentinel/index.js';
+import type { Evidence, View } from '../../../../sentinel/model/message.js';
+import type { Fault, ProbeResult } from '../../../../sentinel/model/report.js';
+import { World } from '../../../../src/simulator/world/world.js';
+import { statusText } from '../../../../src/texts/status-text.js';
+import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
+import { Lab, M, S, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+
+const REFUSED: ProbeResult = { kind: 'refused' };
+const elsewhere = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
+const linkDown = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyncing: false } };
+const restarted = { position: null, upstream: { master: S(5), isLinked: false, downMs: null, isSyncing: false } };
+const gone = { views: [viewOf(S(5), { evidence: 'refused', isDown: true })] };
+const withoutMaster = () => Lab.well().pass(10).see(5, { kind: 'refused' }).meet(gone, gone);
+const syncing = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyncing: true } };
+const noTable = recordOf({ table: null, votedFor: null });
+const promoting = recordOf({ table: tableOf({ phase: 'promoting', target: S(6) }) });
+
+/** Both peers say this of server 5. */
+function told(change: Partial<View>): Lab {
+  const views = [viewOf(S(5), change), viewOf(S(6)), viewOf(S(7))];
+  return Lab.well().meet({ views }, { views });
+}
+
+const unanswered = (): Lab => new Lab().meet({ views: [] }, { views: [] });
+
+/** The last change was long ago. */
+/** The last change was long ago, although its leader's clock was an hour ahead. */
+const settled = (): Lab => Lab.well({ record: recordOf({ table: tableOf({ sinceUnixMs: 3_600_000 }) }) });
+
+/** The master wants two replicas, and one has lost its link. */
+function fewReplicas(): Lab {
+  const views = [viewOf(S(5), { role: 'master', refusal: 'few-replicas' }), viewOf(S(6)), viewOf(S(7))];
+  const lab = Lab.well({ settings: { minHealthyReplicas: 2 } }).see(7, reportOf('replica', linkDown));
+  return lab.meet({ views }, { views });
+}
+
+/** Server 6 has taken the place of server 5, which still says that it is a master. */
+function replaced(): Lab {
+  const failed = { server: S(5), by: M(6), atUnixMs: 0 };
+  const lab = new Lab({
+    record: recordOf({ table: tableOf({ master: S(6), failed }) }),
+    settings: { rejoin: 'manual' },
+  });
+  return lab
+    .meet({ views: [], master: S(6) }, { views: [], master: S(6) })
+    .see(5, reportOf('master'))
+    .see(6, reportOf('master'));
+}
+
+/** The time that `ts` needs to start. */
+const TS_STARTS_MS = 150;
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+
+describe('the status of a server', () => {
+  it('is the word of its engine in the place of ok, on every monitor that hears its keeper', () => {
+    const concerns = [{ word: 'replay paused', text: 'Resume it.' }];
+    const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7), { concerns })];
+    expect(Lab.well().meet({}, { views }).status(7)).to.equal('replay paused');
+  });
+
+  const rows: readonly [string, number, () => Lab][] = [
+    ['ok', 5, () => Lab.well()],
+    ['ok', 6, () => Lab.well()],
+    ['down (refused)', 5, () => told({ isDown: true, evidence: 'refused' })],
+    ['down (silent)', 5, () => told({ isDown: true, evidence: 'silent' })],
+    ['down (loading)', 5, () => told({ isDown: true, evidence: 'loading' })],
+    ['down (role-mismatch)', 5, () => told({ isDown: true, evidence: 'role-mismatch' })],
+    ['down (crash-loop)', 5, () => told({ isDown: true, evidence: 'crash-loop' })],
+    ['suspect (crash-loop)', 5, () => Lab.well().meet({ givenUp: 'crash-loop' })],
+    ['refuses writes (not opened)', 5, () => Lab.well({ settings: { lease } }).meet({ openFailure: 'ENOSPC' })],
+    ['refuses writes (fenced)', 5, () => told({ role: 'master', evidence: 'fenced' })],
+    ['refuses writes (no lease)', 5, () => Lab.well({ settings: { lease } })],
+    [
+      'refuses writes (loading)',
+      5,
+      () => Lab.well({ settings: { lease } }).meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
+    ],
+    ['refuses writes (rights)', 5, () => Lab.well({ settings: { lease } }).meet({ obstacle: 'NOPERM' })],
+    ['refuses writes (cannot save)', 5, () => told({ role: 'master', refusal: 'cannot-save' })],
+    ['refuses writes (locked)', 5, () => told({ role: 'master', refusal: 'locked' })],
+    ['refuses writes (stalled)', 5, () => told({ role: 'master', refusal: 'stalled' })],
+    ['refuses writes (no connections)', 5, () => told({ role: 'master', refusal: 'no-connections' })],
+    ['refuses writes (misconfigured)', 5, () => told({ role: 'master', refusal: 'misconfigured' })],
+    ['refuses writes (memory full)', 5, () => told({ role: 'master', refusal: 'memory-full' })],
+    ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
+    ['unguarded', 5, () => Lab.well({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true })],
+    ['degraded, no further failure allowed', 5, () => settled().see(6, reportOf('replica', linkDown))],
+    ['sync lost', 5, () => Lab.well().see(5, reportOf('master', { shortage: { linked: 0, needed: 1, isSync: true } }))],
+    ['failed', 5, replaced],
+    ['takeover', 6, replaced],
+    ...(['unhealthy', 'paused', 'maintenance', 'bad-script', 'no-way'] as const).map(
+      (fault): [string, number, () => Lab] => [fault.replace('-', ' '), 7, () => faulty(fault)],
+    ),
+    ['no agent', 7, () => faulty('no-agent')],
+    ['not ready', 7, () => faulty('not-ready')],
+    ['other cluster', 7, () => faulty('other-cluster')],
+    ['cloning 40 %', 7, () => copying('cloning')],
+    ['rewinding 40 %', 7, () => copying('rewinding')],
+    ['suspect (refused)', 6, () => Lab.well().see(6, REFUSED)],
+    ['suspect (silent)', 5, () => told({ evidence: 'silent' })],
+    ['suspect (loading)', 7, () => Lab.well().see(7, { kind: 'loading' })],
+    ['suspect (role-mismatch)', 5, () => Lab.well().see(5, reportOf('replica'))],
+    ['wrong password', 7, () => faulty('wrong-password')],
+    ['no permission', 7, () => faulty('no-permission')],
+    ['other engine', 7, () => faulty('other-engine')],
+    ['tls error', 7, () => faulty('tls-error')],
+    ['too old', 7, () => faulty('too-old')],
+    ['unknown', 7, unanswered],
+    ['no quorum', 6, () => new Lab().seeAll()],
+    ['waiting', 6, () => new Lab({ record: noTable }).meet().see(6, reportOf('replica'))],
+    ['claims master', 6, () => new Lab({ record: noTable }).meet().see(6, reportOf('master'))],
+    ['claims master', 6, () => Lab.well().see(6, reportOf('master'))],
+    ['keeping history', 5, () => told({ lostHistory: { kind: 'underway', percent: null } })],
+    ['keeping history 43 %', 5, () => told({ lostHistory: { kind: 'underway', percent: 43 } })],
+    ['history not kept', 5, () => told({ lostHistory: { kind: 'failed', reason: 'the disk is full' } })],
+    ['being promoted', 6, () => new Lab({ record: promoting }).meet().see(6, reportOf('replica'))],
+    ['waiting', 7, () => new Lab({ record: promoting }).meet().see(7, reportOf('replica'))],
+    ['not master', 5, () => told({ role: 'replica' })],
+    ['follows another', 6, () => Lab.well().see(6, reportOf('replica', elsewhere))],
+    ['link down', 6, () => Lab.well().see(6, reportOf('replica', linkDown))],
+    ['data of unknown age', 6, () => withoutMaster().see(6, reportOf('replica', restarted))],
+    ['syncing', 6, () => Lab.well().see(6, reportOf('replica', syncing))],
+  ];
+  for (const [word, n, build] of rows) {
+    it(`${word}: server ${n}`, () => {
+      expect(build().status(n)).to.equal(word);
+    });
+  }
+
+  it('is what most monitors see', () => {
+    const views = (evidence: Evidence) => [viewOf(S(5), { evidence, isDown: true })];
+    const lab = Lab.well()
+      .meet({ views: views('silent') }, { views: views('silent') })
+      .see(5, REFUSED);
+    expect(lab.status(5)).to.equal('down (silent)');
+  });
+
+  it('is ok on every monitor when ts can ask for it after a planned move', () => {
+    const world = new World({ settings: { downAfterMs: 5000 } });
+    world.run(10_000);
+    world.request(5, 'r', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
+    world.runUntil('the answer', () => world.answers.has('r'));
+    world.run(TS_STARTS_MS);
+    const kinds = [5, 6, 7].flatMap((n) => inspect(world.state(n)).servers.map(({ status }) => status.kind));
+    expect(new Set(kinds)).to.deep.equal(new Set(['ok']));
+  });
+
+  it('has a row in the reference, and in the table above, for every possible text', () => {
+    const page = readFileSync(new URL('../../../../docs/reference/status.md', import.meta.url), 'utf8');
+    const documented = [...page.matchAll(/^\| `([^`]+)` \|/gm)].map(([, word]) => word);
+    const words = EVERY_STATUS.map(statusText);
+    expect(documented).to.have.members(words);
+    expect(rows.map(([word]) => word)).to.include.members(words);
+  });
+});
+
+function faulty(fault: Fault): Lab {
+  return Lab.well({ self: 7 }).see(7, { kind: 'faulty', fault, detail: 'because' });
+}
+
+function copying(way: 'cloning' | 'rewinding'): Lab {
+  const upstream = { ...syncing.upstream, copy: { way, percent: 40 } };
+  return Lab.well({ self: 7 }).see(7, reportOf('replica', { upstream }));
+}

@@ -1,0 +1,83 @@
+import { expect } from 'chai';
+import { inspect } from '../../../../sentinel/index.js';
+import { agreedMaster, isWell } from '../../../../src/simulator/model/group-health.js';
+import { World } from '../../../../src/simulator/world/world.js';
+import { E, Lab, S, recordOf, tableOf } from '../../../kit/worlds/lab.js';
+
+const HOUR_MS = 3_600_000;
+const HOSTS = [5, 6, 7];
+const pause = { forMs: 30_000, untilUnixMs: 30_000, reason: 'new disks' };
+
+describe('a pause of automatic failovers', () => {
+  for (const [what, offsets] of [
+    ['one clock is an hour ahead', [0, 0, HOUR_MS]],
+    ['most clocks are an hour ahead', [0, HOUR_MS, HOUR_MS]],
+    ['all clocks are set back by an hour', [-HOUR_MS, -HOUR_MS, -HOUR_MS]],
+  ] as const) {
+    it(`lasts as long as it was asked for when ${what}`, () => {
+      const world = paused();
+      for (const n of HOSTS) world.feed(n, { kind: 'clockSet', unixOffsetMs: offsets[n - 5] ?? 0 });
+      world.killServer(5);
+      expect(untilFailover(world)).to.be.within(29_500, 30_500);
+    });
+  }
+
+  it('ends at the same time on a monitor that learns of it late', () => {
+    const world = paused((each) => each.kill(7));
+    world.run(20_000);
+    world.start(7);
+    world.run(9000);
+    expect(pausedOn(world)).to.deep.equal(HOSTS);
+    world.run(1500);
+    expect(pausedOn(world)).to.deep.equal([]);
+  });
+
+  it('goes on after a restart of all monitors', () => {
+    const world = paused();
+    world.run(21_000);
+    restartAll(world);
+    world.killServer(5);
+    expect(untilFailover(world)).to.be.within(9000, 10_500);
+  });
+
+  it('does not begin again at a restart of all monitors', () => {
+    const world = paused();
+    world.run(31_000);
+    restartAll(world);
+    expect(pausedOn(world)).to.deep.equal([]);
+  });
+
+  it('is shown with its end by the clock of the host', () => {
+    const lab = Lab.well({ record: recordOf({ table: tableOf({ pause }) }), settings: { unixOffsetMs: HOUR_MS } });
+    expect(inspect(lab.state).notes[0]).to.include({ kind: 'paused', untilUnixMs: HOUR_MS + 30_000 });
+  });
+
+  it('makes a voter refuse a failover, unless an operator has asked for it', () => {
+    const lab = Lab.well({ self: 5, record: recordOf({ table: tableOf({ pause }) }) }).see(5, { kind: 'refused' });
+    const request = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', table: null } as const;
+    lab.hear(7, request).hear(7, { ...request, isRequested: true });
+    expect(lab.sent('vote').map(({ refusal }) => refusal?.kind)).to.deep.equal(['failoversPaused', undefined]);
+  });
+});
+
+function paused(before?: (world: World) => void): World {
+  const world = new World();
+  world.runUntil('everything is well', () => isWell(world));
+  before?.(world);
+  world.request(5, 'pause', { kind: 'pause', pause });
+  world.run(100);
+  return world;
+}
+
+function untilFailover(world: World): number {
+  return world.runUntil('a failover', () => agreedMaster(world) === S(6), 40_000);
+}
+
+function restartAll(world: World): void {
+  for (const n of HOSTS) world.kill(n);
+  for (const n of HOSTS) world.start(n);
+}
+
+function pausedOn(world: World): readonly number[] {
+  return HOSTS.filter((n) => inspect(world.state(n)).notes.some(({ kind }) => kind === 'paused'));
+}

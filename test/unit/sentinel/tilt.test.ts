@@ -1,0 +1,93 @@
+import { expect } from 'chai';
+import { deadline, step, tick } from '../../../sentinel/core.js';
+import { diskMs } from '../../../sentinel/members/pace.js';
+import { writeDown } from '../../../sentinel/state/state.js';
+import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';
+import { inFailover, inMove } from '../../kit/worlds/leadership-lab.js';
+
+describe('a pause of the monitor', () => {
+  it('is not detected when an idle monitor only waits for its next tick', () => {
+    for (const downAfterMs of [100, 500, 1000, 5000]) {
+      const lab = new Lab({
+        settings: { downAfterMs, lease: { lengthMs: 15_000, marginMs: 1500, unguardedMs: 3000 } },
+      });
+      for (let n = 0; n < 100; n++) tick(lab.state, deadline(lab.state) + 20);
+      expect(lab.announced(), `${downAfterMs}`).not.to.include('monitorPaused');
+    }
+  });
+
+  it('is not detected when it is shorter than the limit', () => {
+    const lab = Lab.well();
+    tick(lab.state, lab.now + 499);
+    expect(lab.announced()).not.to.include('monitorPaused');
+  });
+
+  it('makes no peer count as absent, and no server as down', () => {
+    const lab = Lab.well();
+    lab.pass(200);
+    tick(lab.state, lab.now + 5000);
+    expect(lab.announced()).to.include.members(['monitorPaused', 'monitorResumed']);
+    expect(lab.announced()).not.to.include('serverDown');
+    expect([...lab.state.peers.values()].every((peer) => peer.heardAtMs === lab.now)).to.equal(true);
+  });
+
+  it('ends a candidacy', () => {
+    const lab = Lab.well({ self: 5 });
+    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    tick(lab.state, lab.now + 5000);
+    expect(lab.leadership).to.equal('idle');
+    expect(lab.answer()).to.include({ isDone: false, code: 'E_TIMEOUT' });
+  });
+
+  it('ends the failover of a leader, because another leader may have promoted another server since', () => {
+    const lab = inFailover();
+    const epoch = lab.state.record.promised;
+    const version = lab.state.record.table?.version ?? 0;
+    lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch });
+    expect(lab.leadership).to.equal('promoting');
+    const server = lab.state.record.table?.target ?? S(6);
+    lab.feed({ kind: 'performed', action: 'promote', server, result: { isDone: true, position: at(1000) } });
+    expect(lab.leadership).to.equal('settling');
+    lab.take();
+    tick(lab.state, lab.now + 5000);
+    expect(lab.leadership).to.equal('idle');
+    expect(lab.wanted('follow')).to.deep.equal([]);
+  });
+
+  it('ends a planned move, although an answer from before the pause says that the successor has everything', () => {
+    const lab = inMove('equalising');
+    lab.take();
+    step(lab.state, { kind: 'probed', server: S(6), result: reportOf('replica') }, lab.now + 5000);
+    expect(lab.leadership).to.equal('idle');
+    expect(lab.wanted('follow')).to.deep.equal([]);
+  });
+
+  it('keeps a monitor from leading for at most a second, even if its disk was stalled for long', () => {
+    const lab = Lab.well();
+    Object.assign(lab.state.pace, { diskMs: 60_000, writtenAtMs: lab.now });
+    tick(lab.state, lab.now + 5000);
+    expect(lab.state.standDownUntilMs - lab.now).to.be.within(1, 1000);
+  });
+
+  it('is not counted as time that the disk needed', () => {
+    const lab = Lab.well();
+    writeDown(lab.state);
+    tick(lab.state, lab.now + 20);
+    tick(lab.state, lab.now + 60_000);
+    expect(diskMs(lab.state)).to.equal(20);
+  });
+
+  it('does not change how a server is judged when it does not answer later probes', () => {
+    const lab = Lab.well();
+    tick(lab.state, lab.now + 5000);
+    lab.pass(1050);
+    expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
+  });
+
+  it('a clock that goes back does not set the time of the core back', () => {
+    const lab = Lab.well();
+    const { now } = lab;
+    step(lab.state, { kind: 'connectionLost', server: S(5) }, now - 1000);
+    expect(lab.now).to.equal(now);
+  });
+});

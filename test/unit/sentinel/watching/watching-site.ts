@@ -1,0 +1,90 @@
+import type { Announcement } from '../../../../sentinel/model/announcement.js';
+import type { MonitorId, ServerId } from '../../../../sentinel/model/ids.js';
+import type { Input } from '../../../../sentinel/model/input.js';
+import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
+import type { GroupPicture } from '../../../../sentinel/show/picture.js';
+import { watchPicture } from '../../../../sentinel/watching/watch-picture.js';
+import type { Watch, WatchEffect } from '../../../../sentinel/watching/watch-state.js';
+import { createWatch, stepWatch, watchDeadline } from '../../../../sentinel/watching/watch.js';
+import { statusText } from '../../../../src/texts/status-text.js';
+import { smallGroup } from '../../../../sentinel/model/config.js';
+import { M, S } from '../../../kit/worlds/lab.js';
+
+/** How a server answers every monitor. With `silent` and `refused` it gives no answer. */
+export type Behaviour = 'master' | 'silent' | 'refused' | { readonly follows: ServerId };
+
+/** Monitors that watch the servers 5, 6 and 7, on one virtual clock. Probes and messages take no time. */
+export class WatchingSite {
+  readonly servers = new Map<ServerId, Behaviour>([
+    [S(5), 'master'],
+    [S(6), { follows: S(5) }],
+    [S(7), { follows: S(5) }],
+  ]);
+  /** The events, each with the monitor that announced it. */
+  readonly events: { readonly by: MonitorId; readonly announcement: Announcement }[] = [];
+  readonly answers: WatchEffect[] = [];
+  readonly #watches = new Map<MonitorId, Watch>();
+  /** Monitors whose process is paused. */
+  readonly paused = new Set<MonitorId>();
+  #now = 0;
+
+  constructor() {
+    for (const n of [5, 6, 7]) this.restart(M(n));
+  }
+
+  restart(self: MonitorId): void {
+    const config = smallGroup({ self, servers: [S(5), S(6), S(7)], voters: [M(5), M(6), M(7)], downAfterMs: 1000 });
+    this.#watches.set(self, createWatch({ ...config, lease: null }, this.#now));
+    const others = [...this.#watches.keys()].filter((monitor) => monitor !== self);
+    for (const other of others) {
+      this.feed(other, { kind: 'linked', peer: self });
+      this.feed(self, { kind: 'linked', peer: other });
+    }
+  }
+
+  picture(n: number): GroupPicture {
+    return watchPicture(this.#watch(M(n)));
+  }
+
+  /** `10.0.0.5 master ok` and so on, as monitor n shows it. */
+  rows(n: number): string[] {
+    const { servers } = this.picture(n);
+    return servers.map(({ server, role, status }) => `${server.split(':')[0]} ${role} ${statusText(status)}`);
+  }
+
+  run(ms: number): void {
+    const end = this.#now + ms;
+    while (this.#now < end) {
+      const awake = [...this.#watches].filter(([monitor]) => !this.paused.has(monitor));
+      this.#now = Math.min(end, ...awake.map(([, watch]) => Math.max(watchDeadline(watch), this.#now + 1)));
+      for (const [monitor] of awake) this.feed(monitor, null);
+    }
+  }
+
+  feed(monitor: MonitorId, input: Input | null): void {
+    if (this.paused.has(monitor)) return;
+    const effects = stepWatch(this.#watch(monitor), input, { now: this.#now, unixOffsetMs: 1_800_000_000_000 });
+    for (const effect of effects) this.#perform(monitor, effect);
+  }
+
+  #perform(monitor: MonitorId, effect: WatchEffect): void {
+    if (effect.kind === 'probe') {
+      this.feed(monitor, { kind: 'probed', server: effect.server, result: this.#answer(effect.server) });
+    }
+    if (effect.kind === 'send') this.feed(effect.to, { kind: 'received', from: monitor, message: effect.message });
+    if (effect.kind === 'announce') this.events.push({ by: monitor, announcement: effect.announcement });
+    if (effect.kind === 'answer') this.answers.push(effect);
+  }
+
+  #answer(server: ServerId): ProbeResult {
+    const behaviour = this.servers.get(server) ?? 'silent';
+    if (behaviour === 'silent' || behaviour === 'refused') return { kind: behaviour };
+    return healthyReport(server, behaviour === 'master' ? null : behaviour.follows);
+  }
+
+  #watch(monitor: MonitorId): Watch {
+    const watch = this.#watches.get(monitor);
+    if (watch === undefined) throw new Error(`no monitor ${monitor}`);
+    return watch;
+  }
+}

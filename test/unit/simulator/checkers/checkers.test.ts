@@ -1,0 +1,290 @@
+import { expect } from 'chai';
+import type { DurableRecord, Effect, Table } from '../../../../sentinel/index.js';
+import { unbacked } from '../../../../src/simulator/checkers/claims.js';
+import { keepLedger, type Ledger } from '../../../../src/simulator/checkers/acknowledged.js';
+import { watchBallots } from '../../../../src/simulator/checkers/ballots.js';
+import { watchLateActions } from '../../../../src/simulator/checkers/late-actions.js';
+import { watchLeases } from '../../../../src/simulator/checkers/lease-cover.js';
+import { watchNeedless } from '../../../../src/simulator/checkers/needless.js';
+import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
+import { watchPromotions } from '../../../../src/simulator/checkers/promotions.js';
+import { watchSuccessors } from '../../../../src/simulator/checkers/successor.js';
+import { watchHistories } from '../../../../src/simulator/checkers/histories.js';
+import { perform, type ModelAction } from '../../../../src/simulator/model/perform.js';
+import type { Host } from '../../../../src/simulator/model/host.js';
+import type { Observer } from '../../../../src/simulator/model/site.js';
+import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
+import { E, M, S, beatOf, recordOf, tableOf } from '../../../kit/worlds/lab.js';
+
+const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+
+describe('the checker of ballots', () => {
+  it('sees an epoch that goes back', () => {
+    const { watch, host } = onBallots();
+    watch.onStored?.(host(5), recordOf({ promised: E(2), votedFor: M(5) }));
+    expect(() => watch.onStored?.(host(5), recordOf({ promised: E(1) }))).to.throw('went back from epoch 2 to 1');
+  });
+
+  it('sees an epoch without a candidate', () => {
+    const { watch, host } = onBallots();
+    expect(() => watch.onStored?.(host(6), recordOf({ promised: E(7), votedFor: null }))).to.throw('nobody ever stood');
+  });
+
+  it('sees two votes of one voter in an epoch, on its disk or in its messages', () => {
+    const { watch, host } = onBallots();
+    watch.onStored?.(host(5), recordOf({ promised: E(2), votedFor: M(5) }));
+    const vote = { kind: 'vote', epoch: E(2), isGranted: true, promised: E(2) } as const;
+    const message = { ...vote, refusal: null, freeInMs: 0, table: null, floor: null };
+    expect(() => watch.onEffect?.(host(5), { kind: 'send', to: M(6), message })).to.throw('voted for');
+  });
+
+  it('sees a leader without a majority, and two different tables with the same version', () => {
+    const { watch, host } = onBallots();
+    const announcement = { kind: 'leaderElected', epoch: E(2), atUnixMs: 0, version: null, master: null } as const;
+    const elect = (disk: DurableRecord) => () =>
+      watch.onEffect?.({ ...host(5), disk }, { kind: 'announce', announcement });
+    expect(elect(recordOf({ promised: E(1) }))).to.throw('its own vote is not on its disk');
+    expect(elect(recordOf({ promised: E(2), votedFor: M(5) }))).to.throw('with 0 votes');
+    watch.onStored?.(host(5), recordOf({ promised: E(1), votedFor: M(5) }));
+    const other = recordOf({ votedFor: M(5), table: tableOf({ master: S(6) }) });
+    expect(() => watch.onStored?.(host(6), other)).to.throw('two tables are version 1/1');
+  });
+
+  it('forgets a table only with the state of the one monitor that has stored it', () => {
+    const replaceAfter = (holders: readonly number[]) => () => {
+      const { watch, host } = onBallots();
+      for (const n of holders) watch.onStored?.(host(n), recordOf({ votedFor: M(5) }));
+      watch.onForgotten?.(host(5));
+      watch.onStored?.(host(5), recordOf({ votedFor: M(5), table: tableOf({ master: S(6) }) }));
+    };
+    expect(replaceAfter([5])).to.not.throw();
+    expect(replaceAfter([5, 6])).to.throw('two tables are version 1/1');
+  });
+});
+
+describe('the checker of late actions', () => {
+  const action = { kind: 'follow', server: S(6), master: S(5), keepsClients: true } as const;
+  const asker = { monitor: M(5), epoch: E(2), seq: 1 };
+  const question = { kind: 'act', epoch: E(2), seq: 1, heard: { seq: 1, agoMs: 0 }, withinMs: 100, action } as const;
+  const begin = (waitMs: number, promised: number) => () => {
+    const world = new World();
+    const watch = watchLateActions(world);
+    watch.onEffect?.(world.host(5), { kind: 'send', to: M(6), message: question });
+    world.run(waitMs);
+    const disk = recordOf({ promised: E(promised) });
+    watch.onEffect?.({ ...world.host(6), disk }, { kind: 'performFor', asker, action });
+  };
+
+  it('sees an action for a former leader, or for one that has given up', () => {
+    expect(begin(190, 2)).to.not.throw();
+    expect(begin(10, 3)).to.throw('in epoch 2, and has promised 3');
+    expect(begin(210, 2)).to.throw('which gave up 10 ms ago');
+  });
+});
+
+describe('the checker of claims', () => {
+  const disk = recordOf({ promised: E(2), votedFor: M(6), longestLeaseMs: 500 });
+  const backing = { to: M(6), disk, lengthMs: 500 };
+  const vote = { kind: 'vote', isGranted: true, refusal: null, freeInMs: 0, table: null, floor: null } as const;
+  const newer = tableOf({ version: 2 });
+  for (const [name, message, isTrue] of [
+    ['a heartbeat of a later epoch, with a later table', beatOf({ promised: E(3), version: newer }), true],
+    ['the vote that is on disk', { ...vote, epoch: E(2), promised: E(2) }, true],
+    ['a vote in another epoch', { ...vote, epoch: E(3), promised: E(3) }, false],
+    ['a refusal', { ...vote, isGranted: false, epoch: E(9), promised: E(2) }, true],
+    ['a request in a later epoch', { kind: 'voteRequest', epoch: E(3), purpose: 'change', table: null }, true],
+    ['a write of a later table', { kind: 'write', epoch: E(2), table: newer }, true],
+    [
+      'a confirmation of a later table',
+      { kind: 'written', epoch: E(1), version: 2, isStored: true, promised: E(2) },
+      false,
+    ],
+    ['a promise', { kind: 'leased', seq: 1 }, true],
+    ['a release', { kind: 'release' }, true],
+  ] as const) {
+    it(`${isTrue ? 'accepts' : 'refuses'} ${name}`, () => {
+      expect(unbacked(message, backing) === null).to.equal(isTrue);
+    });
+  }
+
+  it('refuses a promise that is longer than the one on disk, and a vote for another candidate', () => {
+    expect(unbacked({ kind: 'leased', seq: 1 }, { ...backing, lengthMs: 501 })).not.to.equal(null);
+    expect(unbacked({ ...vote, epoch: E(2), promised: E(2) }, { ...backing, to: M(7) })).not.to.equal(null);
+  });
+});
+
+/** A leader asks a voter to store a table. */
+function writeOf(table: Table): Effect {
+  return { kind: 'send', to: M(7), message: { kind: 'write', epoch: table.epoch, table } };
+}
+
+describe('the checker of promotions', () => {
+  it('sees a promotion that is not on the disks of a majority', () => {
+    const world = new World();
+    const watch = watchPromotions(world);
+    const plan = recordOf({ table: tableOf({ phase: 'promoting', target: S(6) }) });
+    watch.onEffect?.(world.host(6), writeOf(plan.table ?? tableOf()));
+    watch.onStored?.(world.host(6), plan);
+    const promote = { kind: 'promote', server: S(6), opens: false, isReturn: false } as const;
+    expect(() => watch.onEffect?.(world.host(6), promote)).to.throw('1 of 3 disks have the plan');
+    watch.onStored?.(world.host(7), plan);
+    watch.onEffect?.(world.host(6), promote);
+  });
+
+  it('counts the voters that the plan names, not those on the slow disk of the leader', () => {
+    const world = new World();
+    const watch = watchPromotions(world);
+    const plan = recordOf({ table: tableOf({ version: 4, phase: 'promoting', target: S(7) }) });
+    const leader = { ...world.host(5), disk: recordOf({ table: tableOf({ voters: [M(5), M(6)] }) }) };
+    watch.onEffect?.(leader, writeOf(plan.table ?? tableOf()));
+    for (const n of [6, 7]) watch.onStored?.(world.host(n), plan);
+    watch.onEffect?.(leader, { kind: 'promote', server: S(7), opens: false, isReturn: false });
+  });
+});
+
+describe('the checker of successors', () => {
+  it('sees the choice of a replica that has less data than another one', () => {
+    let watch: Observer = {};
+    const world = wellWorld([(site) => (watch = watchSuccessors(site))]);
+    world.server(6).lagBytes = 300;
+    world.write(world.server(5), 500);
+    world.run(3000);
+    const choice = (n: number) => writeOf(tableOf({ epoch: E(n), phase: 'promoting', target: S(n) }));
+    watch.onEffect?.(world.host(7), choice(7));
+    expect(() => watch.onEffect?.(world.host(6), choice(6))).to.throw('10.0.0.7:6379 holds more');
+  });
+});
+
+describe('the checker of needless failovers', () => {
+  const plan = tableOf({ epoch: E(2), phase: 'promoting', target: S(6) });
+
+  it('sees a failover of a healthy master', () => {
+    const { watch, host } = onNeedless();
+    expect(() => watch.onEffect?.(host, writeOf(plan))).to.throw('replaces 10.0.0.5:6379, well for');
+  });
+
+  it('accepts a planned move that ends as a failover, also by the next leader, but no later failover', () => {
+    const { watch, host, world } = onNeedless();
+    watch.onEffect?.(host, writeOf(tableOf({ epoch: E(2), phase: 'handover', target: S(6) })));
+    watch.onEffect?.(host, writeOf({ ...plan, version: 2 }));
+    watch.onEffect?.(host, writeOf({ ...plan, epoch: E(3), version: 3 }));
+    watch.onEffect?.(host, writeOf(tableOf({ epoch: E(3), version: 4 })));
+    world.run(10_000);
+    expect(() => watch.onEffect?.(host, writeOf({ ...plan, epoch: E(4), version: 5 }))).to.throw('well for');
+  });
+});
+
+describe('the checker of histories', () => {
+  it('sees lost writes of a demoted master as soon as the server that it follows is a master', () => {
+    const world = wellWorld([watchHistories]);
+    const act = (n: number, action: ModelAction): void => {
+      perform(world.server(n), action);
+      world.observers.onAction(world.server(n), action, world.host(n));
+    };
+    world.server(5).write(10);
+    act(5, { kind: 'follow', server: S(5), master: S(6), keepsClients: true });
+    expect(() => act(6, { kind: 'promote', server: S(6), opens: false, isReturn: false })).to.throw('loses 10 bytes');
+  });
+});
+
+describe('the checkers of writers', () => {
+  it('see two servers that take writes, each with a keeper', () => {
+    const world = wellWorld([watchWriters]);
+    Object.assign(world.server(6), { role: 'master', isFenced: false });
+    expect(() => world.run(1)).to.throw('take writes at the same time');
+  });
+
+  it('accept a second one if the keeper of the first died after its host was cut off', () => {
+    const world = wellWorld([watchWriters]);
+    world.network.cut(5);
+    world.kill(5);
+    Object.assign(world.server(6), { role: 'master', isFenced: false });
+    world.run(1);
+    expect(world.server(5).isWritable && world.server(6).isWritable).to.equal(true);
+    expect(world.excused.counts).to.have.keys('one-writer/cut-off-without-keeper');
+  });
+
+  it('see a second one if the others knew of the dead keeper before its host was cut off', () => {
+    const world = wellWorld([watchWriters]);
+    world.server(5).replicaRule = { least: 1, withinMs: 1000 };
+    world.kill(5);
+    world.run(4000);
+    world.network.cut(5);
+    Object.assign(world.server(6), { role: 'master', master: null, isFenced: false });
+    expect(() => world.run(1)).to.throw('take writes at the same time');
+  });
+
+  it('see a keeper that plans to leave its server open for longer than the promises last', () => {
+    const world = wellWorld([watchLeases]);
+    const claim = { kind: 'claimVirtualAddress', untilMs: world.now + lease.lengthMs, limitMs: 300 } as const;
+    expect(() => world.observers.onEffect(world.host(5), claim)).to.throw('only 1 of 3 voters are bound');
+  });
+
+  it('count the promises of the present voters, even if the disk of the keeper still has former ones', () => {
+    let watch: Observer = {};
+    const world = wellWorld([(site) => (watch = watchLeases(site))]);
+    for (const n of [8, 9]) watch.onStored?.(world.host(5), recordOf({ table: tableOf({ voters: [M(5), M(n)] }) }));
+    world.run(1);
+    expect(world.server(5).isWritable).to.equal(true);
+  });
+
+  it('see a server that takes writes without the promises of a majority', () => {
+    const world = wellWorld([watchLeases]);
+    Object.assign(world.server(6), { role: 'master', isFenced: false });
+    expect(() => world.run(1)).to.throw('only 1 of 3 voters are bound');
+  });
+});
+
+describe('the ledger of writes', () => {
+  it('counts the writes that the master lacks, and throws if all servers had one of them', () => {
+    const { world, ledger, write } = onLedger();
+    write(10);
+    world.run(1);
+    write(10);
+    expect(ledger.count(world.server(6))).to.deep.equal({ acknowledged: 2, lost: 1 });
+    ledger.settle(world.server(6));
+    world.server(7).lose();
+    expect(() => ledger.settle(world.server(7))).to.throw('lacks what all servers held');
+  });
+
+  it('excuses the loss of writes with a server that came back empty, but no other loss', () => {
+    const { world, ledger, write } = onLedger();
+    write(10);
+    world.run(1);
+    write(10);
+    world.server(7).lose();
+    ledger.forgive(world.server(7));
+    ledger.settle(world.server(7));
+    expect(ledger.isForgiven()).to.equal(true);
+    world.server(6).lose();
+    expect(() => ledger.settle(world.server(6))).to.throw('lacks what all servers held');
+  });
+});
+
+function onLedger(): { world: World; ledger: Ledger; write: (bytes: number) => void } {
+  const world = new World();
+  const ledger = keepLedger(world);
+  const write = (bytes: number): void => {
+    world.server(5).write(bytes);
+    ledger.observer.onWrite?.(world.server(5), bytes);
+  };
+  return { world, ledger, write };
+}
+
+function onBallots(): { watch: ReturnType<typeof watchBallots>; host: (n: number) => Host } {
+  const world = new World();
+  return { watch: watchBallots(world), host: (n) => world.host(n) };
+}
+
+function onNeedless(): { watch: Observer; host: Host; world: World } {
+  let watch: Observer = {};
+  const world = wellWorld([(site) => (watch = watchNeedless(site))]);
+  world.run(3000);
+  return { watch, host: world.host(6), world };
+}
+
+function wellWorld(watch: NonNullable<WorldOptions['watch']>): World {
+  const world = new World({ settings: { lease }, watch });
+  world.run(3000);
+  return world;
+}

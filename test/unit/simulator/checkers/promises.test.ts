@@ -1,0 +1,72 @@
+import { expect } from 'chai';
+import type { Message } from '../../../../sentinel/index.js';
+import { watchPromises } from '../../../../src/simulator/checkers/promises/kept-promises.js';
+import { watchStaleEpochs } from '../../../../src/simulator/checkers/promises/stale-epochs.js';
+import type { Observer, Site } from '../../../../src/simulator/model/site.js';
+import { World } from '../../../../src/simulator/world/world.js';
+import { E, M, beatOf, recordOf, tableOf } from '../../../kit/worlds/lab.js';
+
+const ASK_LEASE = beatOf({ lease: { lengthMs: 1000 } });
+const LEASED = { kind: 'leased', seq: ASK_LEASE.seq } as const;
+const WRITTEN = { kind: 'written', epoch: E(1), version: 1, isStored: true, promised: E(1) } as const;
+const VOTE = { kind: 'vote', epoch: E(1), isGranted: true, promised: E(1), refusal: null, freeInMs: 0 } as const;
+
+describe('the checker of stale epochs', () => {
+  const talks: readonly (readonly [request: Message, answer: Message])[] = [
+    [ASK_LEASE, LEASED],
+    [{ kind: 'write', epoch: E(1), table: tableOf() }, WRITTEN],
+    [
+      { kind: 'voteRequest', epoch: E(1), purpose: 'failover', table: null },
+      { ...VOTE, table: null, floor: null },
+    ],
+  ];
+  for (const [request, answer] of talks) {
+    it(`accepts "${answer.kind}" in the promised epoch, and not below it`, () => {
+      voter(watchStaleEpochs, 1).hears(request).says(answer);
+      expect(() => voter(watchStaleEpochs, 2).hears(request).says(answer)).to.throw('for an earlier one');
+    });
+  }
+});
+
+describe('the checker of promised leases', () => {
+  const bound = () => voter(watchPromises, 1).hears(ASK_LEASE).says(LEASED);
+
+  it('sees a promise that ends early, unless the keeper has released it', () => {
+    const early = beatOf({ promise: { keeper: M(5), leftMs: 400 } });
+    expect(() => bound().says(early)).to.throw('600 ms early');
+    bound().hears({ kind: 'release' }).says(early);
+  });
+
+  it('accepts one change of voters during a lease, and sees a second one', () => {
+    const change = (from: number[], to: number[]): Message => {
+      const next = { voters: to.map(M), order: [], former: [] };
+      return { kind: 'write', epoch: E(1), table: tableOf({ voters: from.map(M), next }) };
+    };
+    bound()
+      .hears(change([5, 6, 7], [5, 6, 7, 8]))
+      .says(WRITTEN);
+    expect(() =>
+      bound()
+        .hears(change([5, 6, 7, 8], [6, 7, 8]))
+        .says(WRITTEN),
+    ).to.throw('a second change');
+  });
+});
+
+/** Monitor 6 talks with monitor 5, and a checker watches. */
+function voter(watch: (site: Site) => Observer, promised: number) {
+  const world = new World();
+  const checker = watch(world);
+  const host = { ...world.host(6), disk: recordOf({ promised: E(promised) }) };
+  const talk = {
+    hears: (message: Message) => {
+      checker.onDelivered?.(host, M(5), message);
+      return talk;
+    },
+    says: (message: Message) => {
+      checker.onEffect?.(host, { kind: 'send', to: M(5), message });
+      return talk;
+    },
+  };
+  return talk;
+}

@@ -1,0 +1,25 @@
+import { readFileSync } from 'node:fs';
+import { expect } from 'chai';
+import { addExcused, ExcuseBook, EXCUSES } from '../../../../src/simulator/model/excuses.js';
+
+describe('excused cases', () => {
+  it('count once while they last, and again after a gap', () => {
+    const book = new ExcuseBook();
+    for (const now of [100, 300, 500, 2000, 2010]) book.note('one-writer/just-returned', now);
+    expect(book.counts).to.deep.equal({ 'one-writer/just-returned': { cases: 2, longestMs: 400 } });
+  });
+
+  it('are added by their reason, with the longest duration', () => {
+    const one = { cases: 1, longestMs: 7 };
+    const sum = addExcused(
+      { 'floor/held-nowhere': one },
+      { 'floor/held-nowhere': { cases: 2, longestMs: 3 }, 'votes/state-lost': one },
+    );
+    expect(sum).to.deep.equal({ 'floor/held-nowhere': { cases: 3, longestMs: 7 }, 'votes/state-lost': one });
+  });
+
+  it('are all explained in the reference', () => {
+    const page = readFileSync(new URL('../../../../docs/internals/simulator.md', import.meta.url), 'utf8');
+    expect([...page.matchAll(/^\| `([a-z-]+\/[a-z-]+)` \|/gm)].map(([, name]) => name)).to.deep.equal(EXCUSES);
+  });
+});

@@ -1,0 +1,95 @@
+import { expect } from 'chai';
+import { RULES } from '../../../src/simulator/rule-names.js';
+import { runSeed } from '../../../src/simulator/run-seed.js';
+import { drawScenario, type ScenarioOptions } from '../../../src/simulator/scenario/scenario.js';
+import type { BreakableRule } from '../../../src/simulator/model/site.js';
+
+/** The checker that must find a violation without the rule, within how many seeds, and in which worlds. */
+interface Proof {
+  readonly shows: string;
+  readonly within: number;
+  /**
+   * The first seed; 1 by default. A seed that has the violation saves the time for those before it. If a change of the
+   * core moves the violation to another seed, the test still passes, but takes longer.
+   */
+  readonly from?: number;
+  readonly worlds?: Partial<ScenarioOptions>;
+}
+
+const WORLDS: ScenarioOptions = {
+  monitors: 3,
+  servers: null,
+  hasArbiters: false,
+  hasForeign: false,
+  hasLeases: true,
+  hasWildClocks: false,
+};
+
+const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
+  'one-vote-an-epoch': { shows: 'votes', within: 150, from: 9 },
+  'lease-promise': { shows: 'writes-under-lease', within: 100, from: 29 },
+  // A lease protects a living master even without this rule, so the rule is tested without leases.
+  'finds-master-down': { shows: 'needless-failover', within: 100, from: 75, worlds: { hasLeases: false } },
+  'impossible-epoch': { shows: 'epochs', within: 100 },
+  'wait-after-restart': { shows: 'one-holder', within: 400, from: 138 },
+  margin: { shows: 'writes-under-lease', within: 100, from: 44 },
+  'fence-before-lease-ends': { shows: 'writes-under-lease', within: 20 },
+  'fence-before-promote': { shows: 'writes-under-lease', within: 20, from: 9 },
+  watchdog: { shows: 'writes-under-lease', within: 30, worlds: { fence: 'watchdog' } },
+  'power-fence': { shows: 'one-writer', within: 60, worlds: { fence: 'power' } },
+  'release-address': { shows: 'one-holder', within: 20 },
+  'table-on-majority': { shows: 'table-before-promotion', within: 20 },
+  // With leases the next leader is seldom elected while a question is still on its way.
+  'latest-leader-acts': { shows: 'late-action', within: 150, worlds: { isActedOnAtHome: true, hasLeases: false } },
+  floor: { shows: 'floor', within: 150, from: 131 },
+  'history-before-follow': { shows: 'kept-history', within: 60 },
+  'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
+  'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },
+  'counted-pause': { shows: 'pause', within: 30, from: 2, worlds: { hasPolicies: true } },
+  'confirm-delay': { shows: 'confirm-delay', within: 30, from: 2, worlds: { hasPolicies: true } },
+  'failed-stays-out': { shows: 'manual-rejoin', within: 30, from: 6, worlds: { hasPolicies: true } },
+  'drained-last': { shows: 'drain', within: 60, from: 6, worlds: { hasPolicies: true } },
+  'new-table-for-tokens': { shows: 'rising-tokens', within: 30, worlds: { hasTokens: true } },
+  // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
+  // So it takes more seeds until a violation appears.
+  'both-majorities': {
+    shows: 'members',
+    within: 60,
+    worlds: { monitors: 4, servers: 4, hasMemberChanges: true },
+  },
+  'persist-before-send': { shows: 'disk-before-word', within: 5 },
+};
+
+/** With `FRESH_SEED=123456`, each violation must be found in the 500 seeds from that one. */
+const FRESH = process.env['FRESH_SEED'] === undefined ? {} : { from: Number(process.env['FRESH_SEED']), within: 500 };
+
+describe('a world in which a rule is switched off', () => {
+  for (const [rule, known] of Object.entries(PROOFS)) {
+    const proof = { ...known, ...FRESH };
+    it(`has a violation within ${proof.within} seeds: ${rule}`, () => {
+      expect(breaches(new Set([rule as BreakableRule]), proof)).to.include(proof.shows);
+    });
+  }
+
+  it('has a violation within 60 seeds when the rates of clocks differ more than the margin allows', () => {
+    const proof = { shows: 'writes-under-lease', within: 60, from: 13, worlds: { hasWildClocks: true } };
+    expect(breaches(new Set(), proof)).to.include(proof.shows);
+  });
+
+  it('is tested for every rule that can be switched off', () => {
+    expect(Object.keys(PROOFS)).to.have.members(Object.keys(RULES));
+  });
+});
+
+/**
+ * The checkers that found a violation, up to the first violation that the expected checker found. With all rules
+ * switched on they find none: run-seed.test.ts and the command show that.
+ */
+function breaches(sabotage: ReadonlySet<BreakableRule>, { shows, within, from = 1, worlds }: Proof): readonly string[] {
+  const seen: string[] = [];
+  for (let seed = from; seed < from + within && seen.at(-1) !== shows; seed++) {
+    const { violation } = runSeed(drawScenario(seed, { ...WORLDS, ...worlds }), { sabotage });
+    if (violation !== null) seen.push(violation.rule);
+  }
+  return seen;
+}

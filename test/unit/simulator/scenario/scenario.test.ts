@@ -1,0 +1,71 @@
+import { expect } from 'chai';
+import { HOST_FAULTS } from '../../../../src/simulator/scenario/faults.js';
+import { drawScenario, type Scenario, type ScenarioOptions } from '../../../../src/simulator/scenario/scenario.js';
+import { ANY_WORLD } from '../../../kit/worlds/any-world.js';
+
+const OTHER_FAULTS =
+  'cutPair cutOneWay cutLink flap part crashAt backUpDisk restoreDisk slowDisk slowDisks slowLine busyMonitor slowServer order lag impossibleEpoch network forsakeMaster heal write'.split(
+    ' ',
+  );
+
+describe('a scenario', () => {
+  it('follows from its seed alone', () => {
+    expect(drawScenario(7, ANY_WORLD)).to.deep.equal(drawScenario(7, ANY_WORLD));
+    expect(drawScenario(7, ANY_WORLD)).not.to.deep.equal(drawScenario(8, ANY_WORLD));
+  });
+
+  it('has the numbers of monitors and servers that were given', () => {
+    for (const { monitors, servers } of draw({ monitors: 7, servers: 4 })) {
+      expect([monitors, servers]).to.deep.equal([7, 4]);
+    }
+  });
+
+  it('with arbiters has more monitors than servers, and at least two servers', () => {
+    for (const { monitors, servers } of draw({ hasArbiters: true })) {
+      expect(servers).to.be.within(2, monitors - 1);
+    }
+  });
+
+  it('always has a majority of voters that are not foreign', () => {
+    for (const { monitors, foreign } of draw({ hasForeign: true })) {
+      expect(foreign).to.be.within(1, Math.ceil(monitors / 2) - 1);
+    }
+  });
+
+  it('has clocks that the margin covers, unless the options ask for others', () => {
+    const widest = (scenarios: readonly Scenario[]): number =>
+      Math.max(...scenarios.map(({ clocks }) => spread(clocks.map(({ rate }) => rate))));
+    expect(widest(draw({}))).to.be.within(0.09, 0.1001);
+    expect(widest(draw({ hasWildClocks: true }))).to.be.above(0.3);
+  });
+
+  it('is the same when only its own host can change a server, but has a slow link in half of the worlds', () => {
+    const [plain, atHome] = [draw({}), draw({ isActedOnAtHome: true })];
+    const slow = atHome.filter(({ faults }) => faults.some(({ fault }) => fault.kind === 'slowLine'));
+    expect(slow.length).to.be.within(30, 70);
+    for (const [seed, { faults, settings, clocks }] of atHome.entries()) {
+      expect(settings).to.deep.equal({ ...plain[seed]?.settings, actsFrom: 'own-host', ownProbes: 3 });
+      expect(clocks).to.deep.equal(plain[seed]?.clocks);
+      expect(faults.slice(0, plain[seed]?.faults.length)).to.deep.equal(plain[seed]?.faults);
+    }
+  });
+
+  it('loses no monitor for good if the group needs the server on its host', () => {
+    for (const { lastingTrouble, servers } of draw({ isActedOnAtHome: true })) {
+      if (lastingTrouble?.conditions.misses === 'monitor') expect(servers).to.be.above(4);
+    }
+  });
+
+  it('has every kind of fault within a hundred seeds', () => {
+    const met = new Set(draw({}).flatMap(({ faults }) => faults.map(({ fault }) => fault.kind)));
+    expect([...met]).to.have.members([...HOST_FAULTS, ...OTHER_FAULTS]);
+  });
+});
+
+function draw(options: Partial<ScenarioOptions>): readonly Scenario[] {
+  return Array.from({ length: 100 }, (_, seed) => drawScenario(seed, { ...ANY_WORLD, ...options }));
+}
+
+function spread(rates: readonly number[]): number {
+  return Math.max(...rates) - Math.min(...rates);
+}

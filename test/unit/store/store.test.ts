@@ -1,0 +1,251 @@
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { AppError } from '../../../src/platform/errors.js';
+import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
+import { formatState } from '../../../src/store/state-format.js';
+import { stateIn } from '../../../src/store/state-reader.js';
+import { openStore, type Store } from '../../../src/store/store.js';
+import { RUN_ID, record, recordsOf } from './records.js';
+
+describe('openStore', () => {
+  let directory = '';
+  let stores: Store[] = [];
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'quorate-store-'));
+    stores = [];
+  });
+  afterEach(async () => {
+    for (const store of stores) await store.close();
+    rmSync(directory, { recursive: true, force: true });
+  });
+
+  const file = (name = 'state.json') => join(directory, name);
+  const open = async (options: { fs?: FileSystem; file?: string; lockFile?: string } = {}) => {
+    const store = await openStore({ file: file(), lockFile: file('lock'), newRunId: () => RUN_ID, ...options });
+    stores.push(store);
+    return store;
+  };
+  const refusal = async (attempt: Promise<unknown>): Promise<AppError> => {
+    try {
+      await attempt;
+    } catch (error) {
+      if (error instanceof AppError) return error;
+      throw error;
+    }
+    throw new Error('nothing was refused');
+  };
+
+  it('is new without a file, and creates none', async () => {
+    const store = await open();
+    expect(store).to.include({ isNew: true, runId: RUN_ID });
+    expect(store.records.size).to.equal(0);
+    expect(readdirSync(directory)).to.deep.equal(['lock']);
+  });
+
+  it('returns the saved records, under the same identity', async () => {
+    const first = await open();
+    await first.write(
+      new Map([
+        ...recordsOf(7),
+        ['__proto__', record(1)],
+        ['empty', { ...record(2), table: null, floor: null, votedFor: null }],
+      ]),
+    );
+    await first.close();
+    expect(existsSync(file('lock'))).to.equal(false);
+    const second = await openStore({ file: file(), lockFile: file('lock'), newRunId: () => 'b'.repeat(40) });
+    stores.push(second);
+    expect(second).to.include({ isNew: false, runId: RUN_ID });
+    expect([...second.records.keys()]).to.deep.equal(['telemetry', '__proto__', 'empty']);
+    expect(second.records.get('telemetry')).to.deep.equal(record(7));
+  });
+
+  it('reads a file of version 1, and saves it as version 6', async () => {
+    copyFileSync(new URL('state-version-1.json', import.meta.url), file());
+    const store = await open();
+    const table = store.records.get('telemetry')?.table;
+    expect(table).to.deep.include({ former: [], next: null, version: 3 });
+    await store.write(store.records);
+    expect(readFileSync(file(), 'utf8')).to.include('"version": 6').and.to.include('"former": []');
+  });
+
+  it('reads the single ancestor of a position in version 3', async () => {
+    copyFileSync(new URL('state-version-3.json', import.meta.url), file());
+    const floors = [...(await open()).records.values()].map(({ floor }) => floor);
+    expect(floors).to.deep.equal([
+      { history: 'def', offset: 1200, ancestors: [{ history: 'abc', forkOffset: 1000 }] },
+      { history: 'abc', offset: 7, ancestors: [] },
+    ]);
+  });
+
+  it('makes the file unreadable for other users', async () => {
+    await (await open()).write(recordsOf(1));
+    expect(statSync(file()).mode & 0o777).to.equal(0o600);
+    expect(readdirSync(directory).sort()).to.deep.equal(['lock', 'state.json']);
+  });
+
+  it('creates a missing directory at the first write, only for its own user', async () => {
+    const path = join(directory, 'a', 'b');
+    const store = await open({ file: join(path, 'state.json'), lockFile: join(path, 'lock') });
+    expect(existsSync(path)).to.equal(false);
+    await store.write(recordsOf(1));
+    expect(statSync(path).mode & 0o777).to.equal(0o700);
+    expect(readdirSync(path).sort()).to.deep.equal(['lock', 'state.json']);
+  });
+
+  it('does not write if another process has created a state in the meantime', async () => {
+    const path = join(directory, 'late');
+    const options = { file: join(path, 'state.json'), lockFile: join(path, 'lock') };
+    const [slow, fast] = [await open(options), await open(options)];
+    await fast.write(recordsOf(5));
+    expect((await refusal(slow.write(recordsOf(1)))).code).to.equal('E_STATE_LOCKED');
+    await fast.close();
+    expect((await refusal(slow.write(recordsOf(1)))).message).to.contain('another process began it');
+    expect(readFileSync(options.file, 'utf8')).to.equal(
+      formatState({ runId: RUN_ID, sequence: 1, records: recordsOf(5) }),
+    );
+  });
+
+  describe('with a file that it cannot use', () => {
+    const good = formatState({ runId: RUN_ID, sequence: 0, records: recordsOf(7) });
+    const changed = (change: (state: Record<string, unknown>) => void) => {
+      const state = JSON.parse(good) as Record<string, unknown>;
+      change(state);
+      return JSON.stringify(state);
+    };
+    const cases: readonly [string, string, string, RegExp][] = [
+      ['an empty file', '', 'E_STATE_UNREADABLE', /it is empty/],
+      ['zeroes after a power failure', '\0'.repeat(4096), 'E_STATE_UNREADABLE', /not whole JSON/],
+      [
+        'a changed number',
+        good.replace('"promised": 7', '"promised": 8'),
+        'E_STATE_UNREADABLE',
+        /checksum does not match/,
+      ],
+      [
+        'a missing checksum',
+        changed((state) => delete state['checksum']),
+        'E_STATE_UNREADABLE',
+        /checksum does not match/,
+      ],
+      ['JSON of another program', '{"name":"quorate"}', 'E_STATE_FOREIGN', /does not say "format": "quorate-state"/],
+      ['a list', '[]', 'E_STATE_FOREIGN', /does not say "format"/],
+      [
+        'a newer version',
+        changed((state) => (state['version'] = 7)),
+        'E_STATE_FOREIGN',
+        /has format version 7, and this program knows only version 6/,
+      ],
+    ];
+    for (const [title, content, code, text] of cases) {
+      it(`refuses ${title} and does not change it`, async () => {
+        writeFileSync(file(), content);
+        const error = await refusal(open());
+        expect(error).to.include({ code });
+        expect(error.message).to.match(text).and.contain(file());
+        expect(error.hint).to.match(
+          /^Nothing was changed\. (Move it away while the other monitors run|Start a Quorate that knows)/,
+        );
+        expect(readFileSync(file(), 'utf8')).to.equal(content);
+        expect(readdirSync(directory)).to.deep.equal(['state.json']);
+      });
+    }
+
+    it('refuses a file that was cut off by a power failure, wherever it ends', () => {
+      const text = good.trimEnd();
+      for (let length = 0; length < text.length; length += 1) {
+        const read = () => stateIn({ text: text.slice(0, length), journal: '' }, file());
+        expect(read, `${length} bytes`).to.throw(AppError).with.property('code', 'E_STATE_UNREADABLE');
+      }
+    });
+
+    it('refuses a directory and a file that is too large', async () => {
+      mkdirSync(file());
+      expect((await refusal(open())).message).to.contain('it is not a regular file');
+    });
+  });
+
+  it('ignores a temporary file after a crash, and removes it with the next write', async () => {
+    const crashing: FileSystem = {
+      ...nodeFileSystem,
+      rename: () => Promise.reject(new Error('crash')),
+      remove: () => Promise.reject(new Error('crash')),
+    };
+    const before = await open();
+    await before.write(recordsOf(1));
+    await before.close();
+    await openStoreAndCrash(crashing);
+    expect(readdirSync(directory).sort()).to.deep.equal(['state.json', 'state.json.tmp']);
+    const after = await open();
+    expect(after.records.get('telemetry')?.promised).to.equal(1);
+    await after.write(recordsOf(3));
+    expect(readdirSync(directory).sort()).to.deep.equal(['lock', 'state.json']);
+  });
+
+  async function openStoreAndCrash(fs: FileSystem): Promise<void> {
+    const crashed = await openStore({
+      file: file(),
+      lockFile: join(directory, '..', `lock-${process.pid}`),
+      newRunId: () => RUN_ID,
+    });
+    await crashed.close();
+    await fs.writeDurably(file('state.json.tmp'), formatState({ runId: RUN_ID, sequence: 0, records: recordsOf(2) }));
+    expect(await fs.rename(file('state.json.tmp'), file()).catch(() => 'crashed')).to.equal('crashed');
+  }
+
+  it('says what to do when a write fails, removes the temporary file, and writes again when possible', async () => {
+    let fault: string | null = null;
+    const failing: FileSystem = {
+      ...nodeFileSystem,
+      writeDurably: async (path, text) => {
+        await nodeFileSystem.writeDurably(path, text.slice(0, 10));
+        if (fault !== null) throw Object.assign(new Error(`${fault}: simulated`), { code: fault, syscall: 'write' });
+        await nodeFileSystem.writeDurably(path, text);
+      },
+      openSized: () => Promise.reject(new Error('no journal')),
+    };
+    const store = await open({ fs: failing });
+    await store.write(recordsOf(1));
+    const hints: readonly [string, RegExp][] = [
+      ['ENOSPC', /disk is full/],
+      ['EROFS', /read-only/],
+      ['EACCES', /right to write/],
+      ['EIO', /Until it can be written this monitor does not vote/],
+    ];
+    for (const [code, hint] of hints) {
+      fault = code;
+      const error = await refusal(store.write(recordsOf(2)));
+      expect(error).to.include({ code: 'E_STATE_WRITE' });
+      expect(error.hint).to.match(hint);
+      expect(readdirSync(directory).sort()).to.deep.equal(['lock', 'state.json']);
+      expect(readFileSync(file(), 'utf8')).to.equal(formatState({ runId: RUN_ID, sequence: 1, records: recordsOf(1) }));
+    }
+    fault = null;
+    await store.write(recordsOf(3));
+    expect(readFileSync(file(), 'utf8')).to.contain('"promised": 3');
+  });
+
+  // Root may write everywhere. For root, full-disk.test.ts tests a read-only disk.
+  if (process.getuid?.() !== 0) {
+    it('refuses a directory without write permission, also at the first write', async () => {
+      chmodSync(directory, 0o500);
+      const store = await open();
+      expect((await refusal(store.write(recordsOf(1)))).code).to.equal('E_STATE_WRITE');
+      chmodSync(directory, 0o700);
+      await store.write(recordsOf(1));
+    });
+  }
+});

@@ -1,0 +1,43 @@
+import { expect } from 'chai';
+import type { JudgedReplica, Note, ServerProspect } from '../../../sentinel/index.js';
+import { noteText } from '../../../src/texts/notes.js';
+import { answerOf } from '../../../src/texts/refusals.js';
+import { S } from '../../kit/worlds/lab.js';
+
+const replicas: readonly JudgedReplica[] = [
+  { server: S(6), unfit: 'too-far-behind' },
+  { server: S(7), unfit: 'priority-0' },
+];
+const prospects: readonly ServerProspect[] = [
+  { server: S(5), kind: 'isMaster' },
+  { server: S(6), kind: 'excluded', unfit: 'too-far-behind', missingBytes: 6_100_000, allowedBytes: 0 },
+  { server: S(7), kind: 'excluded', unfit: 'priority-0' },
+];
+const note: Note = {
+  kind: 'noSuccessor',
+  master: S(5),
+  replicas,
+  isLossEnough: true,
+  isMasterRunning: false,
+  forcible: S(6),
+};
+
+describe('why no replica can be promoted', () => {
+  it('is told with the sizes, and with the command that accepts the loss', () => {
+    const reasons =
+      'no replica can be promoted: 10.0.0.6:6379 (it lacks 6.1 MB of the writes, and max_lag allows 0 B), 10.0.0.7:6379 (its priority is 0)';
+    const accept = 'accept the loss of 6.1 MB with: ts failover --accept-loss 6100000';
+    expect(noteText(note, prospects)).to.equal(
+      `The master 10.0.0.5:6379 is down and ${reasons}. Start the master again, or ${accept}.`,
+    );
+    expect(answerOf({ kind: 'noReplica', replicas }, prospects).text).to.equal(
+      `${reasons}; to promote one all the same, ${accept}`,
+    );
+  });
+
+  it('is told in words, if the sizes are not known', () => {
+    expect(answerOf({ kind: 'noReplica', replicas }).text).to.equal(
+      'no replica can be promoted: 10.0.0.6:6379 (it lacks more of the writes than max_lag allows), 10.0.0.7:6379 (its priority is 0)',
+    );
+  });
+});

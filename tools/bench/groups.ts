@@ -1,0 +1,72 @@
+import { renderTextTable } from '../../src/cli/tables/text-table.js';
+import { pause, systemTimers as timers } from '../../src/platform/timers.js';
+import { Fleet, HOSTS } from '../../test/kit/fleet/fleet.js';
+import { MONGOD_BIN, startMongods } from '../../test/kit/fleet/mongo-set.js';
+import { RABBIT_LOGIN, RabbitCluster } from '../../test/kit/fleet/rabbit-cluster.js';
+import { startWebMembers } from '../../test/kit/fleet/web-members.js';
+import { Work } from '../../test/kit/fleet/work.js';
+import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
+import { median } from './statistics.js';
+import { cpuMs } from './process-usage.js';
+
+const KILLS = 9;
+const REST_MS = 30_000;
+
+/** All with the default times. Each returns what it measures, and its values. */
+const SCENARIOS: Readonly<Record<string, (fleet: Fleet) => Promise<readonly [string, number[]]>>> = {
+  leader: async (fleet) => {
+    const work = new Work(fleet);
+    await fleet.startMonitors([{ name: 'one', engine: 'app', servers: fleet.addresses }]);
+    const start = (n: number) =>
+      fleet.run(n, 'one', '--url', `http://${fleet.address(n)}:8080/`, '--', ...work.command(n, 8080));
+    const wrappers = await Promise.all(HOSTS.map(start));
+    const times: number[] = [];
+    while (times.length < KILLS) {
+      await fleet.settle('one');
+      await pause(timers, 1500);
+      const { pid, token } = work.pieces().at(-1) ?? (await work.after(0));
+      const sinceMs = Date.now();
+      process.kill(pid, 'SIGKILL');
+      await pause(timers, 500);
+      times.push((await work.after(token)).atUnixMs - sinceMs);
+      await Promise.all(wrappers.map((each) => each.restart()));
+    }
+    return ['ms from kill -9 until another program works', times];
+  },
+  http: async (fleet) => (await startWebMembers(fleet, 80), atRest(fleet, { engine: 'http' })),
+  mongodb: async (fleet) => (await startMongods(fleet, MONGOD_BIN ?? 'mongod'), atRest(fleet, { engine: 'mongodb' })),
+  rabbitmq: async (fleet) => (
+    await new RabbitCluster(fleet).start(), atRest(fleet, { engine: 'rabbitmq', auth: RABBIT_LOGIN })
+  ),
+};
+
+const usual = Object.keys(SCENARIOS).filter((name) => name !== 'mongodb' || MONGOD_BIN !== undefined);
+const wanted = process.argv.length > 2 ? process.argv.slice(2) : usual;
+const obstacle = labObstacle();
+if (obstacle !== null || !wanted.every((name) => usual.includes(name))) {
+  process.stdout.write(
+    `${obstacle ?? `usage: npm run bench:groups [-- ${usual.join(' ')}]; mongodb needs MONGOD_BIN`}\n`,
+  );
+  process.exit(1);
+}
+const rows: string[][] = [];
+for (const name of wanted) {
+  const fleet = new Fleet('namespaces');
+  const [what = '', values = []] = (await SCENARIOS[name]?.(fleet)) ?? [];
+  await fleet.close();
+  rows.push([name, what, ...[median(values), Math.min(...values), Math.max(...values), values.length].map(String)]);
+}
+process.stdout.write(renderTextTable(['Scenario', 'What', 'Median', 'Least', 'Most', 'Values'], rows));
+
+/** The whole process of each monitor, which has only this group. */
+async function atRest(fleet: Fleet, keys: object): Promise<readonly [string, number[]]> {
+  await fleet.startMonitors([{ name: 'one', servers: fleet.addresses, ...keys }]);
+  await fleet.settle('one', 90_000);
+  await pause(timers, 15_000);
+  const before = [...fleet.monitors.values()].map((monitor) => ({ pid: monitor.pid(), ms: cpuMs(monitor.pid()) }));
+  await pause(timers, REST_MS);
+  return [
+    '% of a core for a monitor at rest',
+    before.map(({ pid, ms }) => Math.round((10_000 * (cpuMs(pid) - ms)) / REST_MS) / 100),
+  ];
+}

@@ -1,0 +1,145 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { AppError } from '../../src/platform/errors.js';
+import type { Timers } from '../../src/platform/timers.js';
+import { waitUntil } from './deadline.js';
+import { PORTS } from './free-ports.js';
+import type { MonitorKind, MonitorPlan } from './monitor-process.js';
+import { startProcess, type Launch, type ProcessHandle } from './process-handle.js';
+import { askRedis } from './redis-client.js';
+import { prepareRedis, replicationObstacle } from './redis-process.js';
+
+/** Several hosts on one machine. Each has an address, with a redis-server and a monitor. */
+export interface ClusterPlan {
+  readonly group: string;
+  /** The operator's order: the first is the first master. */
+  readonly addresses: readonly string[];
+  readonly dir: string;
+  readonly downAfterMs: number;
+  /** More lines of redis.conf, for every server. */
+  readonly redisLines: readonly string[];
+  readonly monitor: MonitorKind;
+  readonly timers: Timers;
+  /** Cancels the start. */
+  readonly stop?: AbortSignal;
+  /** Called after every start, so that the caller can note the processes. */
+  readonly onStart?: (processes: readonly ProcessHandle[]) => void;
+}
+
+/** A server, which may have several processes. */
+export type ServerHandle = Pick<ProcessHandle, 'name' | 'pid' | 'isAlive' | 'kill'>;
+
+/** One address, and the processes that use it. */
+export interface Host {
+  readonly address: string;
+  readonly server: ServerHandle;
+  readonly monitor: ProcessHandle;
+  readonly plan: MonitorPlan;
+}
+
+/** The running processes. They end with `close`. */
+export interface Cluster {
+  readonly hosts: readonly Host[];
+  /** Waits until all running monitors find all servers healthy and name the same master. */
+  settle(limitMs: number): Promise<void>;
+  /** Starts every process that is down; returns their names. */
+  restartDead(): Promise<readonly string[]>;
+  /** Ends everything that was started. */
+  close(): Promise<void>;
+}
+
+/** Starts the servers, waits for their replication, then starts the monitors. If one of them fails, all are ended. */
+export async function startCluster(plan: ClusterPlan): Promise<Cluster> {
+  const processes: ProcessHandle[] = [];
+  const start = async (launch: Launch) => {
+    const handle = await startProcess({ launch, timers: plan.timers });
+    processes.push(handle);
+    plan.onStart?.(processes);
+    return handle;
+  };
+  try {
+    return clusterOf(plan, processes, await startHosts(plan, start));
+  } catch (error) {
+    await closeAll(processes);
+    throw error;
+  }
+}
+
+async function startHosts(plan: ClusterPlan, start: (launch: Launch) => Promise<ProcessHandle>): Promise<Host[]> {
+  const plans = plan.addresses.map((address) => monitorPlan(plan, address));
+  const servers: ProcessHandle[] = [];
+  for (const { address, dir } of plans) servers.push(await start(redisLaunch(plan, address, dir)));
+  await waitForReplication(plan, servers);
+  const hosts: Host[] = [];
+  for (const [place, hostPlan] of plans.entries()) {
+    const server = servers[place];
+    const monitor = await start(plan.monitor.prepare(hostPlan));
+    if (server !== undefined) hosts.push({ address: hostPlan.address, server, monitor, plan: hostPlan });
+  }
+  return hosts;
+}
+
+/** Makes the folder of a host. */
+export function monitorPlan(plan: ClusterPlan, address: string): MonitorPlan {
+  const dir = join(plan.dir, address.replaceAll(':', '_'));
+  mkdirSync(dir, { recursive: true });
+  const { group, addresses, downAfterMs } = plan;
+  return { address, dir, group, servers: addresses, monitors: addresses, downAfterMs };
+}
+
+function redisLaunch(plan: ClusterPlan, address: string, dir: string): Launch {
+  const first = plan.addresses[0] ?? address;
+  return prepareRedis({
+    address,
+    port: PORTS.redis,
+    dir: join(dir, 'redis'),
+    master: address === first ? null : { address: first, port: PORTS.redis },
+    lines: plan.redisLines,
+  });
+}
+
+async function waitForReplication(plan: ClusterPlan, servers: readonly ProcessHandle[]): Promise<void> {
+  const { addresses, timers, stop } = plan;
+  const [address = ''] = addresses;
+  const missing = async () => {
+    stop?.throwIfAborted();
+    requireAlive(servers);
+    const info = askRedis({ address, port: PORTS.redis, command: ['INFO', 'replication'] });
+    return await replicationObstacle(info, addresses.length - 1);
+  };
+  await waitUntil({ what: 'replication between the servers', limitMs: 30_000, timers, missing });
+}
+
+/** The cluster of these hosts. It ends `processes`, and starts them again. */
+export function clusterOf(plan: ClusterPlan, processes: readonly ProcessHandle[], hosts: readonly Host[]): Cluster {
+  return {
+    hosts,
+    settle: (limitMs) => settle(plan, hosts, limitMs),
+    restartDead: async () => {
+      const dead = processes.filter((handle) => !handle.isAlive());
+      for (const handle of dead) await handle.restart();
+      plan.onStart?.(processes);
+      return dead.map(({ name }) => name);
+    },
+    close: () => closeAll(processes),
+  };
+}
+
+async function settle({ monitor, timers }: ClusterPlan, hosts: readonly Host[], limitMs: number): Promise<void> {
+  const running = hosts.filter((host) => host.monitor.isAlive());
+  const missing = async () => {
+    requireAlive(running.map((host) => host.monitor));
+    return monitor.missing(running.map(({ plan }) => plan));
+  };
+  await waitUntil({ what: `${running.length} monitors to agree that all is well`, limitMs, timers, missing });
+}
+
+function requireAlive(processes: readonly ProcessHandle[]): void {
+  const dead = processes.find((handle) => !handle.isAlive());
+  if (dead !== undefined) throw new AppError('E_UNREACHABLE', `${dead.name} ended:\n${dead.lastWords()}`);
+}
+
+/** Stops them all at the same time. */
+export async function closeAll(processes: readonly ProcessHandle[]): Promise<void> {
+  await Promise.all(processes.map((handle) => handle.stop(3000)));
+}

@@ -1,0 +1,44 @@
+import { createServer } from 'node:net';
+import { HTTP_PORT, RESP_PORT } from '../../src/platform/endpoint/default-ports.js';
+import { AppError } from '../../src/platform/errors.js';
+
+/** On which ports a host listens: the standard ones. */
+export const PORTS = { redis: 6379, resp: RESP_PORT, http: HTTP_PORT } as const;
+
+/** An address and port on which a server listens. */
+export interface Endpoint {
+  readonly address: string;
+  readonly port: number;
+}
+
+/** Fails with `E_PORT_IN_USE` unless all ports of these hosts are free, and lists those that are not. */
+export async function requireFreePorts({
+  addresses,
+  serverPort = PORTS.redis,
+  hint,
+}: {
+  addresses: readonly string[];
+  serverPort?: number;
+  hint: string;
+}): Promise<void> {
+  const endpoints = addresses.flatMap((address) =>
+    [serverPort, PORTS.resp, PORTS.http].map((port) => ({ address, port })),
+  );
+  const obstacles = await Promise.all(endpoints.map(obstacleAt));
+  const found = obstacles.filter((obstacle) => obstacle !== null);
+  if (found.length > 0) throw new AppError('E_PORT_IN_USE', `cannot listen: ${found.join(', ')}`, { hint });
+}
+
+function obstacleAt({ address, port }: Endpoint): Promise<string | null> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.once('error', (error: NodeJS.ErrnoException) => resolve(`${address}:${port} ${reasonOf(error)}`));
+    server.listen({ host: address, port, exclusive: true }, () => server.close(() => resolve(null)));
+  });
+}
+
+function reasonOf(error: NodeJS.ErrnoException): string {
+  if (error.code === 'EADDRINUSE') return 'is taken';
+  if (error.code === 'EADDRNOTAVAIL') return 'is not an address of this machine';
+  return `fails with ${error.code ?? error.message}`;
+}

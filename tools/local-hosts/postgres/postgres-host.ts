@@ -1,0 +1,154 @@
+import { execFile } from 'node:child_process';
+import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { asUser, userNamed, type Owner } from '../../../src/engines/postgres/host/owner.js';
+import { using } from '../../../src/engines/postgres/host/local-session.js';
+import { openSession, type Row, type Session, type SessionOptions } from '../../../src/engines/postgres/sql/session.js';
+import { AppError } from '../../../src/platform/errors.js';
+import { SERVER_PROGRAMS, processesIn, signal } from '../../../src/engines/postgres/agent/server/processes.js';
+import type { Launch } from '../process-handle.js';
+import { readOrEmpty } from '../../../src/engines/postgres/host/data-directory.js';
+
+export const POSTGRES_PORT = 5432;
+/** The role and the database of the clients. They log in without a password. */
+export const APP = 'app';
+export const GROUP_PASSWORD = 'of this machine only';
+
+/** The directory with the programs of the newest PostgreSQL that Debian has installed. Throws AppError E_UNREACHABLE. */
+export function findPostgres(): string {
+  const top = '/usr/lib/postgresql';
+  const versions = existsSync(top) ? readdirSync(top).toSorted((a, b) => Number(b) - Number(a)) : [];
+  const found = versions.map((version) => join(top, version, 'bin')).find((dir) => existsSync(join(dir, 'postgres')));
+  if (found !== undefined) return found;
+  throw new AppError('E_UNREACHABLE', 'PostgreSQL is not installed', {
+    hint: 'Install it with: node bin/setup postgres',
+  });
+}
+
+export interface PostgresHostOptions {
+  /** The folder of the host. The owner of the data must be able to enter all folders above it. */
+  readonly dir: string;
+  readonly binDir: string;
+  /** More lines of postgresql.conf. */
+  readonly lines: readonly string[];
+}
+
+/** The files of one PostgreSQL, laid out as Debian does: the configuration is not in the data directory. */
+export class PostgresHost {
+  /** PostgreSQL does not run as root. */
+  readonly owner: Owner =
+    process.getuid?.() === 0 ? userNamed('postgres') : { ...userInfo(), name: userInfo().username };
+  readonly home: string;
+  readonly dataDir: string;
+  readonly configFile: string;
+  readonly hbaFile: string;
+  readonly logFile: string;
+  readonly #options: PostgresHostOptions;
+
+  /** Writes the configuration, and leaves the data directory empty. */
+  constructor(options: PostgresHostOptions) {
+    this.#options = options;
+    this.home = join(options.dir, 'pg');
+    this.dataDir = join(this.home, 'data');
+    this.configFile = join(this.home, 'postgresql.conf');
+    this.hbaFile = join(this.home, 'pg_hba.conf');
+    this.logFile = `${this.dataDir}.quorate/server.log`;
+    for (const dir of [this.dataDir, `${this.dataDir}.quorate`]) mkdirSync(dir, { recursive: true, mode: 0o700 });
+    chmodSync(options.dir, 0o711);
+    const places = [`hba_file = '${this.hbaFile}'`, `unix_socket_directories = '${this.home}'`];
+    writeFileSync(
+      this.configFile,
+      `${[...places, 'shared_buffers = 32MB', 'dynamic_shared_memory_type = mmap', ...options.lines].join('\n')}\n`,
+    );
+    writeFileSync(this.hbaFile, `local all all peer\nhost ${APP} ${APP} all trust\n`);
+    for (const path of [this.home, this.dataDir, `${this.dataDir}.quorate`, this.configFile, this.hbaFile]) {
+      chownSync(path, this.owner.uid, this.owner.gid);
+    }
+  }
+
+  /** The keys of its group in quorate.yaml. */
+  groupKeys(more: Readonly<Record<string, unknown>> = {}): Readonly<Record<string, unknown>> {
+    const postgres = {
+      data_dir: this.dataDir,
+      bin_dir: this.#options.binDir,
+      config_file: this.configFile,
+      allow_restart: true,
+      ...more,
+    };
+    return { engine: 'postgres', auth: { password: GROUP_PASSWORD }, postgres };
+  }
+
+  /** Makes a new database with the role and the table of the clients, and starts it. `inside`: a command that runs the rest on the host. */
+  async create(inside: readonly string[] = []): Promise<void> {
+    await this.run(['initdb', '--no-sync', '--no-locale', '--encoding=UTF8', '--auth=peer', '-D', this.dataDir]);
+    await this.start(inside);
+    await this.addApp();
+  }
+
+  /** Makes the role, the database and the table of the clients. */
+  async addApp(): Promise<void> {
+    await this.sql(`create role ${APP} login`);
+    await this.sql(`create database ${APP} owner ${APP}`);
+    await this.sql(
+      `create table public.writes (client text, value bigint, primary key (client, value)); alter table public.writes owner to ${APP}`,
+      APP,
+    );
+  }
+
+  /** Starts the server as an operator would. */
+  async start(inside: readonly string[] = []): Promise<void> {
+    await this.run(
+      ['pg_ctl', 'start', '-s', '-D', this.dataDir, '-l', this.logFile, '-o', `--config-file=${this.configFile}`],
+      inside,
+    );
+  }
+
+  /** Runs a program of PostgreSQL as the owner. */
+  async run([name = '', ...args]: readonly string[], inside: readonly string[] = []): Promise<string> {
+    const { uid, gid } = this.owner;
+    const asOwner = process.getuid?.() === 0 ? ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--init-groups'] : [];
+    const [command = '', ...words] = [...inside, ...asOwner, join(this.#options.binDir, name), ...args];
+    return (await promisify(execFile)(command, words, { cwd: '/' })).stdout;
+  }
+
+  /** Runs statements as the superuser, through the socket file. */
+  sql(text: string, database = 'postgres'): Promise<readonly Row[]> {
+    return using(this.connect({ database }), (session) => session.query(text));
+  }
+
+  /** Opens such a session. */
+  connect(more: Pick<SessionOptions, 'database' | 'isReplication'>): Session {
+    const { name: user, uid } = this.owner;
+    const login = { user, password: '', tls: null, asUser: (connect: () => void) => asUser(uid, connect) };
+    return openSession({ host: this.home, port: POSTGRES_PORT, ...login, name: 'operator', ...more });
+  }
+
+  /** All processes of the server, the postmaster first. */
+  pids(): readonly number[] {
+    const isPostmaster = (pid: number): number => Number(pid === postmasterIn(this.dataDir));
+    return processesIn(this.dataDir, SERVER_PROGRAMS).toSorted((a, b) => isPostmaster(b) - isPostmaster(a));
+  }
+
+  /** Sends a signal to all of them. */
+  signal(name: NodeJS.Signals): void {
+    for (const pid of this.pids()) signal(pid, name);
+  }
+
+  /** How its agent is started, with the quorate.yaml in the folder of the host. */
+  agentLaunch(program: string): Launch {
+    const { dir } = this.#options;
+    return {
+      name: 'quorate-postgres',
+      command: program,
+      args: ['--config', join(dir, 'quorate.yaml')],
+      cwd: dir,
+      logFile: join(dir, 'agent.log'),
+    };
+  }
+}
+
+function postmasterIn(dataDir: string): number {
+  return Number.parseInt(readOrEmpty(join(dataDir, 'postmaster.pid')), 10);
+}

@@ -1,0 +1,42 @@
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
+import { replay, simulate } from '../../src/simulator/simulate.js';
+import type { ScenarioOptions } from '../../src/simulator/scenario/scenario.js';
+import { startRunner } from '../../src/simulator/workers.js';
+import { ANY_WORLD } from '../../test/kit/worlds/any-world.js';
+
+/** The worlds of `ts simulate --mixed`. */
+const MIXED: ScenarioOptions = { ...ANY_WORLD, isMixed: true };
+
+interface Seeds {
+  /** A copy of the project, with the mutant in it. */
+  readonly tree: string;
+  readonly from: number;
+  readonly seeds: number;
+  readonly jobs: number;
+}
+
+/** Which checker of the simulator notices the mutant, and after how many seeds; null if none does. */
+export async function brokenSeed({ tree, from, seeds, jobs }: Seeds): Promise<string | null> {
+  const program = await buildSimulator(tree);
+  const runners = Array.from({ length: jobs }, () => startRunner(program));
+  const silent = { nowMs: () => 0, onSeed: () => undefined };
+  const worlds = { from, seeds, scenario: MIXED, rules: new Set<never>() };
+  const { broken } = await simulate({ ...worlds, ...silent, isStopping: true, runners });
+  await Promise.all(runners.map((runner) => runner.close()));
+  const [first] = broken;
+  if (first === undefined) return null;
+  if (replay(first.seed, MIXED, worlds.rules).violation !== null) {
+    throw new Error(`the core fails as it is: ts simulate --mixed --seed ${first.seed}`);
+  }
+  return `${first.rule} after ${first.seed - from + 1} seeds`;
+}
+
+/** Joins the simulator and the changed core into one file. */
+async function buildSimulator(tree: string): Promise<URL> {
+  const outfile = join(tree, 'mutant.js');
+  const entryPoints = [join(tree, 'src/simulator/seed-worker.ts')];
+  await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm', logLevel: 'error' });
+  return pathToFileURL(outfile);
+}

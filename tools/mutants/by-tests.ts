@@ -1,0 +1,23 @@
+import { spawnSync } from 'node:child_process';
+import { dirname, join } from 'node:path';
+
+/**
+ * The title of the first unit test of the core that fails in a copy of the project; null if all pass. The tests near the
+ * changed file run first. They have no time limits, because a test that is only slow on a busy machine must not count.
+ */
+export function failedTest(tree: string, changedFile = ''): string | null {
+  const files = [`${dirname(changedFile)}/*`, '*', '**/*'].map((pattern) =>
+    join('test/unit/sentinel', `${pattern}.test.ts`),
+  );
+  const options = ['--bail', '--timeout', '0', '--reporter', 'json'];
+  const words = ['node_modules/mocha/bin/mocha.js', ...options, ...files];
+  const { status, stdout, stderr } = spawnSync(process.execPath, words, {
+    cwd: tree,
+    encoding: 'utf8',
+    maxBuffer: 1e9,
+  });
+  if (status === 0) return null;
+  const title = /"failures": \[\s*\{[^}]*?"fullTitle": "((?:[^"\\]|\\.)*)"/.exec(stdout)?.[1];
+  if (title === undefined) throw new Error(`the unit tests could not run: ${stderr}`);
+  return title;
+}

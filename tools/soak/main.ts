@@ -1,0 +1,158 @@
+import { loadavg } from 'node:os';
+import { pause, systemTimers as timers } from '../../src/platform/timers.js';
+import type { Lab } from '../../test/kit/lab/lab.js';
+import { quoratedProgram } from '../../test/kit/lab/hosts/monitor-program.js';
+import { openLab } from '../../test/kit/lab/open-lab.js';
+import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
+import { reportText, violationsOf } from '../../test/kit/lab/writes/set-report.js';
+import { randomOf, SOAK_FAULTS, type Random, type SoakFault } from './faults.js';
+import { readSoakOptions, SOAK_USAGE, type SoakOptions } from './options.js';
+import { soakPostgres } from './postgres.js';
+
+/** The group must be well within this time after all faults have ended. */
+const SETTLE_LIMIT_MS = 60_000;
+
+/**
+ * After this time the writes are compared with the data, and new clients begin: an hour of writes would be too many.
+ */
+const CHAPTER_MS = 5 * 60_000;
+
+process.exit(await main(readSoakOptions(process.argv.slice(2), Date.now() % 1_000_000)));
+
+async function main(options: SoakOptions): Promise<number> {
+  const obstacle = labObstacle();
+  if (options.wantsHelp || obstacle !== null) {
+    process.stdout.write(obstacle === null ? SOAK_USAGE : `soak: ${obstacle}\n`);
+    return obstacle === null ? 0 : 1;
+  }
+  say(`soak: ${options.minutes} minutes, seed ${options.seed}`);
+  if (options.engine === 'postgres') return soakPostgres(options);
+  const lab = await openLab({ program: quoratedProgram() });
+  try {
+    return await soak(lab, options);
+  } finally {
+    lab.close();
+  }
+}
+
+async function soak(lab: Lab, { minutes, seed }: SoakOptions): Promise<number> {
+  const beganMs = timers.nowMs();
+  const endMs = beganMs + minutes * 60_000;
+  const random = randomOf(seed);
+  const sums: Sums = { rounds: 0, writes: 0, acknowledged: 0, lostInLapse: 0 };
+  const violations: string[] = [];
+  await lab.settle();
+  while (violations.length === 0 && timers.nowMs() < endMs) {
+    const untilMs = Math.min(endMs, timers.nowMs() + CHAPTER_MS);
+    violations.push(...(await oneChapter({ lab, random, beganMs }, { untilMs, sums })));
+  }
+  const { rounds, writes, acknowledged, lostInLapse } = sums;
+  const load = (loadavg()[0] ?? 0).toFixed(2);
+  process.stdout.write(
+    `${rounds} rounds of faults, load average ${load}; ${writes} writes, ${acknowledged} acknowledged\n`,
+  );
+  process.stdout.write(
+    `${lostInLapse} acknowledged writes were lost by servers without a majority, and kept in lost-and-found\n`,
+  );
+  for (const violation of violations) process.stdout.write(`VIOLATION: ${violation}\n`);
+  if (violations.length > 0) process.stdout.write(`repeat: npm run soak -- --minutes ${minutes} --seed ${seed}\n`);
+  return violations.length === 0 ? 0 : 1;
+}
+
+/** The totals of all chapters. */
+interface Sums {
+  rounds: number;
+  writes: number;
+  acknowledged: number;
+  lostInLapse: number;
+}
+
+/** @returns the violations that were found */
+async function oneChapter(
+  round: Round,
+  { untilMs, sums }: { untilMs: number; sums: Sums },
+): Promise<readonly string[]> {
+  const { lab } = round;
+  for (const { number } of lab.hosts) await lab.startClient(`beside-${number}`, { on: number, to: number });
+  await lab.startClient('following', { on: lab.clientHost });
+  await lab.waitForAcknowledged('following');
+  let failure: string | null = null;
+  while (failure === null && timers.nowMs() < untilMs) {
+    sums.rounds += 1;
+    // The report is printed even if a fault could not be caused.
+    failure = await oneRound(round).catch((error: unknown) => `round ${sums.rounds}: ${String(error)}`);
+  }
+  if (failure !== null) tellLastWords(lab, failure);
+  const report = await lab.report();
+  const violations = [...(failure === null ? [] : [failure]), ...violationsOf(report)];
+  say(violations.length === 0 ? reportText(report).split('\n').slice(0, 4).join('\n') : reportText(report));
+  sums.writes += report.total;
+  sums.acknowledged += report.acknowledged;
+  sums.lostInLapse += report.lostInLapse;
+  return violations;
+}
+
+function tellLastWords(lab: Lab, failure: string): void {
+  say(failure);
+  for (const { number, monitor, server } of lab.hosts) {
+    say(`monitor ${number}:\n${monitor.lastWords()}\nserver ${number}:\n${server?.lastWords() ?? 'none'}`);
+  }
+}
+
+interface Round {
+  readonly lab: Lab;
+  readonly random: Random;
+  readonly beganMs: number;
+}
+
+/** @returns why the group did not become well again; null when it did */
+async function oneRound({ lab, random, beganMs }: Round): Promise<string | null> {
+  const names: string[] = [];
+  const strike = async (faults: readonly SoakFault[]) => {
+    const fault = faults[random.roll(faults.length)];
+    const host = 1 + random.roll(lab.hosts.length);
+    if (fault === undefined) return null;
+    const master = (await lab.master()).number;
+    names.push(`${fault.name} (host ${host}, master ${master})`);
+    await fault.befall({ lab, host, master });
+    await pause(timers, 300 + random.roll(4000));
+    return fault;
+  };
+  const first = await strike(SOAK_FAULTS);
+  if (random.roll(4) === 0 && first?.isCombined === true) {
+    // The same fault twice on one host could not be ended twice.
+    await strike(SOAK_FAULTS.filter((fault) => fault.isCombined && fault !== first));
+  }
+  const mendedMs = timers.nowMs();
+  try {
+    await lab.mend();
+    await lab.settle(SETTLE_LIMIT_MS);
+    await waitForReplicas(lab);
+  } catch (error) {
+    return `after ${names.join(', then ')}: ${String(error)}`;
+  }
+  const [atS, tookS] = [(mendedMs - beganMs) / 1000, (timers.nowMs() - mendedMs) / 1000];
+  say(`${atS.toFixed(1).padStart(7)} s  ${names.join(', then ')}; well after ${tookS.toFixed(1)} s`);
+  await pause(timers, 300 + random.roll(700));
+  return null;
+}
+
+/**
+ * After a cut TCP may wait for seconds before it sends again, and Redis calls the link up meanwhile. A second cut in this
+ * time would leave the master without any replica, and its writes would be lost although it has a majority.
+ */
+async function waitForReplicas(lab: Lab): Promise<void> {
+  const offsetOf = async (host: Lab['hosts'][number]): Promise<number> =>
+    Number(/master_repl_offset:(\d+)/.exec(String(await host.ask('redis', 'INFO', 'replication')))?.[1]);
+  let wanted: number | null = null;
+  const missing = async (): Promise<string | null> => {
+    wanted ??= await offsetOf(await lab.master());
+    const offsets = await Promise.all(lab.hosts.map(offsetOf));
+    return Math.min(...offsets) >= wanted ? null : `they are at ${offsets.join(', ')}`;
+  };
+  await lab.waitFor('the replicas to catch up', () => missing().catch(String), SETTLE_LIMIT_MS);
+}
+
+function say(text: string): void {
+  process.stderr.write(`${text}\n`);
+}

@@ -1,0 +1,144 @@
+import { pause, systemTimers as timers } from '../../src/platform/timers.js';
+import { between, oneWay } from '../../test/kit/lab/hosts/cut.js';
+import { randomOf, type Random } from './faults.js';
+import type { SoakOptions } from './options.js';
+import { violationsOf } from '../../test/kit/lab/writes/set-report.js';
+import { closePort, signalOne } from '../../test/kit/lab/postgres/faults.js';
+import {
+  CLIENT_HOST,
+  openPostgresLab,
+  tsOn,
+  type PostgresLab,
+  type PostgresLabHost,
+} from '../../test/kit/lab/postgres/postgres-lab.js';
+import { sharedNowMs } from '../../test/kit/lab/clients/client-plan.js';
+
+type Befall = (lab: PostgresLab, host: PostgresLabHost) => unknown;
+
+const restOf = (lab: PostgresLab, host: PostgresLabHost): number[] => [
+  ...lab.others(host).map(({ number }) => number),
+  CLIENT_HOST,
+];
+
+/** Faults that may come together. */
+const COMBINED: Readonly<Record<string, Befall>> = {
+  'cut off': (lab, host) => lab.cutOff(host),
+  'cannot be heard': (lab, host) => lab.network.cut(oneWay([host.number], restOf(lab, host))),
+  'hears nobody': (lab, host) => lab.network.cut(oneWay(restOf(lab, host), [host.number])),
+  'cut from the next': (lab, { number }) => lab.network.cut(between([number], [(number % 3) + 1])),
+  'server killed': (_, { server }) => server.signal('SIGKILL'),
+  'postmaster killed': (_, host) => signalOne(host, 'SIGKILL'),
+  'checkpointer crashed': (_, host) => signalOne(host, 'SIGKILL', /checkpointer/),
+  'server hung': (_, { server }) => server.signal('SIGSTOP'),
+  'postmaster hung': (_, host) => signalOne(host, 'SIGSTOP'),
+  'port closed': closePort,
+  'planned move': (_, host) => void tsOn(host, 'failover'),
+  'agent killed': (_, { agent }) => agent.kill('SIGKILL'),
+  'agent hung': (_, { agent }) => agent.kill('SIGSTOP'),
+  'monitor killed': (_, { monitor }) => monitor.kill('SIGKILL'),
+  'monitor hung': (_, { monitor }) => monitor.kill('SIGSTOP'),
+  'monitor and agent killed': (_, { monitor, agent }) => [monitor, agent].forEach((each) => each.kill('SIGKILL')),
+  crashed: (lab, host) => lab.crash(host),
+};
+
+/** Faults of several hosts. */
+const ALONE: Readonly<Record<string, Befall>> = {
+  'both other monitors killed': (lab, host) => lab.others(host).forEach(({ monitor }) => monitor.kill('SIGKILL')),
+  'all crashed': (lab) => Promise.all(lab.hosts.map((host) => lab.crash(host))),
+};
+
+const CHAPTER_MS = 3 * 60_000;
+/** A master without its monitor is replaced only after some seconds. Half of these faults last that long. */
+const UNGUARDED_MS = 9000;
+
+/** Random faults, by default half of the time with asynchronous replication. @returns the exit code */
+export async function soakPostgres({ minutes, seed, isSync }: SoakOptions): Promise<number> {
+  const random = randomOf(seed);
+  const violations: string[] = [];
+  const kinds = isSync ? [1] : [0, 1];
+  for (const acknowledgements of kinds) {
+    const lab = await openPostgresLab({ postgres: { acknowledgements } });
+    const endMs = timers.nowMs() + (minutes * 60_000) / kinds.length;
+    const sums = { rounds: 0, acknowledged: 0, lost: 0, recovered: 0, phantom: 0 };
+    try {
+      await lab.settle();
+      while (violations.length === 0 && timers.nowMs() < endMs) {
+        const untilMs = Math.min(endMs, timers.nowMs() + CHAPTER_MS);
+        violations.push(...(await oneChapter(lab, { random, untilMs, sums, isSync: acknowledgements > 0 })));
+      }
+    } catch (error) {
+      violations.push(String(error));
+    }
+    if (violations.length > 0) process.stderr.write(`${lab.lastWords(150)}\n`);
+    lab.close();
+    process.stdout.write(
+      `acknowledgements ${acknowledgements}: ${Object.entries(sums)
+        .map(([name, sum]) => `${sum} ${name}`)
+        .join(', ')}\n`,
+    );
+    if (violations.length > 0) break;
+  }
+  for (const violation of violations) process.stdout.write(`VIOLATION: ${violation}\n`);
+  return violations.length === 0 ? 0 : 1;
+}
+
+interface Chapter {
+  readonly random: Random;
+  readonly untilMs: number;
+  readonly isSync: boolean;
+  readonly sums: Record<'rounds' | 'acknowledged' | 'lost' | 'recovered' | 'phantom', number>;
+}
+
+/** @returns the violations */
+async function oneChapter(lab: PostgresLab, { random, untilMs, isSync, sums }: Chapter): Promise<readonly string[]> {
+  await lab.writers.start('following', { on: CLIENT_HOST, servers: lab.servers, everyMs: 10 });
+  for (const [place, server] of lab.servers.entries()) {
+    await lab.writers.start(`beside${place + 1}`, {
+      on: place + 1,
+      servers: [server],
+      isHostile: !isSync,
+      everyMs: 10,
+    });
+  }
+  await lab.writers.acknowledged('following');
+  for (; timers.nowMs() < untilMs; sums.rounds += 1) await oneRound(lab, random);
+  const report = await lab.report();
+  sums.acknowledged += report.acknowledged;
+  sums.lost += report.lost.length;
+  sums.recovered += report.lostAndFound ?? 0;
+  sums.phantom += report.phantoms + report.foundRefused;
+  return [
+    ...violationsOf(report),
+    ...(report.phantoms > 0 ? [`${report.phantoms} rows are there that nobody wrote`] : []),
+    ...(isSync && report.lost.length > 0
+      ? [`${report.lost.length} acknowledged rows are lost with synchronous replication`]
+      : []),
+  ];
+}
+
+async function oneRound(lab: PostgresLab, random: Random): Promise<void> {
+  const master = await lab.master();
+  const names: string[] = [];
+  const strike = async (faults: Readonly<Record<string, Befall>>): Promise<string> => {
+    const [name = '', befall] = Object.entries(faults)[random.roll(Object.keys(faults).length)] ?? [];
+    const host = random.roll(2) === 0 ? master : lab.host(1 + random.roll(3));
+    names.push(`${name} (host ${host.number}, master ${master.number})`);
+    // Whoever is master during a fault may lose its last asynchronous writes.
+    for (const each of lab.hosts) lab.noteLapse(each);
+    await befall?.(lab, host);
+    await pause(timers, 200 + random.roll(3000));
+    return name;
+  };
+  const first = await strike({ ...COMBINED, ...ALONE });
+  if (first in COMBINED && random.roll(3) === 0)
+    await strike(Object.fromEntries(Object.entries(COMBINED).filter(([name]) => name !== first)));
+  if (names.some((name) => name.startsWith('monitor')) && random.roll(2) === 0) await pause(timers, UNGUARDED_MS);
+  process.stderr.write(`${new Date().toISOString().slice(11, 23)} ${names.join(', then ')}`);
+  const mendedMs = timers.nowMs();
+  await lab.mend();
+  await lab.settle();
+  await lab.writers.acknowledged('following', ({ sentMs }) => sentMs > sharedNowMs() - 1000);
+  lab.endLapses();
+  process.stderr.write(`; well after ${((timers.nowMs() - mendedMs) / 1000).toFixed(1)} s\n`);
+  await pause(timers, 300 + random.roll(700));
+}
