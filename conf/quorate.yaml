@@ -131,8 +131,8 @@ groups:
     # How many bytes of the replication stream a new master may lack. KB is 1000 bytes, KiB 1024.
     max_lag: 1MB
 
-    # How long a planned move may hold back writes. If it takes longer, it is cancelled.
-    handover_limit: 2s
+    # How long a switchover may hold back writes. If it takes longer, it is cancelled.
+    switchover_timeout: 2s
 
     # How many replicas start to follow a new master at the same time.
     #parallel_syncs: 3                 # default: the number of servers
@@ -195,7 +195,7 @@ groups:
       #password_file: /etc/quorate/orders.password
 
     # For every engine: how long one action on a server (promote, follow) may take until it counts as failed.
-    #action_limit: 5s                  # default: 5s for postgres, app and command, otherwise 1s
+    #action_timeout: 5s                  # default: 5s for postgres, app and command, otherwise 1s
 
     #postgres:
       # If the data directory is empty, the server is cloned from the master.
@@ -220,7 +220,7 @@ groups:
       # More networks from which the role may log in, besides the addresses of the members.
       #allow_from: [10.0.1.0/24]
 
-      # PgBouncers that are paused during a planned move. address or address:port (default: 6432).
+      # PgBouncers that are paused during a switchover. address or address:port (default: 6432).
       #pgbouncer: [10.0.0.20:6432]
 
   # Programs of which one leads: docs/guides/applications.md.

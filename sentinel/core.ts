@@ -13,17 +13,24 @@ import { endAction } from './failover/end-action.js';
 import { judgeReign } from './failover/judge-reign.js';
 import { newReign } from './state/reign.js';
 import { fire } from './failover/transitions.js';
-import { askKeepers, giveUpActions, onAct, onActed, onActRefused, onPerformedFor } from './failover/ask-keeper.js';
+import {
+  askLocalMonitors,
+  giveUpActions,
+  onAct,
+  onActed,
+  onActRefused,
+  onPerformedFor,
+} from './failover/ask-local-monitor.js';
 import type { MonitorId } from './model/ids.js';
 import { onGuarded, tendGuard } from './fencing/guard.js';
 import { maybeTellSwitch } from './fencing/master-open.js';
 import { newGuard } from './state/guard-state.js';
 import type { Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
-import { picture } from './show/inspect.js';
-import { judgeKeeper } from './lease/unguarded.js';
+import { snapshot } from './show/inspect.js';
+import { judgeLocalMonitor } from './lease/unfenceable.js';
 import { onLeased, onRelease } from './lease/lease.js';
-import { noteSpentTables } from './lease/token.js';
+import { noteSpentGroupStates } from './lease/token.js';
 import { newLeaseBook } from './state/lease-book.js';
 import { newPeer, onKnocked, tendConnections, welcome } from './members/connections.js';
 import { isMember, votersOf } from './members/members.js';
@@ -34,10 +41,10 @@ import type { Message } from './model/message.js';
 import { maybeBeat, onHeartbeat, onStrangersHeartbeat } from './consensus/heartbeat.js';
 import { judgeMaster } from './detection/verdict.js';
 import { expireRequests, onAsked, onRequest, weighRequests } from './failover/request-checks.js';
-import type { GroupPicture } from './show/picture.js';
+import type { GroupSnapshot } from './show/snapshot.js';
 import { EMPTY_RECORD, type DurableRecord } from './model/record.js';
-import { maybeAdoptLostChange, maybeCatchUp, onTable, onWrite, onWritten } from './consensus/table-write.js';
-import { onHistoryGivenUp, onHistoryProgress, onHistoryResult } from './repair/keep-history.js';
+import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
+import { onDivergedWritesDiscarded, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
 import { maybeSavePause } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
 import { announce, type State } from './state/state.js';
@@ -63,7 +70,7 @@ export function create(config: CoreConfig, start: Start): State {
     periods: periodsOf(config),
     now: start.now,
     startedAtMs: start.now,
-    tableSinceMs: start.now,
+    groupStateSinceMs: start.now,
     unixOffsetMs: config.unixOffsetMs,
     record,
     durable: record,
@@ -80,7 +87,7 @@ export function create(config: CoreConfig, start: Start): State {
     peers: new Map(),
     leadership: { state: 'idle' },
     standDownUntilMs: start.now,
-    unguardedSinceMs: null,
+    unfenceableSinceMs: null,
     untoldSwitch: null,
     isOdown: false,
     isToldOdown: false,
@@ -90,21 +97,21 @@ export function create(config: CoreConfig, start: Start): State {
     lasting: { lookedAtMs: start.now, refusal: null, isPaused: false },
     nextHeartbeatAtMs: start.now,
     isHeartbeatDue: true,
-    floorSavedAtMs: start.now,
-    isFloorUnsaved: false,
-    votedFloor: null,
+    highWaterMarkSavedAtMs: start.now,
+    isHighWaterMarkUnsaved: false,
+    votedHighWaterMark: null,
     reignSinceMs: start.now,
     reign: newReign(),
     unopened: null,
-    keepers: { table: null, discovered: null, byServer: new Map(), own: null },
+    localMonitors: { groupState: null, discovered: null, byServer: new Map(), own: null },
     guests: new Map(),
     waitingCandidates: new Map(),
-    connections: { table: null, isStale: true, wanted: new Map(), knockedAtMs: start.now },
+    connections: { groupState: null, isStale: true, wanted: new Map(), knockedAtMs: start.now },
     requests: new Map(),
     reset: null,
     corrections: new Map(),
     asked: newAskedActions(),
-    lostHistories: new Map(),
+    divergences: new Map(),
     random: { word: start.seed | 0 },
     effects: [],
   };
@@ -134,8 +141,8 @@ export function takeEffects(state: State): readonly Effect[] {
 }
 
 /** What this monitor knows of the group, for people and programs. */
-export function inspect(state: State): GroupPicture {
-  return picture(state);
+export function inspect(state: State): GroupSnapshot {
+  return snapshot(state);
 }
 
 /** The latest moment for the next `tick`, on the clock of `now`. */
@@ -155,14 +162,14 @@ function passTime(state: State, now: number): void {
 function advance(state: State): void {
   const before = state.record;
   maybeRemember(state);
-  noteSpentTables(state);
+  noteSpentGroupStates(state);
   maybeRetryPersist(state);
   maybeSavePause(state);
   tendConnections(state);
   judgeReign(state);
   judgeAll(state);
   judgeMaster(state);
-  judgeKeeper(state);
+  judgeLocalMonitor(state);
   tendGuard(state);
   tendVirtualAddress(state);
   giveUpActions(state);
@@ -173,7 +180,7 @@ function advance(state: State): void {
   tendVirtualAddress(state);
   maybeTellSwitch(state);
   correctServers(state);
-  askKeepers(state);
+  askLocalMonitors(state);
   expireRequests(state);
   announceLasting(state);
   probeDue(state);
@@ -197,14 +204,14 @@ function onInput(state: State, input: Input): void {
       return onPerformed(state, input);
     case 'performedFor':
       return onPerformedFor(state, input);
-    case 'historyProgress':
-      return onHistoryProgress(state, input.server, input.percent);
-    case 'historyGivenUp':
-      return onHistoryGivenUp(state, input.server);
+    case 'saveProgress':
+      return onSaveProgress(state, input.server, input.percent);
+    case 'divergedWritesDiscarded':
+      return onDivergedWritesDiscarded(state, input.server);
     case 'virtualAddressMoved':
       return onAddressed(state, input.action, input.result);
     case 'virtualAddressConflict':
-    case 'virtualAddressMended':
+    case 'virtualAddressRepaired':
       return onVirtualAddressIncident(state, input);
     case 'virtualAddressDoubt':
       return onVirtualAddressDoubt(state, input.text);
@@ -231,18 +238,18 @@ function onInput(state: State, input: Input): void {
 }
 
 function onMessage(state: State, from: MonitorId, message: Message): void {
-  if (message.kind === 'voteRequest' && !isMember(state, from)) maybeAdoptLostChange(state, from, message.table);
+  if (message.kind === 'voteRequest' && !isMember(state, from)) maybeAdoptLostChange(state, from, message.groupState);
   if (isMember(state, from)) onMembersMessage(state, from, message);
   else if (message.kind === 'heartbeat') onStrangersHeartbeat(state, from, message);
-  else if (message.kind === 'table') maybeCatchUp(state, from, message.table);
+  else if (message.kind === 'groupState') maybeCatchUp(state, from, message.groupState);
 }
 
 function onMembersMessage(state: State, from: MonitorId, message: Message): void {
   switch (message.kind) {
     case 'heartbeat':
       return onHeartbeat(state, from, message);
-    case 'table':
-      return onTable(state, from, message.table);
+    case 'groupState':
+      return onGroupState(state, from, message.groupState);
     case 'invite':
       return welcome(state, message.monitor);
     case 'probeRequest':
@@ -256,7 +263,7 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
     case 'vote':
       return onVote(state, from, message);
     case 'write':
-      return onWrite(state, from, message.epoch, message.table);
+      return onWrite(state, from, message.epoch, message.groupState);
     case 'written': {
       const write = 'write' in state.leadership ? state.leadership.write : null;
       if (onWritten(from, message, write) && !isImpossible(state, message.promised)) fire(state, { kind: 'deposed' });
@@ -303,7 +310,7 @@ function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
 function onPerformed(state: State, input: Extract<Input, { kind: 'performed' }>): void {
   const { action, server, result } = input;
   if (action === 'fence' || action === 'unfence') onGuarded(state, { action, server, result });
-  if (action === 'keepHistory') onHistoryResult(state, server, result);
+  if (action === 'saveDivergedWrites') onSaveResult(state, server, result);
   if (action === 'follow' && result.isDone) healthOf(state, server).isMadeReplica = true;
   if (result.isDone) endAction(state, input, { kind: 'done', position: result.position });
   else endAction(state, input, { kind: 'failed', setback: { kind: 'actionFailed', reason: result.reason } });

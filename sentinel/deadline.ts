@@ -1,9 +1,9 @@
 import { isCalm } from './detection/probe.js';
-import { catchUpByMs } from './failover/handover.js';
+import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
 import { firstLeaseMs } from './members/pace.js';
 import { GUARD_RETRY_MS } from './fencing/guard.js';
-import { TELL_LIMIT_MS } from './fencing/master-open.js';
+import { TELL_TIMEOUT_MS } from './fencing/master-open.js';
 import { freeAtMs, leaseEndMs } from './lease/lease.js';
 import type { State } from './state/state.js';
 
@@ -25,11 +25,11 @@ export function nextDeadline(state: State): number {
   consider(state.standDownUntilMs);
   consider(state.pace.restUntilMs);
   consider(state.startedAtMs + state.periods.electionMs);
-  if (state.untoldSwitch !== null) consider(state.untoldSwitch.sinceMs + TELL_LIMIT_MS);
+  if (state.untoldSwitch !== null) consider(state.untoldSwitch.sinceMs + TELL_TIMEOUT_MS);
   if (state.lease.heldUntilMs > state.now) consider(leaseEndMs(state));
   consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);
-  consider(state.tableSinceMs + state.periods.regainMs + 1);
+  consider(state.groupStateSinceMs + state.periods.regainMs + 1);
   consider(freeAtMs(state) + 1);
   for (const health of state.serverHealth.values()) considerServer(state, health, consider);
   for (const { untilMs } of state.asked.open.values()) consider(untilMs);

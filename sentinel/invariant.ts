@@ -4,7 +4,7 @@ import { holdsLease } from './lease/lease.js';
 import { isRuleOn } from './model/switchable-rules.js';
 import type { DurableRecord } from './model/record.js';
 import type { State } from './state/state.js';
-import { compareTables } from './model/table.js';
+import { compareGroupStates } from './model/group-state.js';
 
 /** A rule that must always hold was broken. That is a defect of the program, and the process must end. */
 export class InvariantError extends Error {
@@ -26,14 +26,14 @@ export function checkInvariants(state: State, before: DurableRecord): void {
   const isRevote =
     record.promised === before.promised && before.votedFor !== null && record.votedFor !== before.votedFor;
   invariant(!isRevote, 'one vote for one candidate in an epoch');
-  invariant(compareTables(record.table, before.table) >= 0, 'the table never goes back');
-  checkTable(record);
+  invariant(compareGroupStates(record.groupState, before.groupState) >= 0, 'the group state never goes back');
+  checkGroupState(record);
   checkLeadership(state);
   checkAddress(state);
 }
 
 /**
- * At most one host holds the virtual addresses. A keeper without a lease for an open master has released them, or is
+ * At most one host holds the virtual addresses. A local monitor without a lease for an open master has released them, or is
  * about to.
  */
 function checkAddress(state: State): void {
@@ -44,12 +44,15 @@ function checkAddress(state: State): void {
   invariant(!isHolding || hasRight, 'no virtual address without the lease of an open master');
 }
 
-function checkTable(record: DurableRecord): void {
-  const { table } = record;
-  if (table === null) return;
-  invariant(table.epoch <= record.promised, 'no table of an epoch above the promised one');
-  invariant((table.target === null) === (table.phase === 'stable'), 'a target exactly while a change is under way');
-  invariant(table.order.every(isFirst), 'no server twice in the order');
+function checkGroupState(record: DurableRecord): void {
+  const { groupState } = record;
+  if (groupState === null) return;
+  invariant(groupState.epoch <= record.promised, 'no group state of an epoch above the promised one');
+  invariant(
+    (groupState.target === null) === (groupState.phase === 'stable'),
+    'a target exactly while a change is under way',
+  );
+  invariant(groupState.order.every(isFirst), 'no server twice in the order');
 }
 
 function isFirst<T>(each: T, place: number, all: readonly T[]): boolean {
@@ -59,9 +62,9 @@ function isFirst<T>(each: T, place: number, all: readonly T[]): boolean {
 function checkLeadership(state: State): void {
   const { leadership } = state;
   if (leadership.state === 'promoting' && leadership.task.kind === 'failover') {
-    const { table } = state.record;
-    const isRecorded = table?.epoch === leadership.epoch && table.target === leadership.task.target;
-    invariant(isRecorded, 'no promotion without a plan in the table');
+    const { groupState } = state.record;
+    const isRecorded = groupState?.epoch === leadership.epoch && groupState.target === leadership.task.target;
+    invariant(isRecorded, 'no promotion without a plan in the group state');
   }
   if (leadership.state !== 'campaigning') return;
   invariant(leadership.votes.size <= votersOf(state).length + 1, 'no more votes than voters');

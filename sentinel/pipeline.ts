@@ -58,7 +58,7 @@ export function endWrite(pipeline: Pipeline, isStored: boolean, performer: Perfo
 
 /**
  * Whether other monitors rely on the message even after a crash of this one: a granted vote, or the confirmation that a
- * table is stored.
+ * group state is stored.
  */
 export function isPromise(effect: Effect): boolean {
   if (effect.kind !== 'send') return false;
@@ -71,8 +71,8 @@ export function isPromise(effect: Effect): boolean {
  * forgot the change in a crash, a new member might wait for voters that do not know it.
  */
 function isAdmission(effect: Effect): boolean {
-  if (effect.kind !== 'send' || (effect.message.kind !== 'write' && effect.message.kind !== 'table')) return false;
-  const { voters, next } = effect.message.table;
+  if (effect.kind !== 'send' || (effect.message.kind !== 'write' && effect.message.kind !== 'groupState')) return false;
+  const { voters, next } = effect.message.groupState;
   return next !== null && !voters.includes(effect.to);
 }
 

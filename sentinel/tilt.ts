@@ -13,7 +13,7 @@ export function maybeTilt(state: State, before: number): void {
   announce(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
   for (const health of state.serverHealth.values()) forgetSilence(health, state.now);
   for (const peer of state.peers.values()) if (peer.heardAtMs !== null) peer.heardAtMs = state.now;
-  // Another leader may have been elected during the pause. A leader that goes on with its old table would undo the
+  // Another leader may have been elected during the pause. A leader that goes on with its old group state would undo the
   // other one's changes. If there is none, the next leader finishes what this one has begun.
   if (state.leadership.state !== 'idle') {
     state.leadership = { state: 'idle' };

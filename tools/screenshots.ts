@@ -2,25 +2,25 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { forecast, inspect, previewOf, type GroupPicture, type State } from '../sentinel/index.js';
+import { forecast, inspect, previewOf, type GroupSnapshot, type State } from '../sentinel/index.js';
 import { eventDocument, type EventDocument } from '../src/api/documents/events/event.js';
 import { createEventList } from '../src/events/history/event-list.js';
 import type { World } from '../src/simulator/world/world.js';
 import { startHttpBed } from '../test/kit/monitor/http-bed.js';
-import { NOW_UNIX_MS } from '../test/kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS } from '../test/kit/monitor/sample-snapshot.js';
 import { ROOT } from '../test/kit/source/source-tree.js';
 import { createTellingWorld } from '../test/kit/worlds/telling-world.js';
 import { startBrowser } from '../test/kit/browser.js';
 
 const FOLDER = join(ROOT, 'docs/guides/page');
-/** How long a group runs well before something happens to it, and how long after that the picture is taken. */
+/** How long a group runs well before something happens to it, and how long after that the snapshot is taken. */
 const WELL_MS = 30_000;
 const SINCE_MS = 5000;
 
 /** A group that the real core supervises in a simulated cluster. */
 interface Scene {
   readonly state: State;
-  readonly picture: GroupPicture;
+  readonly snapshot: GroupSnapshot;
   readonly events: readonly EventDocument[];
 }
 
@@ -28,7 +28,7 @@ interface Scene {
 function play(group: string, happen: (world: World) => void = () => undefined): Scene {
   const unixOffsetMs = NOW_UNIX_MS - WELL_MS - SINCE_MS;
   const { world, told } = createTellingWorld(group, {
-    settings: { group, unixOffsetMs, lease: { lengthMs: 5000, marginMs: 500, unguardedMs: 5000 } },
+    settings: { group, unixOffsetMs, lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 5000 } },
   });
   world.run(WELL_MS);
   happen(world);
@@ -39,14 +39,14 @@ function play(group: string, happen: (world: World) => void = () => undefined): 
       list.add({ number: number + 1, event: eventDocument(group, event, monitor) });
     }
   }
-  return { state: world.state(5), picture: inspect(world.state(5)), events: list.events() };
+  return { state: world.state(5), snapshot: inspect(world.state(5)), events: list.events() };
 }
 
 const loseHost = (world: World): void => world.network.cut(7);
 const loseMaster = (world: World): void => world.killServer(5);
 
-/** A picture in the guide. */
-interface Picture {
+/** A snapshot in the guide. */
+interface Snapshot {
   readonly name: string;
   readonly scenes: readonly Scene[];
   readonly size?: { readonly width: number; readonly height: number };
@@ -56,7 +56,7 @@ interface Picture {
 
 const wholePage = (page: Page): Promise<Buffer> => page.screenshot({ fullPage: true });
 
-const PICTURES: readonly Picture[] = [
+const SNAPSHOTS: readonly Snapshot[] = [
   {
     name: 'groups',
     scenes: [
@@ -103,10 +103,10 @@ const PICTURES: readonly Picture[] = [
 ];
 
 /** Shows the groups in the real page, at the time at which they are well or not. */
-async function draw(browser: Browser, { scenes, size, colorScheme, take }: Picture): Promise<Buffer> {
+async function draw(browser: Browser, { scenes, size, colorScheme, take }: Snapshot): Promise<Buffer> {
   const bed = await startHttpBed({ lag: { lags: lagsOfAnHour } });
-  bed.supervisor.pictures = scenes.map(({ picture }) => picture);
-  const sceneOf = (group: string): Scene => scenes.find(({ picture }) => picture.group === group)!;
+  bed.supervisor.snapshots = scenes.map(({ snapshot }) => snapshot);
+  const sceneOf = (group: string): Scene => scenes.find(({ snapshot }) => snapshot.group === group)!;
   bed.supervisor.events = (group) => sceneOf(group).events;
   bed.supervisor.forecast = (group) => forecast(sceneOf(group).state);
   bed.supervisor.preview = (group, change) => previewOf(sceneOf(group).state, change);
@@ -118,10 +118,10 @@ async function draw(browser: Browser, { scenes, size, colorScheme, take }: Pictu
   await page.clock.setFixedTime(NOW_UNIX_MS);
   await page.goto(`http://${bed.host}:${bed.server.port}/`);
   await page.waitForSelector(scenes.length === 1 ? 'text=If a host is lost' : '.groups');
-  const picture = await take(page);
+  const snapshot = await take(page);
   await page.close();
   await bed.server.close();
-  return picture;
+  return snapshot;
 }
 
 /** A quiet hour, in which a replica fell behind for some minutes. */
@@ -134,13 +134,13 @@ function lagsOfAnHour(): ReadonlyMap<string, readonly number[]> {
   return new Map([6, 7].map((n) => [`10.0.0.${n}:6379`, samples.map((place) => lagAt(n, place))]));
 }
 
-/** With fewer colours a picture needs a third of the room. */
+/** With fewer colours a snapshot needs a third of the room. */
 function compressed(png: Buffer): Buffer {
   return execFileSync('pngquant', ['--speed', '1', '64', '-'], { input: png });
 }
 
 const browser = await startBrowser();
-for (const picture of PICTURES) {
-  writeFileSync(join(FOLDER, `${picture.name}.png`), compressed(await draw(browser, picture)));
+for (const snapshot of SNAPSHOTS) {
+  writeFileSync(join(FOLDER, `${snapshot.name}.png`), compressed(await draw(browser, snapshot)));
 }
 await browser.close();

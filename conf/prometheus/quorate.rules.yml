@@ -6,7 +6,7 @@
 #       static_configs: [{ targets: ['10.0.0.5:8379', '10.0.0.6:8379', '10.0.0.7:8379'] }]
 #
 # A monitor that is cut off from the others still answers, with its own view. So an alert fires only if no monitor reports a
-# better state. No alert fires at a planned move, or at a successful failover.
+# better state. No alert fires at a switchover, or at a successful failover.
 groups:
   - name: quorate
     rules:
@@ -25,7 +25,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: 'Too few monitors of group {{ $labels.group }} reach each other: the master refuses writes and cannot be replaced'
-          description: 'Start quorated on the hosts that `ts show server` names, or mend the network between them.'
+          description: 'Start quorated on the hosts that `ts show server` names, or repair the network between them.'
 
       - alert: QuorateNotReplaced
         expr: >-
@@ -47,7 +47,7 @@ groups:
           summary: 'Group {{ $labels.group }} has {{ $value }} masters'
           description: 'If there is none, choose one: `ts show server` has the command. If there are two, the monitors do not reach each other.'
 
-      - alert: QuorateUnguarded
+      - alert: QuorateUnfenceable
         expr: max by (group) (quorate_master_guarded) == 0
         for: 15s
         labels: { severity: page }
@@ -56,10 +56,10 @@ groups:
           description: 'Start quorated on the host of the master.'
 
       - alert: QuorateFenceFailed
-        expr: increase(quorate_fence_rungs_total{result="failed"}[1h]) > 0
+        expr: increase(quorate_fence_attempts_total{result="failed"}[1h]) > 0
         labels: { severity: page }
         annotations:
-          summary: 'The monitor {{ $labels.instance }} could not stop the writes to its server by the step "{{ $labels.rung }}"'
+          summary: 'The monitor {{ $labels.instance }} could not stop the writes to its server by the step "{{ $labels.method }}"'
           description: 'Its log has the reason in a line with "msg":"fence"; usually a right is missing.'
 
       - alert: QuorateNoMonitor
@@ -87,8 +87,8 @@ groups:
           summary: 'The server {{ $labels.server }} of group {{ $labels.group }} is down'
           description: 'Start it: it comes back as a replica by itself.'
 
-      - alert: QuorateHistoryNotKept
-        expr: max by (group, server) (quorate_server_history_not_kept) == 1
+      - alert: QuorateDivergedWritesNotSaved
+        expr: max by (group, server) (quorate_server_diverged_writes_not_saved) == 1
         for: 1m
         labels: { severity: ticket }
         annotations:

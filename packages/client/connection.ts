@@ -16,7 +16,7 @@ export class Connection {
     this.#socketPath = typeof socketPath === 'string' ? () => socketPath : socketPath;
   }
 
-  /** Sends one request. It has no time limit: to close the connection would give the lease up. */
+  /** Sends one request. It has no timeout: to close the connection would give the lease up. */
   async ask(statement: object): Promise<unknown> {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const target = { socketPath: this.#socketPath(), agent: this.#agent, method: 'POST', path: '/lease' };

@@ -15,7 +15,7 @@ export interface MemberOptions {
   readonly fingerprint?: string | undefined;
   /** Begin the work of the leader, and return at once. Send the token with everything that you write. */
   readonly onLeader?: (token: number) => void;
-  /** End that work. In a planned move the next leader waits for this, at most until the lease ends. */
+  /** End that work. In a switchover the next leader waits for this, at most until the lease ends. */
   readonly onStandby?: () => Promise<void> | void;
   /** The monitor has answered: the lease may be longer now. */
   readonly onAnswer?: () => void;

@@ -13,7 +13,7 @@ export interface Schedule {
 }
 
 /** Node cannot wait for longer than 24 days, and the clock may be set meanwhile. */
-const MOST_WAIT_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
 /**
  * Runs the job at most once for each slot, in the whole group. A new leader skips the slots that the old one may have
@@ -25,7 +25,7 @@ export function every(
   { periodMs, skewMs = 1000, job, onClockSetBack }: Schedule,
 ): () => void {
   const presentSlot = (): number => Date.now() - (Date.now() % periodMs);
-  const waitMs = (): number => Math.min(MOST_WAIT_MS, periodMs - (Date.now() % periodMs));
+  const waitMs = (): number => Math.min(MAX_WAIT_MS, periodMs - (Date.now() % periodMs));
   let last = presentSlot();
   let past: readonly Span[] = [{ from: last, to: last }];
   const tick = (): void => {
@@ -48,10 +48,10 @@ interface Span {
   readonly to: number;
 }
 
-const MOST_SPANS = 1000;
+const MAX_SPANS = 1000;
 
 function withSlot(past: readonly Span[], slot: number, periodMs: number): readonly Span[] {
   const continued = past.find(({ to }) => to === slot - periodMs);
-  const others = past.filter((span) => span !== continued).slice(1 - MOST_SPANS);
+  const others = past.filter((span) => span !== continued).slice(1 - MAX_SPANS);
   return [...others, { from: continued?.from ?? slot, to: slot }];
 }

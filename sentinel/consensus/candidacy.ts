@@ -9,7 +9,7 @@ import {
   canLead,
   isEnough,
   isPresent,
-  keeperOf,
+  localMonitorOf,
   mutedReason,
   needed,
   serversOf,
@@ -28,12 +28,12 @@ import {
   isSeenSince,
   likelySuccessors,
   presentMaster,
-  relief,
+  autoSwitchover,
   soleMaster,
   successors,
-  isNearFloor,
+  isNearHighWaterMark,
 } from '../detection/successor.js';
-import { compareTables, forcedTarget, isAtRest, type Table } from '../model/table.js';
+import { compareGroupStates, forcedTarget, isAtRest, type GroupState } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 
 /**
@@ -59,9 +59,9 @@ export function mayVote(state: State, voter: MonitorId): boolean {
 
 /** Whether this monitor leaves the work to another one. A lost master does not wait for a leader that has finished. */
 function isStandingDown(state: State): boolean {
-  const { table, promised } = state.record;
+  const { groupState, promised } = state.record;
   if (state.now >= state.standDownUntilMs) return false;
-  return table === null || !isAtRest(table) || promised > table.epoch || masterLostAtMs(state) === null;
+  return groupState === null || !isAtRest(groupState) || promised > groupState.epoch || masterLostAtMs(state) === null;
 }
 
 /** Whether this monitor still waits after a failed attempt. The loss of the master since then ends the wait. */
@@ -71,22 +71,22 @@ function isResting(state: State): boolean {
 
 /** Since when the master is down; null unless the quorum agrees, and if it only lacks a lease. */
 function masterLostAtMs(state: State): number | null {
-  const { table } = state.record;
-  if (table === null || !state.isOdown) return null;
-  const health = healthOf(state, table.master);
+  const { groupState } = state.record;
+  if (groupState === null || !state.isOdown) return null;
+  const health = healthOf(state, groupState.master);
   // After a pause of this monitor, the others may have replaced it already.
   return isOutOfUse(health) && !health.isForgotten ? health.downSinceMs : null;
 }
 
 /**
- * Whether the voter would refuse its vote, because it still renews its promise to a keeper that this monitor does not
- * hear. Other keepers may have released their voters since the last heartbeats.
+ * Whether the voter would refuse its vote, because it still renews its promise to a local monitor that this monitor does not
+ * hear. Other local monitors may have released their voters since the last heartbeats.
  */
 function isBoundElsewhere(state: State, voter: MonitorId): boolean {
   const peer = state.peers.get(voter);
   const promise = peer?.heartbeat?.promise ?? null;
   if (promise === null || !isRuleOn(state.config, 'lease-promise')) return false;
-  if (isPresent(state, promise.keeper) || state.peers.get(promise.keeper)?.hasClosed === true) return false;
+  if (isPresent(state, promise.localMonitor) || state.peers.get(promise.localMonitor)?.hasClosed === true) return false;
   return (peer?.heardAtMs ?? 0) + promise.leftMs - state.now >= voteDelayMs(state);
 }
 
@@ -117,41 +117,41 @@ function isWritingVote(state: State, voter: MonitorId): boolean {
 }
 
 function causeToStand(state: State): Cause | null {
-  const { table } = state.record;
-  if (table === null) return soleMaster(state) === null ? null : 'found';
-  if (table.phase === 'handover' && isReachable(state, table.master)) return 'resume';
-  if (isHalfChanged(state, table)) return 'resume';
-  if (isOvertaken(state, table)) return 'confirm';
-  if (table.phase === 'stable' && awaitsToken(state) && presentMaster(state) !== null) return 'confirm';
+  const { groupState } = state.record;
+  if (groupState === null) return soleMaster(state) === null ? null : 'found';
+  if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return 'resume';
+  if (isHalfChanged(state, groupState)) return 'resume';
+  if (isOvertaken(state, groupState)) return 'confirm';
+  if (groupState.phase === 'stable' && awaitsToken(state) && presentMaster(state) !== null) return 'confirm';
   const isPaused = currentPause(state) !== null;
-  if (table.phase === 'stable' && !isPaused && relief(state) !== null) return 'relieve';
-  if (!isFencedHere(state, table.master)) return null;
-  if (table.phase !== 'stable') return 'resume';
-  return isFailoverAllowed(state) && state.isOdown && canBeAgreed(state, table.master) ? 'failover' : null;
+  if (groupState.phase === 'stable' && !isPaused && autoSwitchover(state) !== null) return 'relieve';
+  if (!isFencedHere(state, groupState.master)) return null;
+  if (groupState.phase !== 'stable') return 'resume';
+  return isFailoverAllowed(state) && state.isOdown && canBeAgreed(state, groupState.master) ? 'failover' : null;
 }
 
 /**
- * Whether a change of members has lost its leader. The master stays, so its keeper may lead; a lost master comes first.
+ * Whether a change of members has lost its leader. The master stays, so its local monitor may lead; a lost master comes first.
  */
-function isHalfChanged(state: State, { phase, next, master }: Table): boolean {
+function isHalfChanged(state: State, { phase, next, master }: GroupState): boolean {
   return phase === 'stable' && next !== null && !healthOf(state, master).isDown;
 }
 
 /**
- * Voters that have promised a later epoch grant no lease under this table, even if that election failed. So the keeper
- * of a healthy master writes the same table in a new epoch before its lease ends.
+ * Voters that have promised a later epoch grant no lease under this group state, even if that election failed. So the local monitor
+ * of a healthy master writes the same group state in a new epoch before its lease ends.
  */
-function isOvertaken(state: State, table: Table): boolean {
-  if (table.phase !== 'stable' || keptMaster(state) === null) return false;
+function isOvertaken(state: State, groupState: GroupState): boolean {
+  if (groupState.phase !== 'stable' || keptMaster(state) === null) return false;
   const isFading = leaseEndMs(state) - state.now < FADING_PART * (state.config.lease?.lengthMs ?? 0);
-  if (!isFading || highestKnown(state) <= table.epoch) return false;
-  if (usableVoters(state).some((voter) => hasNewerTable(state, voter))) return false;
-  return presentMaster(state) !== null && !isUseless(state, table.master);
+  if (!isFading || highestKnown(state) <= groupState.epoch) return false;
+  if (usableVoters(state).some((voter) => hasNewerGroupState(state, voter))) return false;
+  return presentMaster(state) !== null && !isUseless(state, groupState.master);
 }
 
-/** Such a voter is about to tell its table, which may name another master. */
-function hasNewerTable({ peers, record }: State, voter: MonitorId): boolean {
-  return compareTables(peers.get(voter)?.heartbeat?.version ?? null, record.table) > 0;
+/** Such a voter is about to tell its group state, which may name another master. */
+function hasNewerGroupState({ peers, record }: State, voter: MonitorId): boolean {
+  return compareGroupStates(peers.get(voter)?.heartbeat?.version ?? null, record.groupState) > 0;
 }
 
 /** A lease that is renewed in time always has at least this part left. */
@@ -178,7 +178,7 @@ function isHalfBlind(state: State, { cause, sinceMs }: Looking): boolean {
   if (state.now - sinceMs >= state.config.downAfterMs) return false;
   const [best] = preferred(state, cause);
   if (best === undefined) return false;
-  const replicas = serversOf(state).filter((server) => server !== state.record.table?.master);
+  const replicas = serversOf(state).filter((server) => server !== state.record.groupState?.master);
   return !isWellReached(state, best) || (cause === 'failover' && replicas.some((each) => isAboutToAnswer(state, each)));
 }
 
@@ -189,26 +189,28 @@ function canBeAgreed(state: State, master: ServerId): boolean {
 
 /** Whether there is anything that a leader could do. */
 function canHelp(state: State, cause: Cause): boolean {
-  const { table } = state.record;
+  const { groupState } = state.record;
   if (cause !== 'failover' && cause !== 'resume') return true;
   if (successors(state).some((server) => isAcceptable(state, server))) return true;
-  if (cause === 'failover' || table === null) return false;
-  if (table.target === null) return table.next !== null;
-  if (forcedTarget(table) !== null && canServe(state, table.target)) return true;
-  const isPromoted = isSeenPromoted(state, table.target);
+  if (cause === 'failover' || groupState === null) return false;
+  if (groupState.target === null) return groupState.next !== null;
+  if (forcedTarget(groupState) !== null && canServe(state, groupState.target)) return true;
+  const isPromoted = isSeenPromoted(state, groupState.target);
   return (
-    isPromoted || presentMaster(state) !== null || (table.phase === 'handover' && isReachable(state, table.master))
+    isPromoted ||
+    presentMaster(state) !== null ||
+    (groupState.phase === 'switchover' && isReachable(state, groupState.master))
   );
 }
 
-/** Whether the server is near enough to the floors of enough voters. Otherwise an elected leader would pass it over. */
+/** Whether the server is near enough to the high-water marks of enough voters. Otherwise an elected leader would pass it over. */
 function isAcceptable(state: State, server: ServerId): boolean {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   const witness = master === undefined ? null : loneWitness(state, master);
   return isEnough(state, (voter) => {
     const beat = state.peers.get(voter)?.heartbeat;
-    const floor = voter !== witness && beat?.master === master ? (beat?.floor ?? null) : null;
-    return isPresent(state, voter) && isNearFloor(state, server, floor);
+    const highWaterMark = voter !== witness && beat?.master === master ? (beat?.highWaterMark ?? null) : null;
+    return isPresent(state, voter) && isNearHighWaterMark(state, server, highWaterMark);
   });
 }
 
@@ -248,17 +250,17 @@ function waitMs(state: State, cause: Cause): number {
   return place <= 0 ? 0 : place * candidateStepMs(state) + roll(state.random, JITTER_MS);
 }
 
-/** The voters in the order in which they stand: keepers of the best servers first, then the rest. */
+/** The voters in the order in which they stand: local monitors of the best servers first, then the rest. */
 function line(state: State, cause: Cause): readonly MonitorId[] {
   const servers = cause === 'failover' ? likelySuccessors(state) : preferred(state, cause);
-  const keepers = servers.map((server) => keeperOf(state, server));
-  const first = keepers.filter((keeper) => keeper !== null && isPresent(state, keeper));
+  const localMonitors = servers.map((server) => localMonitorOf(state, server));
+  const first = localMonitors.filter((localMonitor) => localMonitor !== null && isPresent(state, localMonitor));
   return [...new Set([...first, ...usableVoters(state)])].filter((voter) => voter !== null);
 }
 
 function preferred(state: State, cause: Cause): readonly ServerId[] {
-  const { master = null, target = null } = state.record.table ?? {};
-  // The master's keeper can begin at once: all others have promised it a lease.
+  const { master = null, target = null } = state.record.groupState ?? {};
+  // The master's local monitor can begin at once: all others have promised it a lease.
   if (cause === 'relieve' && master !== null) return [master];
   if (cause === 'resume' && target !== null && isReachable(state, target)) return [target];
   const sole = cause === 'found' ? soleMaster(state) : null;

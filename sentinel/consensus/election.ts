@@ -2,13 +2,21 @@ import { highestKnown, isImpossible, tellImpossible } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { freeAtMs, isOutOfUse, leaseForbids } from '../lease/lease.js';
-import { electorates, isEnough, isPresent, keeperOf, mutedReason, neededOf, votersOf } from '../members/members.js';
+import {
+  electorates,
+  isEnough,
+  isPresent,
+  localMonitorOf,
+  mutedReason,
+  neededOf,
+  votersOf,
+} from '../members/members.js';
 import { isSameElectorate } from '../members/membership.js';
 import type { Vote, VoteRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { isFencedHere } from '../fencing/guard.js';
 import { patienceMs, voteDelayMs } from '../members/pace.js';
-import { onTable } from './table-write.js';
+import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, save, send, sendAll, type State } from '../state/state.js';
 import { pauseLeftMs } from '../state/pause.js';
@@ -35,7 +43,7 @@ export function askForVotes(state: State, leadership: Campaigning): Campaigning 
   const { epoch, intent } = leadership;
   const requested = intent.kind === 'request' ? { isRequested: true as const } : {};
   const purpose = purposeOf(state, intent);
-  sendAll(state, { kind: 'voteRequest', epoch, purpose, ...requested, table: state.record.table });
+  sendAll(state, { kind: 'voteRequest', epoch, purpose, ...requested, groupState: state.record.groupState });
   return { ...leadership, askedAtMs: state.now };
 }
 
@@ -47,7 +55,7 @@ export function onVoteRequest(state: State, from: MonitorId, request: VoteReques
     if (peer !== undefined) peer.claimed = request.epoch;
     return;
   }
-  if (request.table !== null) onTable(state, from, request.table);
+  if (request.groupState !== null) onGroupState(state, from, request.groupState);
   const refusal = whyNot(state, from, request);
   if (isSoonFree(state, refusal)) state.waitingCandidates.set(from, request);
   else decideVote(state, from, { epoch: request.epoch, refusal });
@@ -116,27 +124,27 @@ function isLostAmong(state: State, voters: readonly MonitorId[], { votes }: Camp
   return voters.length - refused < neededOf(state, voters);
 }
 
-/** Takes in a voter's answer. It also carries the voter's epoch and table, which may be newer than the candidate's. */
+/** Takes in a voter's answer. It also carries the voter's epoch and group state, which may be newer than the candidate's. */
 export function onVote(state: State, from: MonitorId, vote: Vote): void {
   if (!votersOf(state).includes(from)) return;
   const peer = state.peers.get(from);
   if (peer?.heartbeat && vote.promised > peer.heartbeat.promised && !isImpossible(state, vote.promised)) {
     peer.heartbeat = { ...peer.heartbeat, promised: vote.promised };
   }
-  if (vote.table !== null) onTable(state, from, vote.table);
+  if (vote.groupState !== null) onGroupState(state, from, vote.groupState);
   const { leadership } = state;
   if (leadership.state === 'campaigning' && vote.epoch === leadership.epoch) leadership.votes.set(from, vote);
 }
 
 function purposeOf(state: State, intent: Intent): VoteRequest['purpose'] {
-  const phase = state.record.table?.phase ?? 'stable';
+  const phase = state.record.groupState?.phase ?? 'stable';
   if (intent.kind === 'request') return state.isOdown ? 'failover' : 'change';
   return intent.kind === 'failover' || phase === 'promoting' ? 'failover' : 'change';
 }
 
 /** Which rule forbids the vote; null when none does. */
 function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
-  const { promised, votedFor, table } = state.record;
+  const { promised, votedFor, groupState } = state.record;
   const muted = mutedReason(state, state.config.self);
   if (muted !== null) return { kind: 'muted', cause: muted };
   if (!votersOf(state).includes(from)) return { kind: 'notVoter', candidate: from };
@@ -144,31 +152,33 @@ function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusa
   if (isGone && isRuleOn(state.config, 'one-vote-an-epoch')) {
     return { kind: 'epochPromised', epoch: promised, to: votedFor };
   }
-  if (table !== null && !isFencedHere(state, table.master)) return { kind: 'masterOpen', master: table.master };
+  if (groupState !== null && !isFencedHere(state, groupState.master))
+    return { kind: 'masterOpen', master: groupState.master };
   return leaseForbids(state, from) ?? whyNotNow(state, from, request);
 }
 
 /** Refuses to replace a living master, or any during a pause, and a new change while this monitor works on one. */
 function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRefusal | null {
-  const { table } = state.record;
-  if (table === null || table.phase !== 'stable') return null;
+  const { groupState } = state.record;
+  if (groupState === null || groupState.phase !== 'stable') return null;
   if (request.purpose === 'failover') {
-    const isFound = healthOf(state, table.master).isDown || !isRuleOn(state.config, 'finds-master-down');
-    if (!isFound) return { kind: 'masterUp', master: table.master };
+    const isFound = healthOf(state, groupState.master).isDown || !isRuleOn(state.config, 'finds-master-down');
+    if (!isFound) return { kind: 'masterUp', master: groupState.master };
     const leftMs = request.isRequested === true || !isRuleOn(state.config, 'counted-pause') ? 0 : pauseLeftMs(state);
     return leftMs > 0 ? { kind: 'failoversPaused', leftMs } : null;
   }
-  if (state.isOdown && isBeyondHelp(state, table.master, from)) return { kind: 'masterDown', master: table.master };
+  if (state.isOdown && isBeyondHelp(state, groupState.master, from))
+    return { kind: 'masterDown', master: groupState.master };
   return AT_LEISURE.has(state.leadership.state) ? null : { kind: 'busy' };
 }
 
 /**
- * Whether a new table of the candidate would not bring the master back. A fenced master gets its lease under a table of
- * the latest epoch. One that was not opened may wait for such a table, too, and only its keeper knows that.
+ * Whether a new group state of the candidate would not bring the master back. A fenced master gets its lease under a group state of
+ * the latest epoch. One that was not opened may wait for such a group state, too, and only its local monitor knows that.
  */
 function isBeyondHelp(state: State, master: ServerId, candidate: MonitorId): boolean {
   const health = healthOf(state, master);
-  return isOutOfUse(health) && (health.evidence !== 'not-opened' || keeperOf(state, master) !== candidate);
+  return isOutOfUse(health) && (health.evidence !== 'not-opened' || localMonitorOf(state, master) !== candidate);
 }
 
 /** States in which this monitor works on no change. In `looking` it only waits for its turn. */
@@ -187,7 +197,7 @@ function grant(state: State, to: MonitorId, epoch: Epoch): void {
 }
 
 function answer(state: State, epoch: Epoch, refusal: VoteRefusal | null): Vote {
-  const { promised, table, floor } = state.record;
+  const { promised, groupState, highWaterMark } = state.record;
   const freeInMs = Math.max(0, Math.ceil(freeAtMs(state) - state.now));
-  return { kind: 'vote', epoch, isGranted: refusal === null, refusal, freeInMs, promised, table, floor };
+  return { kind: 'vote', epoch, isGranted: refusal === null, refusal, freeInMs, promised, groupState, highWaterMark };
 }

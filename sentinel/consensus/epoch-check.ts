@@ -29,7 +29,7 @@ export function tellImpossible(
 
 /** The highest epoch that this monitor knows of. */
 export function highestKnown(state: State): Epoch {
-  let highest = Math.max(state.record.promised, state.record.table?.epoch ?? 0, claimedByMany(state));
+  let highest = Math.max(state.record.promised, state.record.groupState?.epoch ?? 0, claimedByMany(state));
   for (const peer of state.peers.values()) highest = Math.max(highest, peer.heartbeat?.promised ?? 0);
   return highest as Epoch;
 }

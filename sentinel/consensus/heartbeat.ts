@@ -6,24 +6,24 @@ import {
   heldMs,
   keptMaster,
   onLeaseRequest,
-  onSameTable,
+  onSameGroupState,
   promiseLeft,
   requestLease,
 } from '../lease/lease.js';
-import { isLive, keeperOf, promiseLack, serversOf } from '../members/members.js';
+import { isLive, localMonitorOf, promiseLack, serversOf } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
 import { checkMemory } from './memory.js';
 import { diskMs, echoesOf, lateMs, nextSeq, noteEcho, patienceMs } from '../members/pace.js';
 import { earlyMs } from '../detection/probe.js';
 import { isGivenUp, isUseless } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
-import { keepersVerdict } from '../detection/trouble.js';
+import { localVerdict } from '../detection/trouble.js';
 import { openFailureHere } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
 import { masterFence } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, emit, send, type Peer, type State } from '../state/state.js';
-import { compareTables, isAtRest } from '../model/table.js';
+import { compareGroupStates, isAtRest } from '../model/group-state.js';
 import { obstacleHere } from '../fencing/write-stop.js';
 
 /** Sends this monitor's whole view to every peer when a heartbeat is due or something has changed. */
@@ -44,7 +44,7 @@ export function leadsEpoch(state: State): Epoch | null {
 }
 
 function heartbeat(state: State): Heartbeat {
-  const { table, promised, highestTimeline } = state.record;
+  const { groupState, promised, highestTimeline } = state.record;
   const seq = nextSeq(state);
   const fence = masterFence(state);
   return {
@@ -56,15 +56,15 @@ function heartbeat(state: State): Heartbeat {
     lateMs: lateMs(state),
     promised,
     kept: state.durable.promised,
-    version: table === null ? null : { epoch: table.epoch, version: table.version },
-    master: table?.master ?? null,
+    version: groupState === null ? null : { epoch: groupState.epoch, version: groupState.version },
+    master: groupState?.master ?? null,
     leads: leadsEpoch(state),
     views: serversOf(state).map((server) => viewOf(state, healthOf(state, server))),
-    lease: table === null || isUseless(state, table.master) ? null : requestLease(state, seq),
+    lease: groupState === null || isUseless(state, groupState.master) ? null : requestLease(state, seq),
     longestLeaseMs: state.record.longestLeaseMs,
     promise: promiseLeft(state),
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
-    floor: table !== null && healthOf(state, table.master).isDown ? state.record.floor : null,
+    highWaterMark: groupState !== null && healthOf(state, groupState.master).isDown ? state.record.highWaterMark : null,
     heldMs: heldMs(state),
     obstacle: obstacleHere(state),
     ...failuresHere(state),
@@ -72,20 +72,20 @@ function heartbeat(state: State): Heartbeat {
     ...(fence === null ? {} : { masterFence: fence }),
     muted: promiseLack(state),
     virtualAddressNotes: virtualAddressNotes(state),
-    ...(table === null || table.pause === null ? {} : { pausedMs: pausedMs(state) }),
+    ...(groupState === null || groupState.pause === null ? {} : { pausedMs: pausedMs(state) }),
     ...(state.isDrained ? { isDrained: true } : {}),
   };
 }
 
 /** The reason may be the output of a program, and peers refuse a heartbeat with a very long text. In characters. */
-const MOST_REASON = 1000;
+const MAX_REASON = 1000;
 
 /** What only this monitor knows of the failures of the server on its host. */
 function failuresHere(state: State): Pick<Heartbeat, 'openFailure' | 'givenUp'> {
   const [openFailure, master] = [openFailureHere(state), keptMaster(state)];
-  const givenUp = master === null ? null : keepersVerdict(state, master);
+  const givenUp = master === null ? null : localVerdict(state, master);
   return {
-    ...(openFailure === null ? {} : { openFailure: openFailure.slice(0, MOST_REASON) }),
+    ...(openFailure === null ? {} : { openFailure: openFailure.slice(0, MAX_REASON) }),
     ...(givenUp === null ? {} : { givenUp }),
   };
 }
@@ -111,28 +111,28 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   if (!wasLive) {
     announce(state, { kind: 'monitorHeard', monitor: from });
     peer.linkTurnedAtMs = state.now;
-    // Leaders pass over the server of a keeper that hears no majority.
+    // Leaders pass over the server of a local monitor that hears no majority.
     state.isHeartbeatDue = true;
   }
-  tellNewerTable(state, from, peer);
-  const { table } = state.record;
-  if (compareTables(table, beat.version) === 0) {
-    onSameTable(state, from);
+  tellNewerGroupState(state, from, peer);
+  const { groupState } = state.record;
+  if (compareGroupStates(groupState, beat.version) === 0) {
+    onSameGroupState(state, from);
     onPeerPaused(state, beat.pausedMs ?? 0);
   }
-  if (table !== null && !isGivenUp(state, table.master)) onLeaseRequest(state, from, beat);
+  if (groupState !== null && !isGivenUp(state, groupState.master)) onLeaseRequest(state, from, beat);
 }
 
 /**
- * A heartbeat of a monitor that is not a member: it is to be added, or was removed. It gets the current table. Only its
- * table version and whether it could vote are noted.
+ * A heartbeat of a monitor that is not a member: it is to be added, or was removed. It gets the current group state. Only its
+ * group state version and whether it could vote are noted.
  */
 export function onStrangersHeartbeat(state: State, from: MonitorId, { version, muted }: Heartbeat): void {
   const peer = state.peers.get(from);
   if (peer === undefined) return;
   peer.heardAtMs = state.now;
   peer.heartbeat = { ...NOTHING_SAID, version, muted };
-  tellNewerTable(state, from, peer);
+  tellNewerGroupState(state, from, peer);
 }
 
 const NOTHING_SAID: Heartbeat = {
@@ -152,7 +152,7 @@ const NOTHING_SAID: Heartbeat = {
   longestLeaseMs: 0,
   promise: null,
   abstainsMs: 0,
-  floor: null,
+  highWaterMark: null,
   heldMs: null,
   obstacle: null,
   muted: null,
@@ -161,28 +161,28 @@ const NOTHING_SAID: Heartbeat = {
 
 /** While another monitor leads a change, this one does not stand for election. */
 function noteLeader(state: State, beat: Heartbeat): void {
-  const { promised, table } = state.record;
-  if (beat.leads === null || beat.leads < promised || table === null || isAtRest(table)) return;
+  const { promised, groupState } = state.record;
+  if (beat.leads === null || beat.leads < promised || groupState === null || isAtRest(groupState)) return;
   state.standDownUntilMs = state.now + patienceMs(state);
 }
 
-/** Notes when the keeper first reported that the server process on its host is gone. */
+/** Notes when the local monitor first reported that the server process on its host is gone. */
 function noteProof(state: State, from: MonitorId, peer: Peer): void {
-  const kept = peer.heartbeat?.views.find((view) => keeperOf(state, view.server) === from);
+  const kept = peer.heartbeat?.views.find((view) => localMonitorOf(state, view.server) === from);
   const isGone = kept !== undefined && kept.isDown && kept.evidence === 'refused';
   peer.goneAtMs = isGone ? (peer.goneAtMs ?? state.now) : null;
 }
 
 /**
- * A peer that is behind gets the table, once per version. A peer without memory gets it again and again, because it
- * cannot vote before it has the table.
+ * A peer that is behind gets the group state, once per version. A peer without memory gets it again and again, because it
+ * cannot vote before it has the group state.
  */
-function tellNewerTable(state: State, to: MonitorId, peer: Peer): void {
-  const { table } = state.record;
-  if (table === null) return;
+function tellNewerGroupState(state: State, to: MonitorId, peer: Peer): void {
+  const { groupState } = state.record;
+  if (groupState === null) return;
   const known = peer.heartbeat?.version ?? null;
-  const isTold = compareTables(table, peer.toldVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noMemory';
-  if (compareTables(table, known) <= 0 || isTold) return;
-  peer.toldVersion = { epoch: table.epoch, version: table.version };
-  send(state, to, { kind: 'table', table });
+  const isTold = compareGroupStates(groupState, peer.toldVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noMemory';
+  if (compareGroupStates(groupState, known) <= 0 || isTold) return;
+  peer.toldVersion = { epoch: groupState.epoch, version: groupState.version };
+  send(state, to, { kind: 'groupState', groupState });
 }

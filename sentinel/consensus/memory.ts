@@ -6,7 +6,7 @@ import { electionMs, noteWritten, patienceMs } from '../members/pace.js';
 import { majorityOf, witnessesNeeded } from '../model/quorum.js';
 import type { DurableRecord } from '../model/record.js';
 import { announce, save, writeDown, type State } from '../state/state.js';
-import { compareTables } from '../model/table.js';
+import { compareGroupStates } from '../model/group-state.js';
 
 /** How long a monitor that cannot write waits before it tries its disk again, in ms. */
 const PERSIST_RETRY_MS = 1000;
@@ -14,7 +14,7 @@ const PERSIST_RETRY_MS = 1000;
 /**
  * A monitor without memory may have voted in an earlier run. It votes again once it has heard enough voters: at least
  * one of them was in every majority that it may have helped to form. It then promises at least their highest epoch.
- * Its configuration may still name former voters, so it first learns the table of the voters that it hears.
+ * Its configuration may still name former voters, so it first learns the group state of the voters that it hears.
  */
 export function maybeRemember(state: State): void {
   if (!state.isBlank) return;
@@ -31,7 +31,7 @@ export function maybeRemember(state: State): void {
   if (promised > 0 && state.now - state.startedAtMs < electionMs(state)) return;
   state.isBlank = false;
   state.isHeartbeatDue = true;
-  // If no epoch was ever promised, there was no table and so no lease. A former member owes nothing either: the group
+  // If no epoch was ever promised, there was no group state and so no lease. A former member owes nothing either: the group
   // adds it again only after its old promises have ended.
   const owedMs = Math.max(...beats.map(({ longestLeaseMs }) => longestLeaseMs));
   const isFree = promised === 0 || isOutside;
@@ -43,16 +43,16 @@ export function maybeRemember(state: State): void {
   save(state, { promised: promised as Epoch, votedFor, longestLeaseMs });
 }
 
-/** Whether the voter is present and has no later table than this monitor. A later table may name other voters. */
+/** Whether the voter is present and has no later group state than this monitor. A later group state may name other voters. */
 function isWitness(state: State, voter: MonitorId): boolean {
   const version = state.peers.get(voter)?.heartbeat?.version ?? null;
-  return isPresent(state, voter) && compareTables(version, state.record.table) <= 0;
+  return isPresent(state, voter) && compareGroupStates(version, state.record.groupState) <= 0;
 }
 
 /**
  * After its state file or its host was restored from an old copy, a monitor has forgotten promises. If a peer remembers
- * a later promise, the monitor begins again without memory. If it has already acted on the old state, its table may
- * differ from the peer's table of the same version: only an operator can resolve that.
+ * a later promise, the monitor begins again without memory. If it has already acted on the old state, its group state may
+ * differ from the peer's group state of the same version: only an operator can resolve that.
  */
 export function checkMemory(state: State, from: MonitorId, beat: Heartbeat): void {
   const { master, version } = beat;
@@ -64,7 +64,11 @@ export function checkMemory(state: State, from: MonitorId, beat: Heartbeat): voi
     const epochs = { remembered: told, promised: record.promised };
     announce(state, { kind: 'memoryOutdated', monitor: config.self, by: from, ...epochs });
   }
-  if (compareTables(record.table, version) === 0 && record.table !== null && master !== record.table.master) {
+  if (
+    compareGroupStates(record.groupState, version) === 0 &&
+    record.groupState !== null &&
+    master !== record.groupState.master
+  ) {
     state.disputed = { by: from, atMs: state.now };
   }
 }
@@ -111,10 +115,11 @@ export function maybeRetryPersist(state: State): void {
   writeDown(state);
 }
 
-/** Whether both records promise the same. The floor does not count: on disk it may be a little older. */
+/** Whether both records promise the same. The high-water mark does not count: on disk it may be a little older. */
 function isSamePromise(a: DurableRecord, b: DurableRecord): boolean {
   const isSameVote = a.promised === b.promised && a.votedFor === b.votedFor;
-  const isSameTable =
-    a.table === b.table || (a.table !== null && b.table !== null && compareTables(a.table, b.table) === 0);
-  return isSameVote && isSameTable && a.longestLeaseMs === b.longestLeaseMs && a.discovered === b.discovered;
+  const isSameGroupState =
+    a.groupState === b.groupState ||
+    (a.groupState !== null && b.groupState !== null && compareGroupStates(a.groupState, b.groupState) === 0);
+  return isSameVote && isSameGroupState && a.longestLeaseMs === b.longestLeaseMs && a.discovered === b.discovered;
 }

@@ -13,9 +13,9 @@ export function withAncestors(state: State, report: ServerReport): ServerReport 
   return position === report.position ? report : { ...report, position };
 }
 
-/** Masters first: a replica names the place where it changed over to the new history, which may be before the fork. */
+/** Masters first: a replica names the place where it changed over to the new lineage, which may be before the fork. */
 function knownPositions(state: State): readonly Position[] {
-  const masters: Position[] = state.record.floor === null ? [] : [state.record.floor];
+  const masters: Position[] = state.record.highWaterMark === null ? [] : [state.record.highWaterMark];
   const others: Position[] = [];
   const add = ({ role, position }: Pick<View, 'role' | 'position'>): void => {
     if (position !== null) (role === 'master' ? masters : others).push(position);

@@ -6,7 +6,7 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasLostData } from './lost-data.js';
 import { successors } from './successor.js';
-import { keepersVerdict, troubleOf } from './trouble.js';
+import { localVerdict, troubleOf } from './trouble.js';
 
 /** Whether a lost master is replaced now without an operator. */
 export function isFailoverAllowed(state: State): boolean {
@@ -20,10 +20,10 @@ export function isFailoverAllowed(state: State): boolean {
 export function isLossUnconfirmed(state: State): boolean {
   const { config, isOdown, toldOdownAtMs, now, record, reign } = state;
   const confirmedMs = now - (config.confirmDelayMs ?? 0);
-  if (!isOdown || record.table === null || toldOdownAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay'))
+  if (!isOdown || record.groupState === null || toldOdownAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay'))
     return false;
-  const { master } = record.table;
-  if (isRepeated(reign.crashes, confirmedMs) || keepersVerdict(state, master) !== null) return false;
+  const { master } = record.groupState;
+  if (isRepeated(reign.crashes, confirmedMs) || localVerdict(state, master) !== null) return false;
   return !hasLostData(state, healthOf(state, master));
 }
 
@@ -38,15 +38,15 @@ export interface Backoff {
 }
 
 /** After so many failovers that did not help, the next waits. The wait doubles with each further one. */
-const BACKOFF = { free: 3, firstMs: 10_000, mostMs: 300_000 };
+const BACKOFF = { free: 3, firstMs: 10_000, maxMs: 300_000 };
 
 /** The backoff that is in force; null if there is none. A server that has not failed is never kept waiting. */
 export function currentBackoff(state: State): Backoff | null {
-  const { table } = state.record;
+  const { groupState } = state.record;
   const failovers = recentLosses(state).length;
-  if (table?.phase !== 'stable' || failovers < BACKOFF.free) return null;
-  const delayMs = Math.min(BACKOFF.mostMs, BACKOFF.firstMs * 2 ** (failovers - BACKOFF.free));
-  if (state.now - state.reignSinceMs >= delayMs || hasLostData(state, healthOf(state, table.master))) return null;
+  if (groupState?.phase !== 'stable' || failovers < BACKOFF.free) return null;
+  const delayMs = Math.min(BACKOFF.maxMs, BACKOFF.firstMs * 2 ** (failovers - BACKOFF.free));
+  if (state.now - state.reignSinceMs >= delayMs || hasLostData(state, healthOf(state, groupState.master))) return null;
   const [successor] = successors(state);
   return successor === undefined || troubleOf(state, successor) === null ? null : { successor, failovers, delayMs };
 }

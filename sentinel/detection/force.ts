@@ -24,7 +24,7 @@ export function bestForcible(state: State, servers: readonly ServerId[] = server
   const isEmpty = (server: ServerId): number => Number(healthOf(state, server).report?.hasData === false);
   // The last master took the latest writes, so it has them unless its position shows that it has lost some.
   const lack = (server: ServerId): number =>
-    knownLack(state, server) ?? (server === state.record.table?.master ? 0 : Number.MAX_SAFE_INTEGER);
+    knownLack(state, server) ?? (server === state.record.groupState?.master ? 0 : Number.MAX_SAFE_INTEGER);
   const offset = (server: ServerId): number => healthOf(state, server).report?.position?.offset ?? 0;
   const isBarred = (server: ServerId): number => Number(isNeverPromoted(state.config, server));
   const compare = (a: ServerId, b: ServerId): number =>
@@ -37,13 +37,13 @@ export function bestForcible(state: State, servers: readonly ServerId[] = server
  * writes that came after the last probe of the master.
  */
 export function knownLack(state: State, server: ServerId): number | null {
-  const { floor } = state.record;
+  const { highWaterMark } = state.record;
   const position = healthOf(state, server).report?.position ?? null;
-  if (floor === null || position === null) return null;
-  const lack = lagBehind(floor, position);
+  if (highWaterMark === null || position === null) return null;
+  const lack = lagBehind(highWaterMark, position);
   if (lack === null) return null;
   const others = serversOf(state).flatMap((each) => healthOf(state, each).report?.position ?? []);
-  const ahead = others.filter((other) => other.history === floor.history);
+  const ahead = others.filter((other) => other.lineage === highWaterMark.lineage);
   return Math.max(lack, ...ahead.map((other) => lagBehind(other, position) ?? 0));
 }
 

@@ -14,16 +14,16 @@ import { lacksData, successors } from './successor.js';
  */
 export function hasLostData(state: State, health: ServerHealth): boolean {
   const { report, server } = health;
-  if (state.record.table?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
+  if (state.record.groupState?.master !== server || report?.role !== 'master' || isAlone(state)) return false;
   if (lacksData(state, report)) return true;
   return report.position !== null && hasRestarted(state, health) && isAnotherFurther(state, report.position);
 }
 
-/** Whether the master has begun a new history by a restart, and the floor is still in the old one. */
-export function hasRestarted({ record: { floor } }: State, { report, isRestarted }: ServerHealth): boolean {
+/** Whether the master has begun a new lineage by a restart, and the high-water mark is still in the old one. */
+export function hasRestarted({ record: { highWaterMark } }: State, { report, isRestarted }: ServerHealth): boolean {
   const position = report?.position ?? null;
-  if (floor === null || position === null || position.history === floor.history) return false;
-  return isRestarted || hasLeft(position, floor);
+  if (highWaterMark === null || position === null || position.lineage === highWaterMark.lineage) return false;
+  return isRestarted || hasLeft(position, highWaterMark);
 }
 
 /** Whether the group has only one server. Its data are then the data of the group, even if it has lost some. */
@@ -33,12 +33,12 @@ export function isAlone(state: State): boolean {
 
 /** Whether another server has writes that the master has lost, and more than the master has taken since its restart. */
 function isAnotherFurther(state: State, master: Position): boolean {
-  const { floor } = state.record;
+  const { highWaterMark } = state.record;
   return rivalsOf(state).some((server) => {
     const { isDown, report } = healthOf(state, server);
     const position = isDown ? null : (report?.position ?? null);
-    if (floor === null || position === null || position.history === master.history) return false;
-    return (reachIn(floor, position) ?? 0) > master.offset;
+    if (highWaterMark === null || position === null || position.lineage === master.lineage) return false;
+    return (reachIn(highWaterMark, position) ?? 0) > master.offset;
   });
 }
 

@@ -1,15 +1,15 @@
 import { withAncestors } from './ancestors.js';
-import { maybeAcceptLoss, maybeRaiseFloor } from './floor.js';
+import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
 import { noteTimeline } from './timeline.js';
 import { hasLostData } from './lost-data.js';
 import { missingBytes } from './selection.js';
-import { keepersVerdict } from './trouble.js';
+import { localVerdict } from './trouble.js';
 import { STABLE_MS, extended, noteCrash } from '../state/failures.js';
 import { judge, missingMs, onProbed, suspicionMs, type ServerHealth, type Standpoint } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import { maybeAdopt } from '../members/discovery.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isKeptHere, keeperOf, serverKeptHere, serversOf } from '../members/members.js';
+import { isKeptHere, localMonitorOf, serverKeptHere, serversOf } from '../members/members.js';
 import { holdsLease, keptMaster } from '../lease/lease.js';
 import { firstLeaseMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isLinkedTo, type ProbeResult, type ServerReport } from '../model/report.js';
@@ -38,7 +38,7 @@ export function onProbeResult(state: State, server: ServerId, told: ProbeResult)
 function isCrash(state: State, { server, report }: ServerHealth, result: ProbeResult): boolean {
   const isNew = result.kind === 'answered' && report !== null && result.instance !== report.instance;
   if (!isNew && result.kind !== 'refused' && result.kind !== 'loading') return false;
-  return state.guard.state === 'open' && state.record.table?.phase === 'stable' && keptMaster(state) === server;
+  return state.guard.state === 'open' && state.record.groupState?.phase === 'stable' && keptMaster(state) === server;
 }
 
 /** Probes every server that is due. */
@@ -65,10 +65,10 @@ export function probeSoon(state: State, server: ServerId): void {
   if (health !== undefined) wantReport(state, health);
 }
 
-/** A lost connection is the first sign that a server has ended. In a planned move the old master may end on purpose. */
+/** A lost connection is the first sign that a server has ended. In a switchover the old master may end on purpose. */
 export function onConnectionLost(state: State, server: ServerId): void {
-  const { table } = state.record;
-  if (table?.phase !== 'handover' || table.master !== server) probeSoon(state, server);
+  const { groupState } = state.record;
+  if (groupState?.phase !== 'switchover' || groupState.master !== server) probeSoon(state, server);
 }
 
 /** Makes the next probe of every server ask for a report. */
@@ -83,7 +83,7 @@ function wantReport(state: State, health: ServerHealth): void {
 
 /**
  * A probe that is due soon is sent now, so that several probes and the heartbeat need only one wake-up. Not while a new
- * master is being opened: probes would follow each other without a pause, and its keeper needs that time.
+ * master is being opened: probes would follow each other without a pause, and its local monitor needs that time.
  */
 function isDue(state: State, health: ServerHealth): boolean {
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'opening';
@@ -103,7 +103,7 @@ export function earlyMs(state: State, periodMs: number): number {
   return Math.min(periodMs / 2, ownProbeMs - 2 * slackMs);
 }
 
-/** Whether no change is under way, and every server answers as the table says. */
+/** Whether no change is under way, and every server answers as the group state says. */
 export function isCalm(state: State): boolean {
   return isAtRest(state) && serversOf(state).every((server) => isWell(state, healthOf(state, server)));
 }
@@ -112,18 +112,18 @@ function probe(state: State, health: ServerHealth): void {
   const depth = isPulseEnough(state, health) ? 'pulse' : 'report';
   health.askedAtMs = state.now;
   health.isReportWanted = false;
-  emit(state, { kind: 'probe', server: health.server, depth, limitMs: limitMs(state, health.server) });
+  emit(state, { kind: 'probe', server: health.server, depth, timeoutMs: timeoutMs(state, health.server) });
 }
 
 /**
  * How long a probe may take. Over a slow network a new connection needs several round trips before the first answer.
  */
-function limitMs(state: State, server: ServerId): number {
-  const { least, most } = LIMITS_MS;
+function timeoutMs(state: State, server: ServerId): number {
+  const { least, most } = TIMEOUTS_MS;
   return Math.round(Math.min(most, Math.max(least, state.config.downAfterMs)) + 4 * usualMs(state, server));
 }
 
-const LIMITS_MS = { least: 300, most: 3000 };
+const TIMEOUTS_MS = { least: 300, most: 3000 };
 
 /** Whether a pulse is enough. While nothing changes, a full report is read only from time to time. */
 function isPulseEnough(state: State, health: ServerHealth): boolean {
@@ -133,14 +133,15 @@ function isPulseEnough(state: State, health: ServerHealth): boolean {
 
 function isWell(state: State, health: ServerHealth): boolean {
   if (health.evidence !== null || health.fault !== null || health.unansweredSinceMs !== null) return false;
-  return health.loadingSinceMs === null && isAsInTable(state, health);
+  return health.loadingSinceMs === null && isAsInGroupState(state, health);
 }
 
-/** Whether the server reports what the table says: a master that takes writes, or a replica linked to the master. */
-function isAsInTable({ record: { table } }: State, { report, server }: ServerHealth): boolean {
-  if (table === null || report === null) return false;
-  if (server === table.master) return report.role === 'master' && report.isFenced !== true && report.refusal === null;
-  return isLinkedTo(report, table.master);
+/** Whether the server reports what the group state says: a master that takes writes, or a replica linked to the master. */
+function isAsInGroupState({ record: { groupState } }: State, { report, server }: ServerHealth): boolean {
+  if (groupState === null || report === null) return false;
+  if (server === groupState.master)
+    return report.role === 'master' && report.isFenced !== true && report.refusal === null;
+  return isLinkedTo(report, groupState.master);
 }
 
 /** Whether no change is under way, and the server on this host is being neither fenced nor opened. */
@@ -148,7 +149,7 @@ function isAtRest({ corrections, leadership, guard, isBlank, record, requests, u
   const isIdle = leadership.state === 'idle' || leadership.state === 'leading';
   const isGuardStill = guard.state !== 'fencing' && guard.state !== 'opening';
   const isCalm = untoldSwitch === null && corrections.size === 0 && requests.size === 0;
-  return isIdle && isGuardStill && isCalm && !isBlank && record.table?.phase === 'stable';
+  return isIdle && isGuardStill && isCalm && !isBlank && record.groupState?.phase === 'stable';
 }
 
 /** Judges anew whether each server is down, and announces what has changed. */
@@ -165,11 +166,15 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   if (isNews(before, report)) state.isHeartbeatDue = true;
   if (before !== null && before.instance !== report.instance) onRestarted(state, health, before);
   if (before !== null && before.role !== report.role) {
-    const isAsInTable = (report.role === 'master') === (state.record.table?.master === health.server);
-    announce(state, { kind: isAsInTable ? 'roleMatches' : 'roleDiffers', server: health.server, role: report.role });
+    const isAsInGroupState = (report.role === 'master') === (state.record.groupState?.master === health.server);
+    announce(state, {
+      kind: isAsInGroupState ? 'roleMatches' : 'roleDiffers',
+      server: health.server,
+      role: report.role,
+    });
   }
   health.isKeepingUp = isKeepingUp(state, report);
-  maybeRaiseFloor(state, health, { before, report });
+  maybeRaiseHighWaterMark(state, health, { before, report });
   noteTimeline(state, health.server, report);
   maybeAdopt(state, health, report);
 }
@@ -179,7 +184,7 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
  * report comes: later the master has moved on, and the replica would seem to be behind.
  */
 function isKeepingUp(state: State, report: ServerReport): boolean {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   if (master === undefined || report.position === null || !isLinkedTo(report, master)) return false;
   const { earlierPosition, report: latest } = healthOf(state, master);
   if (earlierPosition === null || missingBytes(report, earlierPosition) > 0) return false;
@@ -192,7 +197,7 @@ function onRestarted(state: State, health: ServerHealth, before: ServerReport): 
   const isAgain = state.now - (health.restarts?.lastAtMs ?? state.now) < STABLE_MS;
   health.restarts = extended(isAgain ? health.restarts : null, state.now);
   const isMaster = before.role === 'master' && health.report?.role === 'master';
-  if (!isMaster || state.record.table?.master !== health.server) return;
+  if (!isMaster || state.record.groupState?.master !== health.server) return;
   health.isRestarted = true;
   probeAllSoon(state);
 }
@@ -211,26 +216,26 @@ function isNews(before: ServerReport | null, report: ServerReport): boolean {
 }
 
 function standpoint(state: State, health: ServerHealth): Standpoint {
-  const table = state.record.table;
-  const keeper = keeperOf(state, health.server);
-  const isMaster = table?.phase === 'stable' && table.master === health.server;
+  const groupState = state.record.groupState;
+  const localMonitor = localMonitorOf(state, health.server);
+  const isMaster = groupState?.phase === 'stable' && groupState.master === health.server;
   return {
-    isKeeper: keeper === state.config.self,
-    provenGoneAtMs: keeper === null ? null : (state.peers.get(keeper)?.goneAtMs ?? null),
+    isLocalMonitor: localMonitor === state.config.self,
+    provenGoneAtMs: localMonitor === null ? null : (state.peers.get(localMonitor)?.goneAtMs ?? null),
     isMaster,
-    givenUp: isMaster ? keepersVerdict(state, health.server) : null,
-    lease: leaseOf(state, keeper),
+    givenUp: isMaster ? localVerdict(state, health.server) : null,
+    lease: leaseOf(state, localMonitor),
     usualMs: missingMs(health, state.now) === 0 ? 0 : usualMs(state, health.server),
     firstLeaseMs: health.fencedSinceMs === null ? 0 : firstLeaseMs(state),
     hasLostData: hasLostData(state, health),
   };
 }
 
-/** How old this monitor's lease promise to the keeper is. The keeper itself uses the lease that it holds. */
-function leaseOf(state: State, keeper: MonitorId | null): Standpoint['lease'] {
+/** How old this monitor's lease promise to the local monitor is. The local monitor itself uses the lease that it holds. */
+function leaseOf(state: State, localMonitor: MonitorId | null): Standpoint['lease'] {
   const { given } = state.lease;
-  if (given === null || given.keeper !== keeper || state.now >= given.untilMs) return 'none';
-  if (keeper === state.config.self) return holdsLease(state) ? 'fresh' : 'none';
+  if (given === null || given.localMonitor !== localMonitor || state.now >= given.untilMs) return 'none';
+  if (localMonitor === state.config.self) return holdsLease(state) ? 'fresh' : 'none';
   return state.now - given.sinceMs <= state.config.downAfterMs ? 'fresh' : 'old';
 }
 
@@ -244,7 +249,7 @@ function maybeTellHealth(state: State, health: ServerHealth): void {
   );
 }
 
-/** A keeper whose server does not answer asks the other monitors to probe it, so that their waiting time begins now. */
+/** A local monitor whose server does not answer asks the other monitors to probe it, so that their waiting time begins now. */
 function maybeCallPeers(state: State, health: ServerHealth): void {
   if (health.hasCalled || missingMs(health, state.now) <= suspicionMs(state.config)) return;
   if (!isKeptHere(state, health.server)) return;

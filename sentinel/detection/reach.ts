@@ -1,16 +1,16 @@
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isOutOfUse } from '../lease/lease.js';
-import { canLead, isNewlyLinked, keeperOf, needed, serversOf } from '../members/members.js';
+import { canLead, isNewlyLinked, localMonitorOf, needed, serversOf } from '../members/members.js';
 import type { View } from '../model/message.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { relief } from './successor.js';
+import { autoSwitchover } from './successor.js';
 import { countViews, isWellReached, viewsOf } from './verdict.js';
 
 /**
  * Whether the master is given up: enough voters for an election cannot reach it, so clients probably cannot reach it
- * either. Its keeper may still reach it. If these voters reach no possible successor, another master would be no
+ * either. Its local monitor may still reach it. If these voters reach no possible successor, another master would be no
  * better, and this one stays.
  */
 export function isGivenUp(state: State, master: ServerId): boolean {
@@ -29,21 +29,21 @@ function mayBeMissed(state: State, master: ServerId): boolean {
 }
 
 /**
- * The keeper of a master that is given up, if the keeper still reaches it; else null. Also null shortly after a link
+ * The local monitor of a master that is given up, if the local monitor still reaches it; else null. Also null shortly after a link
  * has changed: the others may be about to find the master again.
  */
 export function loneWitness(state: State, master: ServerId): MonitorId | null {
   if (!isGivenUp(state, master) || hasNewLink(state)) return null;
-  const keeper = keeperOf(state, master);
-  const seen = viewsOf(state, master).find(({ monitor }) => monitor === keeper);
-  return seen === undefined || isOutOfReach(seen.view) ? null : keeper;
+  const localMonitor = localMonitorOf(state, master);
+  const seen = viewsOf(state, master).find(({ monitor }) => monitor === localMonitor);
+  return seen === undefined || isOutOfReach(seen.view) ? null : localMonitor;
 }
 
 function hasNewLink(state: State): boolean {
   return [...state.peers.values()].some((peer) => isNewlyLinked(state, peer));
 }
 
-/** Any present monitor's view is enough: the keeper of a master that is cut off may not reach the other servers. */
+/** Any present monitor's view is enough: the local monitor of a master that is cut off may not reach the other servers. */
 function mayReplace(state: State, server: ServerId): boolean {
   if (isNeverPromoted(state.config, server)) return false;
   if (healthOf(state, server).report?.isUnpromotable === true) return false;
@@ -51,12 +51,12 @@ function mayReplace(state: State, server: ServerId): boolean {
 }
 
 /**
- * Whether the keeper gives up its master, so that another server can take its place: the master is down or given up, or
+ * Whether the local monitor gives up its master, so that another server can take its place: the master is down or given up, or
  * it should be relieved and this monitor cannot lead the move.
  */
 export function isUseless(state: State, master: ServerId): boolean {
   if (isOutOfUse(healthOf(state, master)) || isGivenUp(state, master)) return true;
-  return relief(state) !== null && !canLead(state);
+  return autoSwitchover(state) !== null && !canLead(state);
 }
 
 /** A server that only refuses writes counts as reached: it lacks a lease. */

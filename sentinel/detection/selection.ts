@@ -15,7 +15,7 @@ export interface Candidate {
   readonly isWellReached: boolean;
   /** Whether a monitor can promote it. With some engines only the monitor on the server's own host can. */
   readonly isActedOn: boolean;
-  /** Whether its keeper is present and can get a lease, to open it; always true without leases. */
+  /** Whether its local monitor is present and can get a lease, to open it; always true without leases. */
   readonly isGuarded: boolean;
   /** Whether an operator is about to restart its host. */
   readonly isDrained?: boolean;
@@ -28,8 +28,8 @@ export interface Candidate {
 /** The conditions that a successor must meet. */
 export interface Rules {
   /** The highest known position of the old master; null when none is known. */
-  readonly floor: Position | null;
-  /** How far a successor may be behind the floor, in bytes. */
+  readonly highWaterMark: Position | null;
+  /** How far a successor may be behind the high-water mark, in bytes. */
   readonly maxLagBytes: number;
   /** How long a replica's link to the old master may have been down, in ms. */
   readonly maxLinkDownMs: number;
@@ -53,7 +53,7 @@ export function exclusion(candidate: Candidate, rules: Rules): Exclusion | null 
   const { report } = candidate;
   switch (unfit) {
     case 'too-far-behind':
-      return { unfit, missingBytes: missingBytes(report, rules.floor), allowedBytes: rules.maxLagBytes };
+      return { unfit, missingBytes: missingBytes(report, rules.highWaterMark), allowedBytes: rules.maxLagBytes };
     case 'link-down-too-long':
       return { unfit, downMs: linkDownMs(report), allowedMs: rules.maxLinkDownMs };
     default:
@@ -71,21 +71,21 @@ export function unfitness(candidate: Candidate, rules: Rules): Unfit | null {
   if (report.priority === 0) return 'priority-0';
   if (report.isUnpromotable === true) return 'unpromotable';
   if (report.upstream?.isSyncing === true) return 'never-synced';
-  if (isUnproven(report, rules.floor)) return report.hasData === false ? 'never-synced' : 'unknown-age';
-  if (missingBytes(report, rules.floor) > rules.maxLagBytes) return 'too-far-behind';
+  if (isUnproven(report, rules.highWaterMark)) return report.hasData === false ? 'never-synced' : 'unknown-age';
+  if (missingBytes(report, rules.highWaterMark) > rules.maxLagBytes) return 'too-far-behind';
   if (linkDownMs(report) > rules.maxLinkDownMs) return 'link-down-too-long';
   return rules.isUnconfirmed === true ? 'unconfirmed' : null;
 }
 
 /**
  * The servers that can be promoted, best first. First come those that clients can reach, that accept writes, that
- * have not failed as the master lately, that have a keeper and that are not drained; then priority, position, place in the order and id decide. A backlog counts after the
- * position, and in a planned move before it.
+ * have not failed as the master lately, that have a local monitor and that are not drained; then priority, position, place in the order and id decide. A backlog counts after the
+ * position, and in a switchover before it.
  */
 export function rank(candidates: readonly Candidate[], given: Rules): readonly Candidate[] {
   const rules = rulesAmong(candidates, given);
   const fit = candidates.filter((candidate) => unfitness(candidate, rules) === null);
-  const latest = latestPosition(fit, rules.floor);
+  const latest = latestPosition(fit, rules.highWaterMark);
   return fit.toSorted((a, b) => compare(a, b, { latest, isPlanned: rules.isPlanned === true }));
 }
 
@@ -105,15 +105,15 @@ function isAhead(report: ServerReport | null, other: ServerReport | null): boole
 }
 
 /**
- * The furthest position that continues the floor. A master that was restarted goes on in a new history, and the floor
+ * The furthest position that continues the high-water mark. A master that was restarted goes on in a new lineage, and the high-water mark
  * may still name the old one. Then only the replicas show how far the new one went.
  */
-function latestPosition(candidates: readonly Candidate[], floor: Position | null): Position | null {
-  if (floor === null) return null;
+function latestPosition(candidates: readonly Candidate[], highWaterMark: Position | null): Position | null {
+  if (highWaterMark === null) return null;
   const later = candidates
     .flatMap(({ report }) => report?.position ?? [])
-    .filter((each) => lagBehind(floor, each) === 0);
-  return later.toSorted((a, b) => b.offset - a.offset || (a.history < b.history ? -1 : 1))[0] ?? floor;
+    .filter((each) => lagBehind(highWaterMark, each) === 0);
+  return later.toSorted((a, b) => b.offset - a.offset || (a.lineage < b.lineage ? -1 : 1))[0] ?? highWaterMark;
 }
 
 function compare(
@@ -142,9 +142,9 @@ export function isRefusing({ report }: Pick<Candidate, 'report'>): boolean {
   return report !== null && report.refusal !== null && report.refusal !== 'few-replicas';
 }
 
-/** Whether nothing shows that the server has the master's data: it shares no history with the floor, or never had a link. */
-function isUnproven(report: ServerReport, floor: Position | null): boolean {
-  if (floor !== null && report.position !== null) return lagBehind(floor, report.position) === null;
+/** Whether nothing shows that the server has the master's data: it shares no lineage with the high-water mark, or never had a link. */
+function isUnproven(report: ServerReport, highWaterMark: Position | null): boolean {
+  if (highWaterMark !== null && report.position !== null) return lagBehind(highWaterMark, report.position) === null;
   return report.upstream !== null && report.upstream.downMs === null;
 }
 
@@ -153,16 +153,18 @@ function linkDownMs(report: ServerReport | null): number {
 }
 
 /** How many bytes of the old master's writes the server lacks; 0 where a position is unknown. */
-export function missingBytes(report: ServerReport | null, floor: Position | null): number {
+export function missingBytes(report: ServerReport | null, highWaterMark: Position | null): number {
   const position = report?.position ?? null;
-  return floor === null || position === null ? 0 : (lagBehind(floor, position) ?? Number.POSITIVE_INFINITY);
+  return highWaterMark === null || position === null
+    ? 0
+    : (lagBehind(highWaterMark, position) ?? Number.POSITIVE_INFINITY);
 }
 
 function priorityOf(candidate: Candidate): number {
   return candidate.report?.priority ?? Number.MAX_SAFE_INTEGER;
 }
 
-/** How much of the old master's history the server holds. Writes after its own history forked do not count. */
+/** How much of the old master's lineage the server holds. Writes after its own lineage forked do not count. */
 function reachOf(candidate: Candidate, latest: Position | null): number {
   const position = candidate.report?.position ?? null;
   if (position === null) return 0;

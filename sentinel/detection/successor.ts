@@ -1,10 +1,18 @@
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { JudgedReplica, Unfit } from '../model/outcome.js';
-import { furthest, sharedHistory } from '../model/position.js';
+import { furthest, sharedLineage } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
-import { forcedTarget } from '../model/table.js';
-import { canActOn, isHeardByOthers, isEnough, isPresent, keeperOf, livenessMs, serversOf } from '../members/members.js';
+import { forcedTarget } from '../model/group-state.js';
+import {
+  canActOn,
+  isHeardByOthers,
+  isEnough,
+  isPresent,
+  localMonitorOf,
+  livenessMs,
+  serversOf,
+} from '../members/members.js';
 import { isOutOfUse } from '../lease/lease.js';
 import { missingMs } from '../state/detector.js';
 import { isTooLate, positionWaitMs, probePeriodMs, usualMs } from '../members/pace.js';
@@ -67,10 +75,10 @@ function isAnswerLate(state: State): boolean {
 
 /**
  * The server that should take over from a master that answers but refuses writes, for example because its memory is
- * full, or whose keeper is too slow. Null when no move is needed, or no server would do better.
+ * full, or whose local monitor is too slow. Null when no move is needed, or no server would do better.
  */
-export function relief(state: State): ServerId | null {
-  const master = state.record.table?.master;
+export function autoSwitchover(state: State): ServerId | null {
+  const master = state.record.groupState?.master;
   return master === undefined || !isInNeed(state, master) || !canActOn(state, master) ? null : betterOff(state);
 }
 
@@ -79,7 +87,7 @@ export function relief(state: State): ServerId | null {
  * failed before may fail again, so it only replaces a master that takes no writes at all.
  */
 export function betterOff(state: State): ServerId | null {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   const isMasterRefusing = master !== undefined && isRefusing(healthOf(state, master));
   const isBetterOff = (server: ServerId): boolean =>
     !isRefusing(healthOf(state, server)) &&
@@ -98,24 +106,26 @@ const FULL_AGAIN_MS = 3_600_000;
  * master with the same data, so the role would move back and forth for ever.
  */
 function isSoonFull(state: State, server: ServerId): boolean {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   const isFull = master !== undefined && healthOf(state, master).report?.refusal === 'memory-full';
   const { fullAtMs } = healthOf(state, server);
   return isFull && fullAtMs !== null && state.now - fullAtMs < FULL_AGAIN_MS;
 }
 
-/** Whether the master has needed relief for at least `downAfterMs`. */
+/** Whether the master has needed automatic switchover for at least `downAfterMs`. */
 function isInNeed(state: State, master: ServerId): boolean {
   const { refusingSinceMs } = healthOf(state, master);
-  const isKeptHere = state.config.lease !== null && keeperOf(state, master) === state.config.self;
+  const isKeptHere = state.config.lease !== null && localMonitorOf(state, master) === state.config.self;
   const sinceMs = isRefusing(healthOf(state, master)) ? refusingSinceMs : isKeptHere ? state.pace.lateSinceMs : null;
   return sinceMs !== null && state.now - sinceMs >= state.config.downAfterMs;
 }
 
 /** How late the monitor on the server's host runs its steps. What an absent one has said last does not count. */
 function latenessBeside(state: State, server: ServerId): number {
-  const keeper = keeperOf(state, server);
-  return keeper === null || !isPresent(state, keeper) ? 0 : (state.peers.get(keeper)?.heartbeat?.lateMs ?? 0);
+  const localMonitor = localMonitorOf(state, server);
+  return localMonitor === null || !isPresent(state, localMonitor)
+    ? 0
+    : (state.peers.get(localMonitor)?.heartbeat?.lateMs ?? 0);
 }
 
 /** The best server that was not tried yet; null when there is none. */
@@ -131,22 +141,24 @@ export function isSeenPromoted(state: State, server: ServerId): boolean {
 
 /** Whether the server has lost data since it was chosen, and another one still has them. */
 export function hasLostWrites(state: State, server: ServerId, position: Position | null): boolean {
-  if (forcedTarget(state.record.table) === server) return false;
-  const { floor, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 });
-  if (floor === null || position === null || position.offset >= floor.offset) return false;
-  const isEmptied = sharedHistory(floor, position) === null;
-  if (isEmptied && isWorthWaiting(state, floor, server)) return true;
-  return (isEmptied || floor.offset - position.offset > maxLagBytes) && chooseSuccessor(state, [server]) !== null;
+  if (forcedTarget(state.record.groupState) === server) return false;
+  const { highWaterMark, maxLagBytes } = rulesOf(state, { acceptLossBytes: 0 });
+  if (highWaterMark === null || position === null || position.offset >= highWaterMark.offset) return false;
+  const isEmptied = sharedLineage(highWaterMark, position) === null;
+  if (isEmptied && isWorthWaiting(state, highWaterMark, server)) return true;
+  return (
+    (isEmptied || highWaterMark.offset - position.offset > maxLagBytes) && chooseSuccessor(state, [server]) !== null
+  );
 }
 
 /** Another server with the old data may not be fit at this moment. It gets `rebootAfterMs` from the loss of the master. */
-function isWorthWaiting(state: State, floor: Position, emptied: ServerId): boolean {
-  const lostAtMs = healthOf(state, state.record.table?.master ?? emptied).downSinceMs;
+function isWorthWaiting(state: State, highWaterMark: Position, emptied: ServerId): boolean {
+  const lostAtMs = healthOf(state, state.record.groupState?.master ?? emptied).downSinceMs;
   if (lostAtMs === null || state.now - lostAtMs > state.config.rebootAfterMs) return false;
   return serversOf(state).some((server) => {
     const { isDown, report } = healthOf(state, server);
     const position = server === emptied || isDown ? null : (report?.position ?? null);
-    return position !== null && sharedHistory(floor, position) !== null;
+    return position !== null && sharedLineage(highWaterMark, position) !== null;
   });
 }
 
@@ -163,15 +175,17 @@ export function whyExcluded(state: State, server: ServerId): Exclusion | null {
   return exclusion(candidate, rulesAmong(candidates, rulesOf(state, { acceptLossBytes: 0 })));
 }
 
-/** Whether the server lacks no more writes than a successor may, by this monitor's floor together with that of a voter. */
-export function isNearFloor(state: State, server: ServerId, voted: Position | null): boolean {
-  const floor = furthest(state.record.floor, voted);
-  return missingBytes(healthOf(state, server).report, floor) <= rulesOf(state, { acceptLossBytes: 0 }).maxLagBytes;
+/** Whether the server lacks no more writes than a successor may, by this monitor's high-water mark together with that of a voter. */
+export function isNearHighWaterMark(state: State, server: ServerId, voted: Position | null): boolean {
+  const highWaterMark = furthest(state.record.highWaterMark, voted);
+  return (
+    missingBytes(healthOf(state, server).report, highWaterMark) <= rulesOf(state, { acceptLossBytes: 0 }).maxLagBytes
+  );
 }
 
 /** Every server but the master, with why it cannot take the master's place. */
 export function judgedReplicas(state: State): readonly JudgedReplica[] {
-  const replicas = serversOf(state).filter((server) => server !== state.record.table?.master);
+  const replicas = serversOf(state).filter((server) => server !== state.record.groupState?.master);
   return replicas.map((server) => ({ server, unfit: whyUnfit(state, server) }));
 }
 
@@ -197,7 +211,7 @@ export function canServe(state: State, server: ServerId): boolean {
 /** Whether every server that can still answer has sent a report since `sinceMs`, or the time for that is over. */
 export function isSeenSince(state: State, sinceMs: number): boolean {
   if (state.now - sinceMs >= positionWaitMs(state)) return true;
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   return serversOf(state).every((server) => {
     const health = healthOf(state, server);
     return server === master || health.isDown || (health.reportedAtMs ?? -1) >= sinceMs;
@@ -205,23 +219,23 @@ export function isSeenSince(state: State, sinceMs: number): boolean {
 }
 
 /**
- * The master of the table if it can keep its role: it answers, is still a master and has its data. Else null. It may count
+ * The master of the group state if it can keep its role: it answers, is still a master and has its data. Else null. It may count
  * as down for lack of a lease.
  */
 export function presentMaster(state: State): ServerId | null {
-  const master = state.record.table?.master ?? null;
+  const master = state.record.groupState?.master ?? null;
   if (master === null || isOutOfUse(healthOf(state, master)) || !isAnswering(state, master)) return null;
   const { report } = healthOf(state, master);
   return report?.role === 'master' && !lacksData(state, report) ? master : null;
 }
 
-/** Whether the server is further behind the master's saved position (the floor) than the configuration allows. */
+/** Whether the server is further behind the master's saved position (the high-water mark) than the configuration allows. */
 export function lacksData(state: State, report: ServerReport): boolean {
-  return missingBytes(report, state.record.floor) > state.config.maxLagBytes;
+  return missingBytes(report, state.record.highWaterMark) > state.config.maxLagBytes;
 }
 
 /**
- * The master of a group that has no table yet: the only server that reports to be a master while a majority of the
+ * The master of a group that has no group state yet: the only server that reports to be a master while a majority of the
  * servers answers. Else null: if several do, the operator must choose. Servers without data need no such care.
  */
 export function soleMaster(state: State): ServerId | null {
@@ -241,15 +255,15 @@ export function firstCandidates(state: State): readonly ServerId[] {
 }
 
 function candidatesOf(state: State): readonly Candidate[] {
-  const { table } = state.record;
+  const { groupState } = state.record;
   const candidates: Candidate[] = [];
   for (const [place, server] of serversOf(state).entries()) {
     const { report } = healthOf(state, server);
-    const isPresentMaster = server === table?.master && report?.role !== 'replica';
-    const isLeaving = table?.next?.order.includes(server) === false;
+    const isPresentMaster = server === groupState?.master && report?.role !== 'replica';
+    const isLeaving = groupState?.next?.order.includes(server) === false;
     if (isPresentMaster || isLeaving) continue;
     const isReachable = isHeardAfresh(state, server);
-    const keeper = keeperOf(state, server);
+    const localMonitor = localMonitorOf(state, server);
     candidates.push({
       server,
       report,
@@ -257,8 +271,8 @@ function candidatesOf(state: State): readonly Candidate[] {
       place,
       isWellReached: isReachable && mayBeWellReached(state, server),
       isActedOn: canActOn(state, server) && !isFaultyAtHome(state, server),
-      isGuarded: state.config.lease === null || (keeper !== null && hearsEnough(state, keeper)),
-      isDrained: keeper !== null && isDrained(state, keeper) && isRuleOn(state.config, 'drained-last'),
+      isGuarded: state.config.lease === null || (localMonitor !== null && hearsEnough(state, localMonitor)),
+      isDrained: localMonitor !== null && isDrained(state, localMonitor) && isRuleOn(state.config, 'drained-last'),
       isBarred: isNeverPromoted(state.config, server),
       isTroubled: troubleOf(state, server) !== null,
     });
@@ -266,20 +280,21 @@ function candidatesOf(state: State): readonly Candidate[] {
   return candidates;
 }
 
-/** Whether only the keeper can act on the server, and says that it cannot. */
+/** Whether only the local monitor can act on the server, and says that it cannot. */
 function isFaultyAtHome(state: State, server: ServerId): boolean {
-  const keeper = state.config.actsFrom === 'own-host' ? keeperOf(state, server) : null;
+  const localMonitor = state.config.actsFrom === 'own-host' ? localMonitorOf(state, server) : null;
   return (
-    keeper !== null && viewsOf(state, server).some(({ monitor, view }) => monitor === keeper && view.fault !== null)
+    localMonitor !== null &&
+    viewsOf(state, server).some(({ monitor, view }) => monitor === localMonitor && view.fault !== null)
   );
 }
 
-/** Whether the keeper is present, and hears enough voters to get a lease. */
-function hearsEnough(state: State, keeper: MonitorId): boolean {
-  const peer = state.peers.get(keeper);
-  if (peer === undefined || !isPresent(state, keeper)) return keeper === state.config.self;
+/** Whether the local monitor is present, and hears enough voters to get a lease. */
+function hearsEnough(state: State, localMonitor: MonitorId): boolean {
+  const peer = state.peers.get(localMonitor);
+  if (peer === undefined || !isPresent(state, localMonitor)) return localMonitor === state.config.self;
   const heard = peer.heartbeat?.echoes.filter(({ heldMs }) => heldMs < livenessMs(state, peer)) ?? [];
-  return isEnough(state, (voter) => voter === keeper || heard.some(({ monitor }) => monitor === voter));
+  return isEnough(state, (voter) => voter === localMonitor || heard.some(({ monitor }) => monitor === voter));
 }
 
 /** Whether the last report is fresh enough to judge by. After a probe without an answer it may be out of date. */
@@ -289,13 +304,14 @@ export function isHeardAfresh(state: State, server: ServerId): boolean {
 
 function rulesOf(state: State, allowance: Allowance): Rules {
   const isChoosing = 'epoch' in state.leadership && state.leadership.state !== 'leading';
-  const { table, floor } = isChoosing ? { ...state.record, ...state.votedFloor } : state.record;
+  const { groupState, highWaterMark } = isChoosing ? { ...state.record, ...state.votedHighWaterMark } : state.record;
   const allowedBytes = Math.max(state.config.maxLagBytes, allowance.acceptLossBytes);
-  const lostAtMs = table === null ? null : state.serverHealth.get(table.master)?.toldDownAtMs;
+  const lostAtMs = groupState === null ? null : state.serverHealth.get(groupState.master)?.toldDownAtMs;
   const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {
-    floor,
-    maxLagBytes: isRuleOn(state.config, 'floor') && !isCoveredBySync(state) ? allowedBytes : Number.POSITIVE_INFINITY,
+    highWaterMark,
+    maxLagBytes:
+      isRuleOn(state.config, 'highWaterMark') && !isCoveredBySync(state) ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,
     isUnconfirmed: allowance.acceptLossBytes === 0 && lacksWitnesses(state),
     isPlanned: !state.isOdown && presentMaster(state) !== null,
@@ -303,7 +319,7 @@ function rulesOf(state: State, allowance: Allowance): Rules {
   };
 }
 
-/** A master that serves has every acknowledged write, so a planned move needs no other witness. */
+/** A master that serves has every acknowledged write, so a switchover needs no other witness. */
 function lacksWitnesses(state: State): boolean {
   const needed = neededWitnesses(state);
   if (needed === 0 || (presentMaster(state) !== null && !state.isOdown)) return false;
@@ -313,10 +329,10 @@ function lacksWitnesses(state: State): boolean {
   return serversOf(state).filter(counts).length <= needed;
 }
 
-/** Whether the server can be kept from acknowledging more writes: by its own keeper, or by that of the master. */
+/** Whether the server can be kept from acknowledging more writes: by its own local monitor, or by that of the master. */
 function canBeFinal(state: State, server: ServerId): boolean {
-  const master = state.record.table?.master ?? server;
+  const master = state.record.groupState?.master ?? server;
   if (server === master || (canActOn(state, server) && !isFaultyAtHome(state, server))) return true;
-  const keeper = keeperOf(state, master);
-  return canActOn(state, master) || (keeper !== null && isHeardByOthers(state, keeper));
+  const localMonitor = localMonitorOf(state, master);
+  return canActOn(state, master) || (localMonitor !== null && isHeardByOthers(state, localMonitor));
 }

@@ -1,4 +1,4 @@
-import { isPresent, keeperOf } from '../members/members.js';
+import { isPresent, localMonitorOf } from '../members/members.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import { openFailureHere, recentLosses } from '../state/failures.js';
@@ -18,28 +18,28 @@ export function troubleOf(state: State, server: ServerId): Trouble | null {
   return recentLosses(state).filter((lost) => lost === server).length > 1 ? { cause: 'short-lived' } : null;
 }
 
-/** Why the keeper of the server could not open it lately; null if it says nothing of the kind. */
+/** Why the local monitor of the server could not open it lately; null if it says nothing of the kind. */
 export function openFailureOf(state: State, server: ServerId): string | null {
-  const keeper = keeperOf(state, server);
-  if (keeper === state.config.self) return openFailureHere(state);
-  return keeper === null ? null : (state.peers.get(keeper)?.heartbeat?.openFailure ?? null);
+  const localMonitor = localMonitorOf(state, server);
+  if (localMonitor === state.config.self) return openFailureHere(state);
+  return localMonitor === null ? null : (state.peers.get(localMonitor)?.heartbeat?.openFailure ?? null);
 }
 
 /**
- * Why the keeper has given up its master although that may answer; null if it has not. Only the keeper sees every
+ * Why the local monitor has given up its master although that may answer; null if it has not. Only the local monitor sees every
  * crash and every attempt to open the server, so the others believe it. If no failover follows, the master gets another
  * chance.
  */
-export function keepersVerdict(state: State, master: ServerId): Evidence | null {
-  const keeper = keeperOf(state, master);
+export function localVerdict(state: State, master: ServerId): Evidence | null {
+  const localMonitor = localMonitorOf(state, master);
   const { givenUp } = state.reign;
-  if (keeper === null) return null;
-  if (keeper === state.config.self) {
+  if (localMonitor === null) return null;
+  if (localMonitor === state.config.self) {
     return givenUp !== null && state.now - givenUp.atMs < Math.max(2000, state.config.downAfterMs)
       ? givenUp.evidence
       : null;
   }
-  const beat = state.peers.get(keeper)?.heartbeat;
+  const beat = state.peers.get(localMonitor)?.heartbeat;
   const evidence = beat?.master === master ? beat.givenUp : undefined;
-  return evidence !== undefined && isPresent(state, keeper) ? evidence : null;
+  return evidence !== undefined && isPresent(state, localMonitor) ? evidence : null;
 }

@@ -1,5 +1,5 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isEnough, isLive, isNewlyLinked, keeperOf, quorumOf, votersOf } from '../members/members.js';
+import { isEnough, isLive, isNewlyLinked, localMonitorOf, quorumOf, votersOf } from '../members/members.js';
 import type { Evidence, View } from '../model/message.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
@@ -57,12 +57,12 @@ export function mayBeWellReached(state: State, server: ServerId): boolean {
   });
 }
 
-/** Whether the server is silent here, but its keeper reaches it and was itself cut off from here a moment ago. */
+/** Whether the server is silent here, but its local monitor reaches it and was itself cut off from here a moment ago. */
 export function isAboutToAnswer(state: State, server: ServerId): boolean {
-  const keeper = keeperOf(state, server);
-  const peer = keeper === null ? undefined : state.peers.get(keeper);
-  if (keeper === null || peer === undefined || !isNewlyLinked(state, peer)) return false;
-  return healthOf(state, server).unansweredSinceMs !== null && reachingMonitors(state, server).has(keeper);
+  const localMonitor = localMonitorOf(state, server);
+  const peer = localMonitor === null ? undefined : state.peers.get(localMonitor);
+  if (localMonitor === null || peer === undefined || !isNewlyLinked(state, peer)) return false;
+  return healthOf(state, server).unansweredSinceMs !== null && reachingMonitors(state, server).has(localMonitor);
 }
 
 function reachingMonitors(state: State, server: ServerId): ReadonlySet<MonitorId> {
@@ -81,7 +81,7 @@ export function isServerOdown(state: State, server: ServerId): boolean {
 
 /** Brings the quorum's verdict of the master up to date. */
 export function judgeMaster(state: State): void {
-  const master = state.record.table?.master ?? null;
+  const master = state.record.groupState?.master ?? null;
   if (master === null) return;
   state.isOdown = isServerOdown(state, master);
   if (state.isOdown === state.isToldOdown) return;

@@ -22,32 +22,32 @@ export interface Detachment {
 
 /**
  * What the server on this host must do as a witness; null if nothing. The plan must be on this monitor's disk: after a
- * restart with an older table it would tell the server to follow the lost master again. The successor is detached by its
+ * restart with an older group state it would tell the server to follow the lost master again. The successor is detached by its
  * promotion, and may have to fetch writes from the lost master before.
  */
 export function detachmentHere(state: State): Detachment | null {
-  const { table } = state.record;
-  if (table?.phase !== 'promoting' || table.target === null || neededWitnesses(state) === 0) return null;
+  const { groupState } = state.record;
+  if (groupState?.phase !== 'promoting' || groupState.target === null || neededWitnesses(state) === 0) return null;
   if (!isRuleOn(state.config, 'detach-witnesses')) return null;
-  const stored = state.durable.table;
-  if (stored?.phase !== 'promoting' || stored.epoch !== table.epoch) return null;
-  const { master, epoch } = table;
-  return isKeptHere(state, master) || isKeptHere(state, table.target) ? null : { master, epoch };
+  const stored = state.durable.groupState;
+  if (stored?.phase !== 'promoting' || stored.epoch !== groupState.epoch) return null;
+  const { master, epoch } = groupState;
+  return isKeptHere(state, master) || isKeptHere(state, groupState.target) ? null : { master, epoch };
 }
 
 /**
- * How this monitor knows that the master which its table replaces is fenced: it is the keeper, or has heard the keeper say
+ * How this monitor knows that the master which its group state replaces is fenced: it is the local monitor, or has heard the local monitor say
  * so under the same plan. Null if it does not know.
  */
 export function masterFence(state: State): NonNullable<Heartbeat['masterFence']> | null {
-  const { table } = state.record;
-  if (table?.phase !== 'promoting') return null;
-  if (isKeptHere(state, table.master)) return state.guard.state === 'fenced' ? 'own' : null;
-  return isSaid(state, 'own', table.epoch) ? 'heard' : null;
+  const { groupState } = state.record;
+  if (groupState?.phase !== 'promoting') return null;
+  if (isKeptHere(state, groupState.master)) return state.guard.state === 'fenced' ? 'own' : null;
+  return isSaid(state, 'own', groupState.epoch) ? 'heard' : null;
 }
 
 /**
- * Whether the keeper of the lost master has confirmed its fence under the plan of this epoch, also through a third
+ * Whether the local monitor of the lost master has confirmed its fence under the plan of this epoch, also through a third
  * monitor. Then no write is acknowledged any more, and a witness counts without being detached.
  */
 export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
@@ -56,7 +56,7 @@ export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
 
 /** The same, whichever rules a simulation has switched off. */
 export function isFenceSaid(state: State, epoch: Epoch): boolean {
-  return state.record.table?.epoch === epoch && (masterFence(state) !== null || isSaid(state, 'heard', epoch));
+  return state.record.groupState?.epoch === epoch && (masterFence(state) !== null || isSaid(state, 'heard', epoch));
 }
 
 function isSaid({ peers }: State, fence: Heartbeat['masterFence'], epoch: Epoch): boolean {
@@ -70,7 +70,7 @@ function isSaid({ peers }: State, fence: Heartbeat['masterFence'], epoch: Epoch)
  * then never acknowledged, however much it is.
  */
 export function isCoveredBySync(state: State): boolean {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   if (master === undefined) return false;
   const { isDown, report } = healthOf(state, master);
   return isDown && report?.isSyncAssured === true;

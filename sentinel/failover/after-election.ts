@@ -1,13 +1,13 @@
 import type { Campaigning, Leadership, Task, Leading, Underway } from '../state/leadership.js';
 import { isFencedHere } from '../fencing/guard.js';
 import type { Epoch, ServerId } from '../model/ids.js';
-import { unguardedUntilMs } from '../lease/unguarded.js';
+import { unfenceableUntilMs } from '../lease/unfenceable.js';
 import { serversOf, settledVoters } from '../members/members.js';
 import { afterChange, isSameElectorate, type MemberChange } from '../members/membership.js';
-import { furthest, sharedHistory } from '../model/position.js';
+import { furthest, sharedLineage } from '../model/position.js';
 import { loneWitness } from '../detection/reach.js';
 import type { Change } from '../model/request.js';
-import { nextTable, startWrite, type TableChange } from '../consensus/table-write.js';
+import { nextGroupState, startWrite, type GroupStateChange } from '../consensus/group-state-write.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { leavingServer } from './data-quorum.js';
 import { endRequests } from './request-answers.js';
@@ -17,12 +17,12 @@ import {
   chooseSuccessor,
   isSeenPromoted,
   presentMaster,
-  relief,
+  autoSwitchover,
   soleMaster,
   whyUnfit,
 } from '../detection/successor.js';
 import { noReplica } from '../detection/force.js';
-import { forcedTarget, type Pause, type Table } from '../model/table.js';
+import { forcedTarget, type Pause, type GroupState } from '../model/group-state.js';
 import { emitPromote } from './underway.js';
 import { healthOf } from '../state/server-health.js';
 import { isRefusing } from '../detection/selection.js';
@@ -33,17 +33,17 @@ import { isRefusing } from '../detection/selection.js';
  */
 export function takeOffice(state: State, leadership: Campaigning): Leadership {
   announce(state, { kind: 'leaderElected', epoch: leadership.epoch });
-  adoptFloors(state, leadership);
-  const { table } = state.record;
+  adoptHighWaterMarks(state, leadership);
+  const { groupState } = state.record;
   const trail = [{ phase: 'election', durationMs: state.now - leadership.sinceMs }];
-  const task = forcedTask(state, leadership) ?? unfinishedTask(state, table) ?? intendedTask(state, leadership);
+  const task = forcedTask(state, leadership) ?? unfinishedTask(state, groupState) ?? intendedTask(state, leadership);
   return task === null ? becomeLeader(state, leadership.epoch) : begin(state, leadership.epoch, { task, trail });
 }
 
 /** Carries out an operator's request under an epoch that this monitor leads already. */
 export function beginRequested(state: State, epoch: Epoch, id: string): Leadership {
-  // The floors of the votes are as old as the election.
-  state.votedFloor = null;
+  // The high-water marks of the votes are as old as the election.
+  state.votedHighWaterMark = null;
   const task = requestedTask(state, id);
   return task === null ? becomeLeader(state, epoch) : begin(state, epoch, { task, trail: [] });
 }
@@ -59,26 +59,26 @@ export function begin(state: State, epoch: Epoch, given: Pick<Underway, 'task' |
     announce(state, { kind: 'successorSought', epoch });
     announce(state, { kind: 'successorChosen', server: given.task.target });
   }
-  const write = startWrite(state, nextTable(state, epoch, planOf(state, given.task)));
+  const write = startWrite(state, nextGroupState(state, epoch, planOf(state, given.task)));
   return { ...lead, state: 'recording', write };
 }
 
-function planOf(state: State, task: Exclude<Task, { kind: 'return' }>): TableChange {
+function planOf(state: State, task: Exclude<Task, { kind: 'return' }>): GroupStateChange {
   if (task.kind === 'members') return membersPlan(state, task);
   if (task.kind === 'settle') {
     return { phase: 'stable', master: task.master, target: null, order: task.order, pause: task.pause };
   }
-  const master = state.record.table?.master ?? task.target;
-  if (task.kind === 'handover') return { phase: 'handover', master, target: task.target };
+  const master = state.record.groupState?.master ?? task.target;
+  if (task.kind === 'switchover') return { phase: 'switchover', master, target: task.target };
   const forced = task.isForced === true ? task.target : undefined;
   return { phase: 'promoting', master, target: task.target, pause: task.pause, forced };
 }
 
 /**
- * If the voters stay the same, one version of the table is enough. Otherwise the old and the new voters agree first.
+ * If the voters stay the same, one version of the group state is enough. Otherwise the old and the new voters agree first.
  * A server also leaves a synchronous group in two steps.
  */
-function membersPlan(state: State, { master, next }: Extract<Task, { kind: 'members' }>): TableChange {
+function membersPlan(state: State, { master, next }: Extract<Task, { kind: 'members' }>): GroupStateChange {
   const stable = { phase: 'stable', master, target: null } as const;
   const isJoint = !isSameElectorate(next.voters, settledVoters(state)) || leavingServer(state, next.order) !== null;
   return isJoint ? { ...stable, next } : { ...stable, members: next, next: null };
@@ -90,18 +90,19 @@ function becomeLeader(state: State, epoch: Epoch): Leading {
 }
 
 /**
- * For the choice of a successor the voters' floors count as much as this monitor's own, with one exception. If only the
- * keeper of the old master still reaches it, the latest writes there are lost anyway, and the keeper's floor must not rule out
- * the other servers. The result is not kept: whether the keeper is the only one is clear only after some time.
+ * For the choice of a successor the voters' high-water marks count as much as this monitor's own, with one exception. If only the
+ * local monitor of the old master still reaches it, the latest writes there are lost anyway, and the local monitor's high-water mark must not rule out
+ * the other servers. The result is not kept: whether the local monitor is the only one is clear only after some time.
  */
-function adoptFloors(state: State, leadership: Campaigning): void {
-  const master = state.record.table?.master;
+function adoptHighWaterMarks(state: State, leadership: Campaigning): void {
+  const master = state.record.groupState?.master;
   const witness = master === undefined ? null : loneWitness(state, master);
-  let floor = state.config.self === witness ? null : state.record.floor;
+  let highWaterMark = state.config.self === witness ? null : state.record.highWaterMark;
   for (const [voter, vote] of leadership.votes) {
-    if (voter !== witness && vote.table?.master === master) floor = furthest(floor, vote.floor);
+    if (voter !== witness && vote.groupState?.master === master)
+      highWaterMark = furthest(highWaterMark, vote.highWaterMark);
   }
-  state.votedFloor = { floor };
+  state.votedHighWaterMark = { highWaterMark };
 }
 
 /** A forced promotion comes before an unfinished one, which may never succeed. */
@@ -111,28 +112,28 @@ function forcedTask(state: State, { intent }: Campaigning): Task | null {
 }
 
 /** The task that a dead leader left unfinished; null when there is none. */
-function unfinishedTask(state: State, table: Table | null): Task | null {
-  if (table === null) return null;
-  if (table.target === null) return unfinishedMembers(state, table);
-  const isUndone = table.phase === 'handover' && hasGoneBack(state, table.master, table.target);
-  const isPromoted = isSeenPromoted(state, table.target);
-  const isServing = canServe(state, table.master) || mayTakeWrites(state, table.master);
-  if (table.phase === 'handover' && (isUndone || !isPromoted) && isServing) {
-    return { kind: 'return', master: table.master, setback: { kind: 'leaderLost' }, request: null };
+function unfinishedTask(state: State, groupState: GroupState | null): Task | null {
+  if (groupState === null) return null;
+  if (groupState.target === null) return unfinishedMembers(state, groupState);
+  const isUndone = groupState.phase === 'switchover' && hasGoneBack(state, groupState.master, groupState.target);
+  const isPromoted = isSeenPromoted(state, groupState.target);
+  const isServing = canServe(state, groupState.master) || mayTakeWrites(state, groupState.master);
+  if (groupState.phase === 'switchover' && (isUndone || !isPromoted) && isServing) {
+    return { kind: 'return', master: groupState.master, setback: { kind: 'leaderLost' }, request: null };
   }
-  const canFinish = !isUndone && (isPromoted || whyUnfit(state, table.target) === null);
-  const target = canFinish ? table.target : chooseSuccessor(state, []);
+  const canFinish = !isUndone && (isPromoted || whyUnfit(state, groupState.target) === null);
+  const target = canFinish ? groupState.target : chooseSuccessor(state, []);
   const former = target === null ? presentMaster(state) : null;
-  const forced = forcedTarget(table);
+  const forced = forcedTarget(groupState);
   if (former === null && forced !== null && (target ?? forced) === forced && canServe(state, forced)) {
     return { ...lostMasterTask(forced), cause: 'resumed', isForced: true };
   }
   if (former === null) return failoverTo(state, target, 'resumed');
-  return { kind: 'return', master: former, setback: { kind: 'notPromoted', server: table.target }, request: null };
+  return { kind: 'return', master: former, setback: { kind: 'notPromoted', server: groupState.target }, request: null };
 }
 
 /**
- * Whether the old master of a planned move takes writes, or has taken more of them than its successor. The last leader
+ * Whether the old master of a switchover takes writes, or has taken more of them than its successor. The last leader
  * may have undone the move, and the successor may have obeyed its promotion only after that.
  */
 function hasGoneBack(state: State, former: ServerId, target: ServerId): boolean {
@@ -143,13 +144,13 @@ function hasGoneBack(state: State, former: ServerId, target: ServerId): boolean 
   const reached = next.position;
   return serversOf(state).some((server) => {
     const position = healthOf(state, server).report?.position ?? null;
-    if (position === null || reached === null || position.history === reached.history) return false;
-    return position.offset > reached.offset && sharedHistory(reached, position) !== null;
+    if (position === null || reached === null || position.lineage === reached.lineage) return false;
+    return position.offset > reached.offset && sharedLineage(reached, position) !== null;
   });
 }
 
 /** A lost master is replaced first; the members' change waits for the next leader. */
-function unfinishedMembers(state: State, { master, next }: Table): Task | null {
+function unfinishedMembers(state: State, { master, next }: GroupState): Task | null {
   if (next === null || state.isOdown) return null;
   return { kind: 'members', master, next, request: null };
 }
@@ -163,35 +164,35 @@ function intendedTask(state: State, leadership: Campaigning): Task | null {
   if (!isConfirmed && canReplace(state) && isFailoverAllowed(state)) {
     return failoverTo(state, chooseSuccessor(state, []), 'master-down');
   }
-  const successor = intent.kind === 'relieve' ? relief(state) : null;
+  const successor = intent.kind === 'relieve' ? autoSwitchover(state) : null;
   if (successor !== null) return relieveBy(state, successor);
-  const master = state.record.table === null ? soleMaster(state) : confirmedMaster(state);
+  const master = state.record.groupState === null ? soleMaster(state) : confirmedMaster(state);
   return master === null ? null : { kind: 'settle', master, order: serversOf(state), request: null };
 }
 
 function relieveBy(state: State, target: ServerId): Task | null {
-  const { table } = state.record;
-  if (table === null) return null;
-  const { master: former, order } = table;
+  const { groupState } = state.record;
+  if (groupState === null) return null;
+  const { master: former, order } = groupState;
   const health = healthOf(state, former);
   const refusal = isRefusing(health) ? health.report?.refusal : null;
-  announce(state, { kind: 'reliefStarted', server: former, cause: refusal ?? 'monitor-late' });
-  return { kind: 'handover', former, target, order, mark: null, held: null, request: null };
+  announce(state, { kind: 'autoSwitchoverStarted', server: former, cause: refusal ?? 'monitor-late' });
+  return { kind: 'switchover', former, target, order, mark: null, held: null, request: null };
 }
 
 /** Whether the master is lost, and takes no more writes. */
 function canReplace(state: State): boolean {
-  const { table } = state.record;
-  return state.isOdown && table !== null && !mayTakeWrites(state, table.master);
+  const { groupState } = state.record;
+  return state.isOdown && groupState !== null && !mayTakeWrites(state, groupState.master);
 }
 
-/** What the votes do not exclude: the master is open on this host, or is unguarded and fell silent after the votes. */
+/** What the votes do not exclude: the master is open on this host, or is unfenceable and fell silent after the votes. */
 function mayTakeWrites(state: State, master: ServerId): boolean {
-  return !isFencedHere(state, master) || state.now < unguardedUntilMs(state);
+  return !isFencedHere(state, master) || state.now < unfenceableUntilMs(state);
 }
 
 /**
- * The present master, to be confirmed in a table of the new epoch. Without that table it would get no lease: no voter
+ * The present master, to be confirmed in a group state of the new epoch. Without that group state it would get no lease: no voter
  * promises one under an older epoch.
  */
 function confirmedMaster(state: State): ServerId | null {
@@ -233,8 +234,8 @@ export function taskFor(state: State, change: Change, request: string): Task | n
     case 'reset':
       return null;
     case 'force': {
-      // No lease is promised under a table in the phase `promoting`.
-      const isFree = canReplace(state) || state.record.table?.phase === 'promoting';
+      // No lease is promised under a group state in the phase `promoting`.
+      const isFree = canReplace(state) || state.record.groupState?.phase === 'promoting';
       return isFree ? { ...lostMasterTask(change.server), isForced: true, request } : null;
     }
     default:
@@ -243,36 +244,44 @@ export function taskFor(state: State, change: Change, request: string): Task | n
 }
 
 function membersTask(state: State, change: MemberChange, request: string): Task | null {
-  const { table } = state.record;
-  if (table === null) return null;
-  return { kind: 'members', master: table.master, next: afterChange(state, change), request };
+  const { groupState } = state.record;
+  if (groupState === null) return null;
+  return { kind: 'members', master: groupState.master, next: afterChange(state, change), request };
 }
 
 /** Sets another order. Its first server becomes the master if it is not the master yet. */
 function orderTask(state: State, order: readonly ServerId[], request: string): Task | null {
-  const { table } = state.record;
+  const { groupState } = state.record;
   const [first] = order;
   if (first === undefined) return null;
-  const isMaster = table === null ? healthOf(state, first).report?.role === 'master' : table.master === first;
+  const isMaster = groupState === null ? healthOf(state, first).report?.role === 'master' : groupState.master === first;
   if (isMaster) return { kind: 'settle', master: first, order, request };
-  if (table !== null)
-    return { kind: 'handover', former: table.master, target: first, order, mark: null, held: null, request };
+  if (groupState !== null)
+    return { kind: 'switchover', former: groupState.master, target: first, order, mark: null, held: null, request };
   return { ...lostMasterTask(first), order, request };
 }
 
 /** The end of a pause is written together with the failover that has waited for it. */
 function pauseTask(state: State, pause: Pause | null, request: string): Task | null {
-  const { table } = state.record;
+  const { groupState } = state.record;
   const target = pause === null && canReplace(state) ? chooseSuccessor(state, []) : null;
   if (target !== null) return { ...lostMasterTask(target), pause: null, request };
-  return table && { kind: 'settle', master: table.master, order: table.order, pause, request };
+  return groupState && { kind: 'settle', master: groupState.master, order: groupState.order, pause, request };
 }
 
-/** Gives the master's role to the best replica: by a handover while the master lives, by a failover when it is lost. */
+/** Gives the master's role to the best replica: by a switchover while the master lives, by a failover when it is lost. */
 function moveTask(state: State, acceptLossBytes: number, request: string): Task | null {
   const target = chooseSuccessor(state, [], { acceptLossBytes, takesFailed: true });
-  const { table } = state.record;
-  if (target === null || table === null) return null;
+  const { groupState } = state.record;
+  if (target === null || groupState === null) return null;
   if (canReplace(state)) return { ...lostMasterTask(target), request };
-  return { kind: 'handover', former: table.master, target, order: table.order, mark: null, held: null, request };
+  return {
+    kind: 'switchover',
+    former: groupState.master,
+    target,
+    order: groupState.order,
+    mark: null,
+    held: null,
+    request,
+  };
 }

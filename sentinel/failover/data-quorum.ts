@@ -22,7 +22,7 @@ const PROBE_MS = 50;
  * The server that would leave a synchronous group with this order; null if none would. It may have the only second copy
  * of a write. So it first stops acknowledging, and then the others must catch up (the argument is in README.md).
  */
-export function leavingServer(state: State, order = state.record.table?.next?.order): ServerId | null {
+export function leavingServer(state: State, order = state.record.groupState?.next?.order): ServerId | null {
   const { config } = state;
   if (order === undefined || (config.acknowledgements ?? 0) === 0 || !isRuleOn(config, 'data-quorum')) return null;
   return serversOf(state).find((server) => !order.includes(server)) ?? null;
@@ -82,7 +82,7 @@ export function whyNotLeave(state: State, { task }: Underway): Outcome | null {
 
 function shortfall(state: State, server: ServerId, mark: Position | null): Outcome | null {
   const { acknowledgements = 0 } = state.config;
-  const staying = serversOf(state).filter((each) => each !== server && each !== state.record.table?.master);
+  const staying = serversOf(state).filter((each) => each !== server && each !== state.record.groupState?.master);
   const behind = staying.filter((each) => {
     const position = healthOf(state, each).report?.position ?? null;
     return mark === null || position === null || !isReachable(state, each) || lagBehind(mark, position) !== 0;
@@ -93,7 +93,7 @@ function shortfall(state: State, server: ServerId, mark: Position | null): Outco
 }
 
 function masterReportSince(state: State, sinceMs: number): ServerReport | null {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   if (master === undefined) return null;
   const { report, reportedAtMs } = healthOf(state, master);
   return report?.role === 'master' && reportedAtMs !== null && reportedAtMs > sinceMs ? report : null;

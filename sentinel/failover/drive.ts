@@ -6,12 +6,12 @@ import { LEAVE_MS, maybeMarkLeave, whyNotLeave } from './data-quorum.js';
 import { confirmByMs, needsPowerFence } from './power-fence.js';
 import { fire, type LeadershipEvent } from './transitions.js';
 import { masterAfter } from './underway.js';
-import { TELL_LIMIT_MS, isKeeperOpening, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
-import { catchUpByMs, isEqual, isNear, maybeMark } from './handover.js';
-import { isKeeperGone } from '../lease/unguarded.js';
-import { isMember, isPresent, keeperOf, serversOf } from '../members/members.js';
+import { TELL_TIMEOUT_MS, isLocalMonitorOpening, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
+import { catchUpByMs, isEqual, isNear, maybeMark } from './switchover.js';
+import { isLocalMonitorGone } from '../lease/unfenceable.js';
+import { isMember, isPresent, localMonitorOf, serversOf } from '../members/members.js';
 import { electionMs, writeMs } from '../members/pace.js';
-import { isBeingStored, isStoredByMajority } from '../consensus/table-write.js';
+import { isBeingStored, isStoredByMajority } from '../consensus/group-state-write.js';
 import type { ServerId } from '../model/ids.js';
 import type { RefusedVote } from '../model/outcome.js';
 import { isAnswering } from '../detection/successor.js';
@@ -19,11 +19,11 @@ import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
 /** More transitions than this in one step would be an endless loop. */
-const MOST_TRANSITIONS = 12;
+const MAX_TRANSITIONS = 12;
 
 /** Takes every transition that is due. */
 export function drive(state: State): void {
-  for (let count = 0; count < MOST_TRANSITIONS; count++) {
+  for (let count = 0; count < MAX_TRANSITIONS; count++) {
     const event = dueEvent(state);
     if (event === null || fire(state, event) === null) return;
   }
@@ -97,22 +97,22 @@ function whileConfirming(state: State, leadership: Underway): LeadershipEvent | 
 function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | null {
   const marked = maybeMark(state, leadership);
   state.leadership = marked;
-  // After a pause the last answers may be out of date, so the time limit is checked before them.
+  // After a pause the last answers may be out of date, so the timeout is checked before them.
   if (state.now >= catchUpByMs(state, leadership)) return { kind: 'late' };
   if (leadership.state === 'nearing' && isNear(state, marked)) return { kind: 'near' };
   if (leadership.state === 'equalising' && isEqual(state, marked)) return { kind: 'equal' };
   // If the master has come back empty, the replicas keep their data only for a moment.
   if (state.isOdown) return { kind: 'failed', setback: { kind: 'masterLost' } };
-  if (marked.task.kind === 'handover') hurry(state, [marked.task.former, marked.task.target]);
+  if (marked.task.kind === 'switchover') hurry(state, [marked.task.former, marked.task.target]);
   return null;
 }
 
 function whileOpening(state: State, leadership: Underway): LeadershipEvent | null {
   if (isMasterOpen(state)) return { kind: 'open' };
   if (isLeftFenced(state)) return whileLeftFenced(state, masterAfter(leadership.task));
-  if (state.now - leadership.sinceMs >= TELL_LIMIT_MS && !isKeeperMissed(state)) return { kind: 'late' };
-  // Until the keeper has opened the master, probes would only take time from it.
-  if (!isKeeperOpening(state))
+  if (state.now - leadership.sinceMs >= TELL_TIMEOUT_MS && !isLocalMonitorMissed(state)) return { kind: 'late' };
+  // Until the local monitor has opened the master, probes would only take time from it.
+  if (!isLocalMonitorOpening(state))
     hurry(
       state,
       serversOf(state).filter((server) => !healthOf(state, server).isDown),
@@ -132,12 +132,12 @@ function whileLeftFenced(state: State, master: ServerId): LeadershipEvent | null
   return null;
 }
 
-/** Whether the master's keeper is silent but not known to be gone. The leader waits for such a keeper. */
-function isKeeperMissed(state: State): boolean {
-  const master = state.record.table?.master;
+/** Whether the master's local monitor is silent but not known to be gone. The leader waits for such a local monitor. */
+function isLocalMonitorMissed(state: State): boolean {
+  const master = state.record.groupState?.master;
   if (master === undefined || healthOf(state, master).isDown) return false;
-  const keeper = keeperOf(state, master);
-  return keeper !== null && !isPresent(state, keeper) && !isKeeperGone(state, master);
+  const localMonitor = localMonitorOf(state, master);
+  return localMonitor !== null && !isPresent(state, localMonitor) && !isLocalMonitorGone(state, master);
 }
 
 function whileWriting(
@@ -156,8 +156,8 @@ function whileRecorded(state: State, leadership: Underway): LeadershipEvent | nu
   const marked = maybeMarkLeave(state, leadership);
   state.leadership = marked;
   if (whyNotLeave(state, marked) === null) return { kind: 'recorded' };
-  const limitMs = Math.max(LEAVE_MS, recordingMs(state, leadership));
-  return state.isOdown || state.now - leadership.sinceMs >= limitMs ? { kind: 'late' } : null;
+  const timeoutMs = Math.max(LEAVE_MS, recordingMs(state, leadership));
+  return state.isOdown || state.now - leadership.sinceMs >= timeoutMs ? { kind: 'late' } : null;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { successors } from '../detection/successor.js';
-import { keepersVerdict, troubleOf } from '../detection/trouble.js';
+import { localVerdict, troubleOf } from '../detection/trouble.js';
 import { countAgreeing, viewsOf } from '../detection/verdict.js';
 import { isMasterOpen } from '../fencing/master-open.js';
 import { isOutOfUse, keptMaster } from '../lease/lease.js';
@@ -14,16 +14,16 @@ import type { State } from '../state/state.js';
 /** A failover has helped when the master has taken writes for this long with all other servers as its replicas, in ms. */
 const WHOLE_MS = 1000;
 
-/** Remembers how the master fares. Its keeper gives it up if it keeps failing, and another server would do better. */
+/** Remembers how the master fares. Its local monitor gives it up if it keeps failing, and another server would do better. */
 export function judgeReign(state: State): void {
-  const { table } = state.record;
-  if (table?.phase !== 'stable') return;
-  const { master } = table;
+  const { groupState } = state.record;
+  if (groupState?.phase !== 'stable') return;
+  const { master } = groupState;
   const { reign } = state;
   const health = healthOf(state, master);
   // With a small quorum, a monitor that is cut off would take its own trouble for a crash.
   const isLost = state.isOdown && isOutOfUse(health) && countAgreeing(state, master) >= needed(state);
-  if (isLost && keepersVerdict(state, master) === null) noteCrash(state);
+  if (isLost && localVerdict(state, master) === null) noteCrash(state);
   const evidence = reasonToGiveUp(state, master);
   if (evidence !== null && hasBetterSuccessor(state)) {
     reign.givenUp = { evidence, atMs: state.now };
@@ -35,7 +35,7 @@ export function judgeReign(state: State): void {
 function reasonToGiveUp(state: State, master: ServerId): Evidence | null {
   const { reign, unopened, now, config } = state;
   if (reign.openings === null && !reign.isCrashed) return null;
-  if (keptMaster(state) !== master || keepersVerdict(state, master) !== null) return null;
+  if (keptMaster(state) !== master || localVerdict(state, master) !== null) return null;
   const confirmedMs = now - (config.confirmDelayMs ?? 0);
   const sinceMs = reign.givenUp?.atMs ?? Number.NEGATIVE_INFINITY;
   const isUnopened = unopened !== null && unopened.atMs === reign.openings?.lastAtMs && unopened.atMs > sinceMs;

@@ -7,7 +7,7 @@ import type { Change } from '../model/request.js';
 import type { State } from '../state/state.js';
 import { masterDown } from '../detection/force.js';
 import { isReachable } from '../detection/successor.js';
-import { MOST_MEMBERS, compareTables } from '../model/table.js';
+import { MAX_MEMBERS, compareGroupStates } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 
 type Add = Extract<Change, { kind: 'add' }>;
@@ -28,9 +28,9 @@ export function mistakenMembers(state: State, change: MemberChange): Outcome | n
 
 /** The answer when the group has these members already; null when it has not. */
 export function settledMembers(state: State, change: MemberChange): Outcome | null {
-  const { table } = state.record;
+  const { groupState } = state.record;
   const member = change.server ?? change.monitor;
-  if (table === null || table.next !== null || member === null) return null;
+  if (groupState === null || groupState.next !== null || member === null) return null;
   const isSettled = isSameMembership(membershipOf(state), afterChange(state, change));
   return isSettled ? { kind: 'memberSettled', change: change.kind, member } : null;
 }
@@ -42,9 +42,9 @@ export function isNewcomerAwaited(state: State, change: Change, sinceMs: number)
 
 /** Why the members cannot be changed in this way at present; null when they can. */
 export function impossibleMembers(state: State, change: MemberChange): Outcome | null {
-  const { table } = state.record;
-  if (table === null) return { kind: 'noMaster' };
-  const { master } = table;
+  const { groupState } = state.record;
+  if (groupState === null) return { kind: 'noMaster' };
+  const { master } = groupState;
   if (state.isOdown || healthOf(state, master).isDown) return masterDown(state, master);
   if (change.kind === 'remove' && change.server === master) {
     return { kind: 'memberIsMaster', master, others: serversOf(state).filter((server) => server !== master) };
@@ -88,7 +88,9 @@ function whyMonitorUnready(state: State, monitor: MonitorId): Outcome | null {
     return { kind: 'newMonitorSilent', monitor, by: state.config.self };
   }
   if (beat.muted !== null) return { kind: 'newMonitorMuted', monitor, cause: beat.muted };
-  return compareTables(state.record.table, beat.version) === 0 ? null : { kind: 'newMonitorForeign', monitor };
+  return compareGroupStates(state.record.groupState, beat.version) === 0
+    ? null
+    : { kind: 'newMonitorForeign', monitor };
 }
 
 function whyServerUnready(state: State, server: ServerId): Outcome | null {
@@ -96,13 +98,13 @@ function whyServerUnready(state: State, server: ServerId): Outcome | null {
   if (fault !== null) return { kind: 'newServerFaulty', server, detail: fault.detail };
   if (!isReachable(state, server) || report === null) return { kind: 'newServerSilent', server };
   if (report.role === 'replica' || report.replicas.length === 0) return null;
-  return { kind: 'newServerFollowed', server, replicas: report.replicas.slice(0, MOST_MEMBERS) };
+  return { kind: 'newServerFollowed', server, replicas: report.replicas.slice(0, MAX_MEMBERS) };
 }
 
 function crowd(state: State, change: MemberChange): Outcome | null {
   const { voters, order } = afterChange(state, change);
-  const isTooLarge = Math.max(voters.length, order.length) > MOST_MEMBERS;
-  return isTooLarge ? { kind: 'groupTooLarge', most: MOST_MEMBERS } : null;
+  const isTooLarge = Math.max(voters.length, order.length) > MAX_MEMBERS;
+  return isTooLarge ? { kind: 'groupTooLarge', most: MAX_MEMBERS } : null;
 }
 
 /** If only the monitor on a server's own host can change the server, every server needs such a monitor. */

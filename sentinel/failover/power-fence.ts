@@ -1,7 +1,7 @@
-// Power fencing: a failover promotes only when the lost master is known to take no writes. Either its keeper confirms the
+// Power fencing: a failover promotes only when the lost master is known to take no writes. Either its local monitor confirms the
 // fence, or the leader switches its host off. This also covers a host that is paused, which no lease can stop.
 import { isFenceSaid } from '../detection/witnesses.js';
-import { isPresent, keeperOf } from '../members/members.js';
+import { isPresent, localMonitorOf } from '../members/members.js';
 import { patienceMs, restAfterFailure } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
 import type { Setback } from '../model/outcome.js';
@@ -19,10 +19,10 @@ export function needsPowerFence(state: State, leadership: Underway): boolean {
   return lostMaster(state, leadership) !== task.target && !isFenceSaid(state, epoch);
 }
 
-/** Until when the keeper may confirm its fence. One that is still heard gets longer: its host should stay on. */
+/** Until when the local monitor may confirm its fence. One that is still heard gets longer: its host should stay on. */
 export function confirmByMs(state: State, leadership: Underway): number {
-  const keeper = keeperOf(state, lostMaster(state, leadership));
-  const isHeard = keeper !== null && isPresent(state, keeper);
+  const localMonitor = localMonitorOf(state, lostMaster(state, leadership));
+  const isHeard = localMonitor !== null && isPresent(state, localMonitor);
   return leadership.sinceMs + patienceMs(state) + (isHeard ? state.periods.livenessMs : 0);
 }
 
@@ -40,7 +40,7 @@ export function onPoweredOff(state: State, leadership: Underway): Underway {
   return proceedPromoting(state, leadership, masterAfter(leadership.task));
 }
 
-/** The plan stays in the table, so the next leader tries again. */
+/** The plan stays in the group state, so the next leader tries again. */
 export function onPowerFenceFailed(state: State, leadership: Underway, { setback }: { setback: Setback }): Idle {
   const failure = { server: lostMaster(state, leadership), target: masterAfter(leadership.task), setback };
   announce(state, { kind: 'powerFenceFailed', ...failure });
@@ -50,5 +50,5 @@ export function onPowerFenceFailed(state: State, leadership: Underway, { setback
 }
 
 function lostMaster(state: State, { task }: Underway): ServerId {
-  return state.record.table?.master ?? masterAfter(task);
+  return state.record.groupState?.master ?? masterAfter(task);
 }

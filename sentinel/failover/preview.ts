@@ -4,7 +4,7 @@ import { knownLack } from '../detection/force.js';
 import { isAnswering } from '../detection/successor.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 import { isNeverPromoted } from '../model/config.js';
-import { isHistoryKept } from '../repair/keep-history.js';
+import { areDivergedWritesSaved } from '../repair/diverged-writes.js';
 import { serversOf } from '../members/members.js';
 import { catchUpMs } from '../members/pace.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
@@ -19,10 +19,10 @@ import type { State } from '../state/state.js';
 export type Preview =
   /** It would end at once: refused, or with nothing left to do. */
   | { readonly kind: 'answered'; readonly outcome: Outcome }
-  /** `master` would take the role of a healthy `former`. The move is undone if it cannot catch up within `limitMs`. */
-  | { readonly kind: 'move'; readonly former: ServerId; readonly master: ServerId; readonly limitMs: number }
+  /** `master` would take the role of a healthy `former`. The move is undone if it cannot catch up within `timeoutMs`. */
+  | { readonly kind: 'move'; readonly former: ServerId; readonly master: ServerId; readonly timeoutMs: number }
   /**
-   * `master` would be promoted without the help of `former`, which is lost; null where the group has no table yet. The
+   * `master` would be promoted without the help of `former`, which is lost; null where the group has no group state yet. The
    * writes that it lacks would be lost.
    */
   | {
@@ -69,21 +69,21 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
   const outcome = earlyAnswer(state, change);
   if (outcome !== null) return { kind: 'answered', outcome };
   if (change.kind === 'force') {
-    const former = state.record.table?.master ?? null;
+    const former = state.record.groupState?.master ?? null;
     return { kind: 'forcedPromotion', former, ...lossBy(state, change.server, serversOf(state)) };
   }
   const task = taskFor(state, change, '');
   switch (task?.kind) {
-    case 'handover': {
+    case 'switchover': {
       const { former, target } = task;
-      return { kind: 'move', former, master: target, limitMs: Math.round(catchUpMs(state, former, target)) };
+      return { kind: 'move', former, master: target, timeoutMs: Math.round(catchUpMs(state, former, target)) };
     }
     case 'failover': {
-      const { floor, table } = state.record;
+      const { highWaterMark, groupState } = state.record;
       // Witnesses give the successor what they have.
       const known = neededWitnesses(state) === 0 ? knownLack(state, task.target) : null;
-      const missing = known ?? missingBytes(healthOf(state, task.target).report, floor);
-      return { kind: 'promotion', former: table?.master ?? null, master: task.target, missingBytes: missing };
+      const missing = known ?? missingBytes(healthOf(state, task.target).report, highWaterMark);
+      return { kind: 'promotion', former: groupState?.master ?? null, master: task.target, missingBytes: missing };
     }
     case 'settle':
       return { kind: 'newOrder', master: task.master, order: task.order };
@@ -113,7 +113,7 @@ function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): L
 }
 
 function fateOf(state: State, server: ServerId, master: ServerId): Fate {
-  if (!isHistoryKept(state, server) || healthOf(state, server).report?.upstream?.master === master)
+  if (!areDivergedWritesSaved(state, server) || healthOf(state, server).report?.upstream?.master === master)
     return 'overwritten';
   return isAnswering(state, server) ? 'saved' : 'savedOnReturn';
 }

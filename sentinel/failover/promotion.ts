@@ -1,18 +1,18 @@
 import type { Leadership, Task, Idle, Leading, Underway } from '../state/leadership.js';
-import { approach, goBack } from './handover.js';
+import { approach, goBack } from './switchover.js';
 import { needsPowerFence } from './power-fence.js';
 import { begin } from './after-election.js';
 import { noteSuccess, restAfterFailure } from '../members/pace.js';
-import { nextTable } from '../consensus/table-write.js';
+import { nextGroupState } from '../consensus/group-state-write.js';
 import type { Setback } from '../model/outcome.js';
-import { sharedHistory } from '../model/position.js';
+import { sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { endRequests, finishRequests } from './request-answers.js';
 import { announce, emit, type State } from '../state/state.js';
 import { chooseSuccessor, isSeenPromoted, presentMaster } from '../detection/successor.js';
 import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
-import { maybeAnnounceLoss } from '../detection/floor.js';
+import { maybeAnnounceLoss } from '../detection/high-water-mark.js';
 import { probeNow } from '../detection/probe.js';
 import type { FailoverSummary } from '../model/announcement.js';
 import { neededWitnesses } from '../detection/witnesses.js';
@@ -25,39 +25,44 @@ export function afterRecording(state: State, leadership: Underway): Leadership {
   const { task } = leadership;
   if (needsPowerFence(state, leadership)) return proceed(state, leadership, 'confirming');
   if (task.kind === 'failover') return proceedPromoting(state, leadership, task.target);
-  if (task.kind === 'handover') return approach(state, leadership);
+  if (task.kind === 'switchover') return approach(state, leadership);
   if (task.kind === 'members') return enterMembers(state, leadership, task);
   return finish(state, leadership);
 }
 
 /** Both majorities agreed: the new members take the place of the old ones. */
 function enterMembers(state: State, leadership: Underway, task: Extract<Task, { kind: 'members' }>): Leadership {
-  if ((state.record.table?.next ?? null) === null) return finish(state, leadership);
+  if ((state.record.groupState?.next ?? null) === null) return finish(state, leadership);
   const stable = { phase: 'stable', master: task.master, target: null } as const;
-  const table = nextTable(state, leadership.epoch, { ...stable, members: task.next, next: null });
-  return proceedWriting(state, leadership, 'settling', table);
+  const groupState = nextGroupState(state, leadership.epoch, { ...stable, members: task.next, next: null });
+  return proceedWriting(state, leadership, 'settling', groupState);
 }
 
-/** The successor is a master now: the table is written to say so. */
+/** The successor is a master now: the group state is written to say so. */
 export function onPromoted(state: State, leadership: Underway, event: { position: Position | null }): Underway {
   const { task } = leadership;
   const target = masterAfter(task);
   announce(state, { kind: 'serverPromoted', server: target });
   // PostgreSQL drops an incomplete record in its promotion, so the position before it counts, too.
   const before = healthOf(state, target).report?.position ?? null;
-  const isSame = before !== null && event.position !== null && sharedHistory(before, event.position) !== null;
+  const isSame = before !== null && event.position !== null && sharedLineage(before, event.position) !== null;
   if (task.kind === 'failover') maybeAnnounceLoss(state, target, [event.position, isSame ? before : null]);
   announce(state, { kind: 'redirectionStarted', server: target });
   const order = 'order' in task && task.order !== null ? { order: task.order } : {};
-  const table = nextTable(state, leadership.epoch, { phase: 'stable', master: target, target: null, ...order });
-  const settling = proceedWriting(state, leadership, 'settling', table);
-  state.record = { ...state.record, floor: event.position };
-  state.votedFloor = null;
+  const groupState = nextGroupState(state, leadership.epoch, {
+    phase: 'stable',
+    master: target,
+    target: null,
+    ...order,
+  });
+  const settling = proceedWriting(state, leadership, 'settling', groupState);
+  state.record = { ...state.record, highWaterMark: event.position };
+  state.votedHighWaterMark = null;
   return settling;
 }
 
 /**
- * Tries the same server once more, then the next one; a handover is undone instead. A server that was too slow to
+ * Tries the same server once more, then the next one; a switchover is undone instead. A server that was too slow to
  * answer, but is seen to be the master by now, has not failed: it may take writes already.
  */
 export function onPromotionFailed(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
@@ -80,7 +85,7 @@ export function awaitOpening(state: State, leadership: Underway): Underway {
   return proceed(state, leadership, 'opening');
 }
 
-/** A majority has the new master on disk, and its keeper is dead: the leader opens it. */
+/** A majority has the new master on disk, and its local monitor is dead: the leader opens it. */
 export function openUnkept(state: State, leadership: Underway): Underway {
   emit(state, { kind: 'unfence', server: masterAfter(leadership.task) });
   return proceed(state, leadership, 'unfencing');
@@ -95,11 +100,14 @@ export function onOpened(state: State, leadership: Underway): Leading {
 /** The task is done: announces that, answers its requests, and goes back to `leading`. */
 export function finish(state: State, leadership: Underway): Leading {
   const { task } = leadership;
-  if (task.kind === 'handover') {
-    announceEnd(state, leadership, { cause: task.request === null ? 'relief' : 'handover', outcome: 'done' });
+  if (task.kind === 'switchover') {
+    announceEnd(state, leadership, {
+      cause: task.request === null ? 'auto-switchover' : 'switchover',
+      outcome: 'done',
+    });
   }
   if (task.kind === 'failover') announceEnd(state, leadership, { cause: task.cause, outcome: 'done' });
-  if (task.kind === 'return') announceEnd(state, leadership, { cause: 'handover', outcome: 'went-back' });
+  if (task.kind === 'return') announceEnd(state, leadership, { cause: 'switchover', outcome: 'went-back' });
   // A failed move that no operator asked for is tried again, but less and less often.
   if (task.kind === 'return' && task.request === null) restAfterFailure(state, state.periods.retryMs);
   else noteSuccess(state);
@@ -127,7 +135,7 @@ function promoteNext(state: State, leadership: Underway, task: Extract<Task, { k
 /** Ends the wait of the writes on the old master: clients can now learn which server is the master. */
 function releaseWriters(state: State, task: Task): void {
   if (task.kind === 'return') emit(state, { kind: 'resume', server: task.master, dismissesClients: false });
-  if (task.kind === 'handover') emit(state, { kind: 'resume', server: task.former, dismissesClients: true });
+  if (task.kind === 'switchover') emit(state, { kind: 'resume', server: task.former, dismissesClients: true });
 }
 
 function announceEnd(state: State, leadership: Underway, end: Omit<FailoverSummary, 'phases'>): void {

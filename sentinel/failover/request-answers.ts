@@ -8,13 +8,13 @@ import { emit, send, type PendingRequest, type State } from '../state/state.js';
 import { masterAfter } from './underway.js';
 
 /** How long an operator waits at most for an answer, in ms. A move needs some agreements, and the time to catch up. */
-export function requestLimitMs(state: State): number {
-  const { least, most } = REQUEST_LIMITS_MS;
-  return Math.min(most, Math.max(least, 2 * state.config.handoverLimitMs + 8 * agreementMs(state)));
+export function requestTimeoutMs(state: State): number {
+  const { least, most } = REQUEST_TIMEOUTS_MS;
+  return Math.min(most, Math.max(least, 2 * state.config.switchoverTimeoutMs + 8 * agreementMs(state)));
 }
 
 /** `ts` gives up after a minute. */
-const REQUEST_LIMITS_MS = { least: 10_000, most: 50_000 };
+const REQUEST_TIMEOUTS_MS = { least: 10_000, most: 50_000 };
 
 /** Answers the operator, here or through the monitor that handed the request over. */
 export function answer(state: State, id: string, from: MonitorId | null, outcome: Outcome): void {
@@ -50,10 +50,10 @@ function outcomeOf(state: State, task: Task): Outcome {
   if (task.request === null) return { kind: 'otherChangeFinished' };
   const { order: servers, voters } = membershipOf(state);
   if (task.kind === 'members') return { kind: 'membersSet', servers, voters };
-  const { master, order } = state.record.table ?? { master: masterAfter(task), order: servers };
+  const { master, order } = state.record.groupState ?? { master: masterAfter(task), order: servers };
   if (task.kind === 'settle' && task.pause !== undefined) return { kind: 'pauseSet', pause: task.pause };
   if (task.kind === 'settle') return { kind: 'orderSet', order, master, isNew: true };
-  const former = task.kind === 'handover' ? task.former : null;
+  const former = task.kind === 'switchover' ? task.former : null;
   const followers = order.filter((server) => server !== master && !healthOf(state, server).isDown);
   return { kind: 'masterMoved', master, former, followers };
 }

@@ -12,7 +12,7 @@ import {
   hasQuorum,
   isMember,
   isPresent,
-  keeperOf,
+  localMonitorOf,
   mutedReason,
   serversOf,
   usableVoters,
@@ -23,12 +23,12 @@ import { isElectionOpen, mayVote } from '../consensus/candidacy.js';
 import { voterCounts } from '../show/voter-count.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
-import { answer, isUnderway, requestLimitMs } from './request-answers.js';
+import { answer, isUnderway, requestTimeoutMs } from './request-answers.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll, type PendingRequest, type State } from '../state/state.js';
 import { isReachable, isSeenSince, successors, whyUnfit } from '../detection/successor.js';
 import { masterDown, noReplica, whyNotForcible } from '../detection/force.js';
-import { isAtRest, isSameOrder, type Pause } from '../model/table.js';
+import { isAtRest, isSameOrder, type Pause } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
 import { probeNow } from '../detection/probe.js';
@@ -39,9 +39,16 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
   const early = absence(state) ?? mistake(state, change) ?? quorumLack(state, from);
   if (early !== null) return answer(state, id, from, early);
   const coordinator = from === null ? coordinatorOf(state) : state.config.self;
-  const deadlineMs = state.now + requestLimitMs(state);
+  const deadlineMs = state.now + requestTimeoutMs(state);
   if (coordinator !== state.config.self)
-    return handOver(state, id, { change, from, to: coordinator, sinceMs: state.now, deadlineMs, weighedSinceMs: null });
+    return switchOver(state, id, {
+      change,
+      from,
+      to: coordinator,
+      sinceMs: state.now,
+      deadlineMs,
+      weighedSinceMs: null,
+    });
   const outcome = settled(state, change) ?? busy(state, change);
   if (outcome !== null) return answer(state, id, from, outcome);
   state.requests.set(id, { change, from, to: null, sinceMs: state.now, deadlineMs, weighedSinceMs: state.now });
@@ -49,7 +56,7 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
   probeNow(state);
 }
 
-function handOver(state: State, id: string, request: PendingRequest & { readonly to: MonitorId }): void {
+function switchOver(state: State, id: string, request: PendingRequest & { readonly to: MonitorId }): void {
   state.requests.set(id, request);
   send(state, request.to, { kind: 'ask', id, change: request.change });
 }
@@ -58,7 +65,7 @@ function handOver(state: State, id: string, request: PendingRequest & { readonly
 function onResetRequest(state: State, id: string, from: MonitorId | null): void {
   const outcome = absence(state) ?? askReset(state);
   if (outcome !== null) return answer(state, id, from, outcome);
-  const times = { sinceMs: state.now, deadlineMs: state.now + requestLimitMs(state), weighedSinceMs: state.now };
+  const times = { sinceMs: state.now, deadlineMs: state.now + requestTimeoutMs(state), weighedSinceMs: state.now };
   state.requests.set(id, { change: { kind: 'reset' }, from, to: null, ...times });
 }
 
@@ -76,10 +83,10 @@ export function weighRequests(state: State): void {
       continue;
     }
     if (isNewLeaseAwaited(state, request)) continue;
-    // The keeper was out of reach when the operator asked. Now it renews its lease, and no other monitor is elected.
-    const keeper = state.reignSinceMs > request.sinceMs ? null : usableKeeper(state);
-    if (request.from === null && keeper !== null && keeper !== state.config.self) {
-      handOver(state, id, { ...request, to: keeper, weighedSinceMs: null });
+    // The local monitor was out of reach when the operator asked. Now it renews its lease, and no other monitor is elected.
+    const localMonitor = state.reignSinceMs > request.sinceMs ? null : usableLocalMonitor(state);
+    if (request.from === null && localMonitor !== null && localMonitor !== state.config.self) {
+      switchOver(state, id, { ...request, to: localMonitor, weighedSinceMs: null });
       continue;
     }
     if (isTooEarlyToStand(state) || isBeingFenced(state)) continue;
@@ -110,16 +117,18 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
   );
 }
 
-/** Whether the master has changed since the request, and its new keeper has the lease. Only that monitor can lead now. */
+/** Whether the master has changed since the request, and its new local monitor has the lease. Only that monitor can lead now. */
 function hasNewCoordinator(state: State, { sinceMs }: PendingRequest): boolean {
   const refusal = leaseForbids(state, state.config.self);
-  return state.reignSinceMs > sinceMs && refusal?.kind === 'leasePromised' && refusal.keeper === coordinatorOf(state);
+  return (
+    state.reignSinceMs > sinceMs && refusal?.kind === 'leasePromised' && refusal.localMonitor === coordinatorOf(state)
+  );
 }
 
-/** Whether the master has changed since the request, and its keeper is about to get the lease. An election would prevent that. */
+/** Whether the master has changed since the request, and its local monitor is about to get the lease. An election would prevent that. */
 function isNewLeaseAwaited(state: State, { sinceMs }: PendingRequest): boolean {
   if (state.config.lease === null || state.reignSinceMs <= sinceMs || state.isOdown) return false;
-  return (usableKeeper(state) ?? state.config.self) !== state.config.self;
+  return (usableLocalMonitor(state) ?? state.config.self) !== state.config.self;
 }
 
 /** Whether an election could not be won yet. A lost one spends an epoch, and may cost the master its lease. */
@@ -131,8 +140,8 @@ function isTooEarlyToStand(state: State): boolean {
 
 /** Whether a lost master on this host must still be fenced. That comes before any request. */
 function isBeingFenced(state: State): boolean {
-  const { table } = state.record;
-  return table !== null && state.isOdown && !isFencedHere(state, table.master);
+  const { groupState } = state.record;
+  return groupState !== null && state.isOdown && !isFencedHere(state, groupState.master);
 }
 
 /** The answer to a request that was handed over. */
@@ -144,7 +153,7 @@ export function onAsked(state: State, id: string, outcome: Outcome): void {
 /** Refuses requests whose time is up, or whose monitor was lost. */
 export function expireRequests(state: State): void {
   for (const [id, request] of state.requests) {
-    request.deadlineMs = Math.max(request.deadlineMs, request.sinceMs + requestLimitMs(state));
+    request.deadlineMs = Math.max(request.deadlineMs, request.sinceMs + requestTimeoutMs(state));
     if (request.to !== null && state.peers.get(request.to)?.isLinked !== true) {
       answer(state, id, request.from, { kind: 'carrierLost', carrier: request.to });
     } else if (state.now >= request.deadlineMs) {
@@ -154,35 +163,35 @@ export function expireRequests(state: State): void {
 }
 
 /**
- * While the master's keeper has its lease, no other monitor is elected. So a request fails on a monitor that cannot
- * hear the keeper.
+ * While the master's local monitor has its lease, no other monitor is elected. So a request fails on a monitor that cannot
+ * hear the local monitor.
  */
 function whyLate(state: State, { to }: PendingRequest): Outcome {
   const { self } = state.config;
-  const master = state.record.table?.master;
-  const keeper = master === undefined ? null : keeperOf(state, master);
+  const master = state.record.groupState?.master;
+  const localMonitor = master === undefined ? null : localMonitorOf(state, master);
   if (to !== null) return { kind: 'carrierLate', carrier: to };
-  if (keeper === null || isPresent(state, keeper)) return { kind: 'late' };
-  return { kind: 'keeperSilent', keeper, by: self };
+  if (localMonitor === null || isPresent(state, localMonitor)) return { kind: 'late' };
+  return { kind: 'localMonitorSilent', localMonitor, by: self };
 }
 
 /**
- * The monitor that carries out changes: the keeper of the master, otherwise the leader, otherwise the monitor that was
+ * The monitor that carries out changes: the local monitor of the master, otherwise the leader, otherwise the monitor that was
  * asked.
  */
 function coordinatorOf(state: State): MonitorId {
-  const keeper = usableKeeper(state);
-  if (keeper !== null) return keeper;
+  const localMonitor = usableLocalMonitor(state);
+  if (localMonitor !== null) return localMonitor;
   const usable = usableVoters(state);
   const leader = usable.find((voter) => (state.peers.get(voter)?.heartbeat?.leads ?? null) !== null);
   return leader ?? (canLead(state) ? state.config.self : (usable[0] ?? state.config.self));
 }
 
-/** The keeper of the master, if it is present and able to vote. */
-function usableKeeper(state: State): MonitorId | null {
-  const { table } = state.record;
-  const keeper = table === null ? null : keeperOf(state, table.master);
-  return keeper !== null && usableVoters(state).includes(keeper) ? keeper : null;
+/** The local monitor of the master, if it is present and able to vote. */
+function usableLocalMonitor(state: State): MonitorId | null {
+  const { groupState } = state.record;
+  const localMonitor = groupState === null ? null : localMonitorOf(state, groupState.master);
+  return localMonitor !== null && usableVoters(state).includes(localMonitor) ? localMonitor : null;
 }
 
 /** All monitors link with the new one, so that it hears enough of them to know what it may promise. */
@@ -228,17 +237,18 @@ function quorumLack(state: State, from: MonitorId | null): Outcome | null {
 
 /** The answer when the group already has what the request asks for. */
 function settled(state: State, change: Change): Outcome | null {
-  const { table } = state.record;
+  const { groupState } = state.record;
   if (change.kind === 'add' || change.kind === 'remove') return settledMembers(state, change);
   if (change.kind === 'pause' && change.pause === null && currentPause(state) === null) {
     return { kind: 'pauseSet', pause: null };
   }
-  // A master that is down keeps its place in the table, but the request is not fulfilled.
-  if (table?.phase !== 'stable' || healthOf(state, table.master).isDown) return null;
-  if (change.kind === 'force' && change.server === table.master) return { kind: 'masterSettled', master: table.master };
+  // A master that is down keeps its place in the group state, but the request is not fulfilled.
+  if (groupState?.phase !== 'stable' || healthOf(state, groupState.master).isDown) return null;
+  if (change.kind === 'force' && change.server === groupState.master)
+    return { kind: 'masterSettled', master: groupState.master };
   if (change.kind !== 'order') return null;
-  if (!isSameOrder(change.order, table.order) || table.master !== change.order[0]) return null;
-  return { kind: 'orderSet', order: table.order, master: table.master, isNew: false };
+  if (!isSameOrder(change.order, groupState.order) || groupState.master !== change.order[0]) return null;
+  return { kind: 'orderSet', order: groupState.order, master: groupState.master, isNew: false };
 }
 
 /** The refusal while another change is under way. An equal request is not refused: it joins the running one. */
@@ -247,8 +257,8 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
   if (leadership.state === 'looking' && leadership.hasDespaired) return null;
   if (leadership.state === 'fencing' && change.kind === 'force') return null;
   if (leadership.state === 'idle' || leadership.state === 'leading') {
-    const { table } = state.record;
-    return table === null || isAtRest(table) || change.kind === 'force' ? null : { kind: 'changeEnding' };
+    const { groupState } = state.record;
+    return groupState === null || isAtRest(groupState) || change.kind === 'force' ? null : { kind: 'changeEnding' };
   }
   const running = [...state.requests].find(([id, request]) => id !== asId && isUnderway(request))?.[1];
   if (running === undefined) return { kind: 'failoverUnderway' };
@@ -257,28 +267,28 @@ function busy(state: State, change: Change, asId = ''): Outcome | null {
 
 /** Why the requested change is impossible at present; null when it is possible. */
 function impossible(state: State, change: Change): Outcome | null {
-  const { table } = state.record;
+  const { groupState } = state.record;
   if (change.kind === 'order') return impossibleOrder(state, change.order);
   if (change.kind === 'pause') return impossiblePause(state, change.pause);
   if (change.kind === 'reset') return null;
   if (change.kind === 'force') return impossibleForce(state, change.server);
   if (change.kind !== 'failover') return impossibleMembers(state, change);
-  if (table === null) return { kind: 'noMaster' };
-  const { master } = table;
+  if (groupState === null) return { kind: 'noMaster' };
+  const { master } = groupState;
   if (!state.isOdown && healthOf(state, master).isDown) return { kind: 'masterDoubtful', master };
   const fit = successors(state, { ...change, takesFailed: true });
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
-  if (table.order.length === 1) return { kind: 'onlyServer', server: master };
+  if (groupState.order.length === 1) return { kind: 'onlyServer', server: master };
   return noReplica(state);
 }
 
 /** Force lifts the rules for the choice of a successor, and none of those that keep the old master from taking writes. */
 function impossibleForce(state: State, server: ServerId): Outcome | null {
-  const { table } = state.record;
-  if (table === null) return { kind: 'noMaster' };
-  const { master } = table;
-  if (!state.isOdown && table.phase !== 'promoting') {
-    if (table.phase === 'handover') return { kind: 'changeEnding' };
+  const { groupState } = state.record;
+  if (groupState === null) return { kind: 'noMaster' };
+  const { master } = groupState;
+  if (!state.isOdown && groupState.phase !== 'promoting') {
+    if (groupState.phase === 'switchover') return { kind: 'changeEnding' };
     return healthOf(state, master).isDown ? { kind: 'masterDoubtful', master } : { kind: 'masterUp', master, server };
   }
   const unfit = whyNotForcible(state, server);
@@ -287,29 +297,29 @@ function impossibleForce(state: State, server: ServerId): Outcome | null {
 
 /** A pause is written under the present master, so a lost one must be replaced first. The end of a pause does that. */
 function impossiblePause(state: State, pause: Pause | null): Outcome | null {
-  const { table } = state.record;
-  if (table === null) return { kind: 'noMaster' };
+  const { groupState } = state.record;
+  if (groupState === null) return { kind: 'noMaster' };
   if (!state.isOdown) return null;
-  if (pause !== null) return masterDown(state, table.master);
+  if (pause !== null) return masterDown(state, groupState.master);
   return successors(state).length > 0 ? null : noReplica(state);
 }
 
 function impossibleOrder(state: State, order: readonly ServerId[]): Outcome | null {
-  const { table } = state.record;
+  const { groupState } = state.record;
   const [first] = order;
   if (first === undefined) return { kind: 'serversMissing', servers: [] };
-  if (table !== null && state.isOdown && isOutOfUse(healthOf(state, table.master)))
-    return masterDown(state, table.master);
-  if (table?.master !== first && isNeverPromoted(state.config, first)) {
+  if (groupState !== null && state.isOdown && isOutOfUse(healthOf(state, groupState.master)))
+    return masterDown(state, groupState.master);
+  if (groupState?.master !== first && isNeverPromoted(state.config, first)) {
     return { kind: 'serverUnfit', server: first, unfit: 'never-promote' };
   }
-  if (table === null || table.master === first) {
+  if (groupState === null || groupState.master === first) {
     return isReachable(state, first) ? null : { kind: 'serverSilent', server: first };
   }
-  if (healthOf(state, table.master).isDown) return masterDown(state, table.master);
+  if (healthOf(state, groupState.master).isDown) return masterDown(state, groupState.master);
   const unfit = whyUnfit(state, first);
   if (unfit !== null) return { kind: 'serverUnfit', server: first, unfit };
-  return writeLoss(state, table.master, [first]);
+  return writeLoss(state, groupState.master, [first]);
 }
 
 /** The refusal of a move after which clients could not write. `fit`: the servers that could be promoted, best first. */

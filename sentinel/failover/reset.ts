@@ -1,9 +1,9 @@
 /**
- * The way out when a majority of the voters is lost for good: the monitors that are left write a table without them. No
+ * The way out when a majority of the voters is lost for good: the monitors that are left write a group state without them. No
  * majority agrees to it, so it rests on the operator's word. README.md says what that leaves of the promises.
  */
 import { highestKnown } from '../consensus/epoch-check.js';
-import { impose, nextTable } from '../consensus/table-write.js';
+import { impose, nextGroupState } from '../consensus/group-state-write.js';
 import { bestForcible } from '../detection/force.js';
 import { isAnswering } from '../detection/successor.js';
 import { viewsOf } from '../detection/verdict.js';
@@ -19,7 +19,7 @@ import {
 import { afterLoss, isSameElectorate, membershipOf } from '../members/membership.js';
 import { hostOf, type Epoch, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Outcome } from '../model/outcome.js';
-import { compareTables, type Membership } from '../model/table.js';
+import { compareGroupStates, type Membership } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { voterCounts } from '../show/voter-count.js';
@@ -45,30 +45,30 @@ const FORGET_MS = 10_000;
 /** The plan; or the answer, if there is nothing to reset or that is not possible. Changes nothing. */
 export function planReset(state: State): ResetPlan | Outcome {
   const { config, record } = state;
-  const { table } = record;
+  const { groupState } = record;
   if (hasQuorum(state)) return membersSet(state);
-  if (table === null || config.discovers) return { kind: 'noQuorum', counts: voterCounts(state) };
+  if (groupState === null || config.discovers) return { kind: 'noQuorum', counts: voterCounts(state) };
   const cause = promiseLack(state);
   if (cause !== null) return { kind: 'monitorMuted', monitor: config.self, cause };
   const beats = liveVoters(state).flatMap((voter) => state.peers.get(voter)?.heartbeat ?? []);
-  if (beats.some(({ version }) => compareTables(version, table) > 0)) return { kind: 'changeEnding' };
+  if (beats.some(({ version }) => compareGroupStates(version, groupState) > 0)) return { kind: 'changeEnding' };
   const lost = settledVoters(state).filter((voter) => !isPresent(state, voter));
   const hosts = lostHosts(state, lost);
   const members = afterLoss(state, hosts);
   const gone = hosts.flatMap(({ server }) => server ?? []);
   const alive = lost.find((voter) => isHeardByOthers(state, voter)) ?? gone.find((server) => isSeen(state, server));
   if (alive !== undefined) return { kind: 'hostAlive', member: alive };
-  const isPromotion = table.phase !== 'stable' || !members.order.includes(table.master);
-  const master = isPromotion ? bestForcible(state, members.order) : table.master;
+  const isPromotion = groupState.phase !== 'stable' || !members.order.includes(groupState.master);
+  const master = isPromotion ? bestForcible(state, members.order) : groupState.master;
   if (master === null) return { kind: 'noServerLeft' };
   const leases = [record, ...beats].map(({ longestLeaseMs }) => longestLeaseMs);
-  const waitMs = Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0, config.lease?.unguardedMs ?? 0, ...leases);
+  const waitMs = Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0, config.lease?.unfenceableMs ?? 0, ...leases);
   return whyUnusable(state, members) ?? { kind: 'plan', lost, members, master, isPromotion, waitMs };
 }
 
 /**
- * The first request begins the wait, and one after its end writes the table. So an operator who stops asking stops the
- * reset. @returns the answer; null if the table was written, and the answer waits for the disk
+ * The first request begins the wait, and one after its end writes the group state. So an operator who stops asking stops the
+ * reset. @returns the answer; null if the group state was written, and the answer waits for the disk
  */
 export function askReset(state: State): Outcome | null {
   const plan = planReset(state);
@@ -83,21 +83,21 @@ export function askReset(state: State): Outcome | null {
     state.reset = { lost, sinceMs };
     return { kind: 'resetWaits', waitMs };
   }
-  // Two monitors that reset at the same time must not write different tables of one version.
+  // Two monitors that reset at the same time must not write different group states of one version.
   const place = settledVoters(state).indexOf(state.config.self) + 1;
   const epoch = ((Math.floor(highestKnown(state) / EPOCH_LEAP) + 2) * EPOCH_LEAP + place) as Epoch;
   const role = plan.isPromotion
     ? ({ phase: 'promoting', target: master, forced: master } as const)
     : ({ phase: 'stable', target: null } as const);
-  impose(state, nextTable(state, epoch, { ...role, master, members, next: null }));
+  impose(state, nextGroupState(state, epoch, { ...role, master, members, next: null }));
   return null;
 }
 
-/** The answer to a reset whose table was written; null until that is on disk. */
+/** The answer to a reset whose group state was written; null until that is on disk. */
 export function resetAnswer(state: State): Outcome | null {
   const { muted, durable, record, config } = state;
   if (muted !== null) return { kind: 'monitorMuted', monitor: config.self, cause: muted };
-  return isSameElectorate(durable.table?.voters ?? [], record.table?.voters ?? []) ? membersSet(state) : null;
+  return isSameElectorate(durable.groupState?.voters ?? [], record.groupState?.voters ?? []) ? membersSet(state) : null;
 }
 
 function membersSet(state: State): Outcome {

@@ -21,7 +21,7 @@ import {
   onHeld,
   onReturned,
   onReturnFailed,
-} from './handover.js';
+} from './switchover.js';
 import { membershipOf } from '../members/membership.js';
 import { begin, beginRequested, takeOffice } from './after-election.js';
 import {
@@ -38,7 +38,7 @@ import { masterAfter, proceedPromoting } from './underway.js';
 import { restAfterFailure } from '../members/pace.js';
 import { promisesLeftMs, restAfterDefeatMs } from '../consensus/candidacy.js';
 import { whyNotLeave } from './data-quorum.js';
-import { isStoredByMajority, resendWrite } from '../consensus/table-write.js';
+import { isStoredByMajority, resendWrite } from '../consensus/group-state-write.js';
 import type { RefusedVote, Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests, postponeRequests } from './request-answers.js';
@@ -141,7 +141,7 @@ export const TRANSITIONS: readonly Transition[] = [
     act: giveUpPlan,
   }),
   row('confirming', 'fenced', ['promoting'], {
-    why: 'the keeper of the lost master has confirmed its fence',
+    why: 'the local monitor of the lost master has confirmed its fence',
     act: (state, leadership) => proceedPromoting(state, leadership, masterAfter(leadership.task)),
   }),
   row('confirming', 'late', ['fencing'], { why: 'no fence is confirmed, so the host is switched off', act: powerOff }),
@@ -173,14 +173,14 @@ export const TRANSITIONS: readonly Transition[] = [
     act: onReturnFailed,
   }),
   row('settling', 'unanswered', ['settling'], { why: 'no majority has answered yet: ask again', act: writeAgain }),
-  row('settling', 'recorded', ['opening'], { why: 'a majority has the new table on disk', act: awaitOpening }),
+  row('settling', 'recorded', ['opening'], { why: 'a majority has the new group state on disk', act: awaitOpening }),
   row('opening', 'open', ['leading'], { why: 'the master takes writes', act: finish }),
   row('opening', 'late', ['leading'], {
-    why: 'the master does not take writes yet: its keeper will open it',
+    why: 'the master does not take writes yet: its local monitor will open it',
     act: finish,
   }),
   row('opening', 'unkept', ['unfencing'], {
-    why: 'no keeper can open the master, so the leader does it',
+    why: 'no local monitor can open the master, so the leader does it',
     act: openUnkept,
   }),
   row('unfencing', 'done', ['leading'], { why: 'the master takes writes', act: onOpened }),
@@ -222,7 +222,7 @@ function row<S extends LeadershipState, K extends LeadershipEvent['kind']>(
 }
 
 function startLooking(state: State, _leadership: Leadership, event: On<'lost'>): Looking {
-  state.votedFloor = null;
+  state.votedHighWaterMark = null;
   probeNow(state);
   return { state: 'looking', cause: event.cause, sinceMs: state.now, standAtMs: null, hasDespaired: false };
 }
@@ -243,7 +243,7 @@ function standForRequest(state: State, _leadership: Leadership, event: On<'asked
 /**
  * Some requests need a new election even under the present leader. A lost master may still have a lease, and a master
  * on another host still has its virtual addresses: only an election shows that these have ended. And a monitor that has
- * promised a later epoch, even if only to itself, stores no table of this epoch any more.
+ * promised a later epoch, even if only to itself, stores no group state of this epoch any more.
  */
 function serveRequest(state: State, leadership: Leading, event: On<'asked'>): Leadership {
   const isOver = state.isOdown || highestKnown(state) > leadership.epoch;
@@ -271,7 +271,7 @@ function writeAgain(state: State, leadership: Underway): Underway {
  * every later write would need both.
  */
 function giveUpPlan(state: State, leadership: Underway): Underway | Idle {
-  const { next } = state.record.table ?? { next: null };
+  const { next } = state.record.groupState ?? { next: null };
   if (leadership.task.kind !== 'members' || next === null) return giveUp(state, leadership);
   const isAgreed = leadership.write !== null && isStoredByMajority(state, leadership.write);
   endRequests(state, (isAgreed ? whyNotLeave(state, leadership) : null) ?? { kind: 'membersNotAgreed' });

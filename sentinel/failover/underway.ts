@@ -1,10 +1,10 @@
 import type { Task, Underway, Write } from '../state/leadership.js';
 import type { ServerId } from '../model/ids.js';
 import type { Action } from '../model/action.js';
-import { startWrite } from '../consensus/table-write.js';
+import { startWrite } from '../consensus/group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { announce, emit, type State } from '../state/state.js';
-import type { Table } from '../model/table.js';
+import type { GroupState } from '../model/group-state.js';
 import { isLossAccepted, neededWitnesses } from '../detection/witnesses.js';
 
 interface Change {
@@ -18,14 +18,14 @@ export function proceed(state: State, leadership: Underway, to: Underway['state'
   return { ...leadership, write: null, ...change, state: to, sinceMs: state.now, trail: [...leadership.trail, left] };
 }
 
-/** Goes on to a state that waits until a majority has `table` on disk. */
+/** Goes on to a state that waits until a majority has `groupState` on disk. */
 export function proceedWriting(
   state: State,
   leadership: Underway,
   to: 'recording' | 'settling',
-  table: Table,
+  groupState: GroupState,
 ): Underway {
-  return proceed(state, leadership, to, { write: startWrite(state, table) });
+  return proceed(state, leadership, to, { write: startWrite(state, groupState) });
 }
 
 /** Goes on to a state that waits until `server` says that it is a master. */
@@ -43,7 +43,7 @@ export function proceedPromoting(state: State, leadership: Underway, server: Ser
  */
 export function emitPromote(state: State, server: ServerId, witnesses = 0): void {
   const opens = state.config.lease === null || !isRuleOn(state.config, 'fence-before-promote');
-  const isReturn = server === state.record.table?.master;
+  const isReturn = server === state.record.groupState?.master;
   emit(state, { kind: 'promote', server, opens, isReturn, ...(witnesses > 0 ? { witnesses } : {}) });
 }
 
@@ -51,11 +51,11 @@ export function emitPromote(state: State, server: ServerId, witnesses = 0): void
 export function awaitedAction({ leadership, record }: State): { action: Action; server: ServerId } | null {
   if (!('task' in leadership)) return null;
   const { state, task } = leadership;
-  if (state === 'fencing') return record.table && { action: 'powerOff', server: record.table.master };
+  if (state === 'fencing') return record.groupState && { action: 'powerOff', server: record.groupState.master };
   if (state === 'unfencing') return { action: 'unfence', server: masterAfter(task) };
   if (state === 'returning') return task.kind === 'return' ? { action: 'promote', server: task.master } : null;
   if (task.kind === 'failover') return state === 'promoting' ? { action: 'promote', server: task.target } : null;
-  if (task.kind !== 'handover') return null;
+  if (task.kind !== 'switchover') return null;
   if (state === 'promoting') return { action: 'promote', server: task.target };
   if (state === 'holding') return { action: 'hold', server: task.former };
   return state === 'demoting' ? { action: 'follow', server: task.former } : null;
@@ -63,5 +63,5 @@ export function awaitedAction({ leadership, record }: State): { action: Action; 
 
 /** The server that is the master when the task is done. */
 export function masterAfter(task: Task): ServerId {
-  return task.kind === 'failover' || task.kind === 'handover' ? task.target : task.master;
+  return task.kind === 'failover' || task.kind === 'switchover' ? task.target : task.master;
 }

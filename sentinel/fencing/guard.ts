@@ -8,7 +8,7 @@ import { extended, isRepeated } from '../state/failures.js';
 import { newGuard, type Guard, type Obstacle } from '../state/guard-state.js';
 import { isAwaitingVoters, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
 import { requiredReplicas, strangersOf } from '../members/strangers.js';
-import { mostLateMs } from '../members/pace.js';
+import { maxLateMs } from '../members/pace.js';
 import { isComparisonDue } from '../detection/lost-data.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -20,7 +20,7 @@ import { healthOf } from '../state/server-health.js';
  * For a server that is already down: how long it is asked once more to refuse writes, and how long it may take until it
  * is stopped, in ms.
  */
-const HUNG = { askMs: 40, limitMs: 300 };
+const HUNG = { askMs: 40, timeoutMs: 300 };
 
 /** Time from a failed fence to the next attempt, in ms. */
 export const GUARD_RETRY_MS = 50;
@@ -40,14 +40,14 @@ function keptServer(state: State): ServerId | null {
   return removal === null ? serverKeptHere(state) : removal.server;
 }
 
-/** A keeper may replace its own master despite its promise, but must first fence it and release its addresses. */
+/** A local monitor may replace its own master despite its promise, but must first fence it and release its addresses. */
 export function isFencedHere(state: State, master: ServerId): boolean {
   return keptServer(state) !== master || isOutOfServiceHere(state);
 }
 
 /**
  * Whether the leader may replace the master without a new election, although a lease of this epoch may still run. Only
- * the master's keeper knows that its lease has ended. Other leaders need an election, in which every promise counts.
+ * the master's local monitor knows that its lease has ended. Other leaders need an election, in which every promise counts.
  */
 export function isOutOfLease(state: State, master: ServerId): boolean {
   return state.config.lease === null || (keptServer(state) === master && isOutOfServiceHere(state));
@@ -60,7 +60,7 @@ function isOutOfServiceHere(state: State): boolean {
 /** Opens the server on this host under a lease, fences it without one, and frees the voters when it is gone. */
 export function tendGuard(state: State): void {
   const server = keptServer(state);
-  // While a removed host is added again, its server has no keeper: so the result of a fence is missed.
+  // While a removed host is added again, its server has no local monitor: so the result of a fence is missed.
   if (server === null && state.guard.state !== 'unknown') become(state, 'unknown');
   if (server === null) return;
   noteProcess(state, server);
@@ -73,7 +73,7 @@ export function tendGuard(state: State): void {
   else maybeFence(state, server);
 }
 
-/** Whether the own server would be opened if the table had a fencing token for it. */
+/** Whether the own server would be opened if the group state had a fencing token for it. */
 export function awaitsToken(state: State): boolean {
   const server = keptMaster(state);
   return server !== null && lacksToken(state, server) && !isGone(state, server) && isWantedOpen(state, server);
@@ -93,7 +93,7 @@ export function watchdogOrder(state: State): WatchdogOrder | null {
   if (state.guard.state === 'fenced') return { kind: 'disarm', server };
   if (holdsLease(state)) return { kind: 'renew', server, untilMs: state.lease.heldUntilMs };
   const { report } = healthOf(state, server);
-  const needsNoLease = report !== null && (report.role === 'replica' || awaitsFirstTable(state, server));
+  const needsNoLease = report !== null && (report.role === 'replica' || awaitsFirstGroupState(state, server));
   return { kind: needsNoLease ? 'disarm' : 'expire', server };
 }
 
@@ -129,7 +129,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
     if (isDone && isGone(state, server))
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
     if (isDone) announceGuard(state, 'serverOpened');
-  } else if (action === 'unfence' && !isDone) state.guard = { ...state.guard, leastReplicas: null };
+  } else if (action === 'unfence' && !isDone) state.guard = { ...state.guard, minReplicas: null };
 }
 
 /**
@@ -159,9 +159,9 @@ function isWantedOpen(state: State, server: ServerId): boolean {
   return isMine && health.report?.role === 'master' && !isUseless(state, server) && !isSucceeded(state, server);
 }
 
-/** Whether the successor of a planned move has taken writes already. All monitors may have lost the table that says so. */
+/** Whether the successor of a switchover has taken writes already. All monitors may have lost the group state that says so. */
 function isSucceeded(state: State, server: ServerId): boolean {
-  const target = state.record.table?.target ?? null;
+  const target = state.record.groupState?.target ?? null;
   const next = target === null ? null : healthOf(state, target).report;
   const ownOffset = healthOf(state, server).report?.position?.offset ?? 0;
   return next?.role === 'master' && (next.position?.offset ?? 0) > ownOffset;
@@ -180,7 +180,7 @@ function maybeOpen(state: State, server: ServerId): void {
   // An open master gives its replicas a copy, which would replace newer data that they have not reported yet.
   if (isComparisonDue(state, healthOf(state, server), state.guard.sinceMs)) return;
   become(state, 'opening');
-  state.guard = { ...state.guard, leastReplicas: requiredReplicas(state) };
+  state.guard = { ...state.guard, minReplicas: requiredReplicas(state) };
   emit(state, { kind: 'unfence', server, ...takeToken(state) });
 }
 
@@ -191,10 +191,10 @@ function maybeOpen(state: State, server: ServerId): void {
 function maybeAdjust(state: State, server: ServerId): void {
   const { guard, now, record } = state;
   const least = requiredReplicas(state);
-  if (guard.leastReplicas === least || now - guard.sinceMs < ADJUST_MS || record.table?.phase !== 'stable') return;
-  const isMore = guard.leastReplicas !== null && least > guard.leastReplicas;
+  if (guard.minReplicas === least || now - guard.sinceMs < ADJUST_MS || record.groupState?.phase !== 'stable') return;
+  const isMore = guard.minReplicas !== null && least > guard.minReplicas;
   if (isMore && strangersOf(state).length === 0 && countLinked(state, server, Number.NEGATIVE_INFINITY) < least) return;
-  state.guard = { ...guard, leastReplicas: least, sinceMs: now };
+  state.guard = { ...guard, minReplicas: least, sinceMs: now };
   emit(state, { kind: 'unfence', server });
 }
 
@@ -205,40 +205,40 @@ function maybeFence(state: State, server: ServerId): void {
   if (guard.state === 'open' && !isRuleOn(state.config, 'fence-before-lease-ends')) return;
   become(state, 'fencing');
   const { report, isMadeReplica, isDown, unansweredSinceMs } = healthOf(state, server);
-  const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.leastReplicas === null;
+  const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.minReplicas === null;
   // A server that has not answered for so long will hardly answer now: it is stopped rather than asked.
-  const { askMs, limitMs } =
+  const { askMs, timeoutMs } =
     isDown && unansweredSinceMs !== null ? hungPatienceOf(guard) : patienceOf(state, isHarmless);
   // A server that has not answered yet may only be busy. It is not stopped before it counts as down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
-  emit(state, { kind: 'fence', server, askMs, limitMs, keepsClients });
+  emit(state, { kind: 'fence', server, askMs, timeoutMs, keepsClients });
 }
 
 /** A host that was too busy to stop the server in time gets twice as long at the next attempt, up to some seconds. */
 function hungPatienceOf({ failures }: Guard): typeof HUNG {
-  return { ...HUNG, limitMs: HUNG.limitMs * 2 ** Math.min(4, failures) };
+  return { ...HUNG, timeoutMs: HUNG.timeoutMs * 2 ** Math.min(4, failures) };
 }
 
-/** The part of the time limit for which a server is asked to refuse writes, before stronger means are used. */
+/** The part of the timeout for which a server is asked to refuse writes, before stronger means are used. */
 const ASK_PART = 0.45;
 
 /**
- * How long a fence may take: what is left of the promises, and less if this monitor acts late. Before the first table
+ * How long a fence may take: what is left of the promises, and less if this monitor acts late. Before the first group state
  * there are no promises, and a slow server must not be stopped: it gets as long to answer as every other server. So does
  * a harmless one, which started fenced and was never opened: a late monitor must not take it for one that hangs.
  */
-function patienceOf(state: State, isHarmless: boolean): { askMs: number; limitMs: number } {
+function patienceOf(state: State, isHarmless: boolean): { askMs: number; timeoutMs: number } {
   const { periods, lease, now, config } = state;
-  if (state.record.table === null || isHarmless) {
-    return { askMs: config.downAfterMs, limitMs: 2 * config.downAfterMs };
+  if (state.record.groupState === null || isHarmless) {
+    return { askMs: config.downAfterMs, timeoutMs: 2 * config.downAfterMs };
   }
-  const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - mostLateMs(state) : periods.fenceLeadMs;
-  const limitMs = Math.max(HUNG.askMs, Math.min(periods.fenceLeadMs, leftMs));
-  return { askMs: ASK_PART * limitMs, limitMs };
+  const leftMs = lease.heldUntilMs > now ? lease.heldUntilMs - now - maxLateMs(state) : periods.fenceLeadMs;
+  const timeoutMs = Math.max(HUNG.askMs, Math.min(periods.fenceLeadMs, leftMs));
+  return { askMs: ASK_PART * timeoutMs, timeoutMs };
 }
 
 /**
- * Whether the server is left as it is: its keeper may still get its first lease of this run, or has only just tried.
+ * Whether the server is left as it is: its local monitor may still get its first lease of this run, or has only just tried.
  */
 function isLeftAlone(state: State, server: ServerId): boolean {
   if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
@@ -247,17 +247,17 @@ function isLeftAlone(state: State, server: ServerId): boolean {
   const isSuspect = keptMaster(state) === server || health.evidence === 'silent';
   const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
-  if (isRegaining(state) && (keptMaster(state) === server || state.record.table === null)) return true;
-  return awaitsFirstTable(state, server);
+  if (isRegaining(state) && (keptMaster(state) === server || state.record.groupState === null)) return true;
+  return awaitsFirstGroupState(state, server);
 }
 
-/** Whether the group has no table yet, and no other server can have replaced this one. */
-function awaitsFirstTable(state: State, server: ServerId): boolean {
-  if (state.record.table !== null || isFounded(state)) return false;
+/** Whether the group has no group state yet, and no other server can have replaced this one. */
+function awaitsFirstGroupState(state: State, server: ServerId): boolean {
+  if (state.record.groupState !== null || isFounded(state)) return false;
   return healthOf(state, server).report?.isNeverOpened === true || mayBeSoleMaster(state, server);
 }
 
-/** Whether peers have a table. This monitor has then lost its own, and its server may have been replaced. */
+/** Whether peers have a group state. This monitor has then lost its own, and its server may have been replaced. */
 export function isFounded({ peers }: State): boolean {
   return [...peers.values()].some(({ heartbeat }) => heartbeat !== null && heartbeat.version !== null);
 }
@@ -266,7 +266,7 @@ export function isFounded({ peers }: State): boolean {
  * Whether the server may be the only master of a group that was running before its monitors were installed. They must
  * not stop it before all of them run, nor during a slow command. While most servers answer and none of the others is a
  * master, no other server can have been promoted. A host that is cut off has no such proof: its monitor may have lost
- * the table with its disk.
+ * the group state with its disk.
  */
 function mayBeSoleMaster(state: State, server: ServerId): boolean {
   const servers = serversOf(state);
@@ -284,7 +284,7 @@ function isGone(state: State, server: ServerId): boolean {
 /** Gives the lease back early: the server is out of use and takes no writes, so the voters need not wait. */
 function maybeRelease(state: State): void {
   if (!isVirtualAddressFree(state)) return;
-  if (state.lease.heldUntilMs > Number.NEGATIVE_INFINITY || state.lease.given?.keeper === state.config.self) {
+  if (state.lease.heldUntilMs > Number.NEGATIVE_INFINITY || state.lease.given?.localMonitor === state.config.self) {
     releaseLease(state);
   }
 }

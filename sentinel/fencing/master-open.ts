@@ -1,31 +1,41 @@
-import { isKeeperGone } from '../lease/unguarded.js';
-import { isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
+import { isLocalMonitorGone } from '../lease/unfenceable.js';
+import { isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
-import { compareTables, type Table } from '../model/table.js';
+import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import { announce, type State } from '../state/state.js';
 
-/** Whether clients can write to the master of the table, as far as this monitor knows. */
+/** Whether clients can write to the master of the group state, as far as this monitor knows. */
 export function isMasterOpen(state: State): boolean {
-  const { table } = state.record;
-  if (table === null || state.config.lease === null) return true;
-  const keeper = keeperOf(state, table.master);
-  if (keeper === null || !isPresent(state, keeper)) return saysMaster(state, table.master, { isFenced: false });
-  return isOpenBy(state, keeper, table) && hasReplicas(state, table);
+  const { groupState } = state.record;
+  if (groupState === null || state.config.lease === null) return true;
+  const localMonitor = localMonitorOf(state, groupState.master);
+  if (localMonitor === null || !isPresent(state, localMonitor))
+    return saysMaster(state, groupState.master, { isFenced: false });
+  return isOpenBy(state, localMonitor, groupState) && hasReplicas(state, groupState);
 }
 
-/** Whether the keeper of the master is present, and is still to open it. */
-export function isKeeperOpening(state: State): boolean {
-  const { table } = state.record;
-  const keeper = table === null ? null : keeperOf(state, table.master);
-  return table !== null && keeper !== null && isPresent(state, keeper) && !isOpenBy(state, keeper, table);
+/** Whether the local monitor of the master is present, and is still to open it. */
+export function isLocalMonitorOpening(state: State): boolean {
+  const { groupState } = state.record;
+  const localMonitor = groupState === null ? null : localMonitorOf(state, groupState.master);
+  return (
+    groupState !== null &&
+    localMonitor !== null &&
+    isPresent(state, localMonitor) &&
+    !isOpenBy(state, localMonitor, groupState)
+  );
 }
 
-/** Whether the master refuses writes and has no keeper that could open it under a lease. */
+/** Whether the master refuses writes and has no local monitor that could open it under a lease. */
 export function isLeftFenced(state: State): boolean {
-  const { table } = state.record;
-  return table !== null && saysMaster(state, table.master, { isFenced: true }) && isKeeperGone(state, table.master);
+  const { groupState } = state.record;
+  return (
+    groupState !== null &&
+    saysMaster(state, groupState.master, { isFenced: true }) &&
+    isLocalMonitorGone(state, groupState.master)
+  );
 }
 
 function saysMaster(state: State, server: ServerId, { isFenced }: { isFenced: boolean }): boolean {
@@ -34,33 +44,37 @@ function saysMaster(state: State, server: ServerId, { isFenced }: { isFenced: bo
 }
 
 /** How long clients are kept from a new master that takes no writes yet, in ms. */
-export const TELL_LIMIT_MS = 1000;
+export const TELL_TIMEOUT_MS = 1000;
 
-/** Sends clients to the new master when it takes writes, or after `TELL_LIMIT_MS`. */
+/** Sends clients to the new master when it takes writes, or after `TELL_TIMEOUT_MS`. */
 export function maybeTellSwitch(state: State): void {
   const { untoldSwitch } = state;
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   if (untoldSwitch === null || master === undefined) return;
-  if (!isMasterOpen(state) && state.now - untoldSwitch.sinceMs < TELL_LIMIT_MS) return;
+  if (!isMasterOpen(state) && state.now - untoldSwitch.sinceMs < TELL_TIMEOUT_MS) return;
   state.untoldSwitch = null;
   if (untoldSwitch.from === master) return;
   announce(state, { kind: 'masterChanged', former: untoldSwitch.from, master }, untoldSwitch.version);
 }
 
-function isOpenBy(state: State, keeper: MonitorId, table: Table): boolean {
-  if (keeper === state.config.self) return state.guard.state === 'open';
-  const beat = state.peers.get(keeper)?.heartbeat;
-  return beat !== undefined && beat !== null && beat.heldMs !== null && compareTables(beat.version, table) === 0;
+function isOpenBy(state: State, localMonitor: MonitorId, groupState: GroupState): boolean {
+  if (localMonitor === state.config.self) return state.guard.state === 'open';
+  const beat = state.peers.get(localMonitor)?.heartbeat;
+  return (
+    beat !== undefined && beat !== null && beat.heldMs !== null && compareGroupStates(beat.version, groupState) === 0
+  );
 }
 
 /**
  * Whether as many replicas are linked as the master needs, or all that answer. The promotion disconnects replicas that
  * followed the successor before it: only reports since then count.
  */
-function hasReplicas(state: State, table: Table): boolean {
+function hasReplicas(state: State, groupState: GroupState): boolean {
   const sinceMs = state.untoldSwitch?.sinceMs ?? Number.NEGATIVE_INFINITY;
-  const reachable = serversOf(state).filter((server) => server !== table.master && !healthOf(state, server).isDown);
-  return countLinked(state, table.master, sinceMs) >= Math.min(leastReplicas(state), reachable.length);
+  const reachable = serversOf(state).filter(
+    (server) => server !== groupState.master && !healthOf(state, server).isDown,
+  );
+  return countLinked(state, groupState.master, sinceMs) >= Math.min(minReplicas(state), reachable.length);
 }
 
 /** How many servers answer, and have reported since `sinceMs` that they are linked to the master. */

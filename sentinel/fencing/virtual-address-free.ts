@@ -13,7 +13,7 @@ export function isVirtualAddressFree(state: State): boolean {
  * ended.
  */
 export function takesVirtualAddressFromAfar(state: State, request: string): boolean {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   const change = state.requests.get(request)?.change;
   if (!state.config.hasVirtualAddress || master === undefined || isKeptHere(state, master)) return false;
   return change?.kind === 'failover' || (change?.kind === 'order' && change.order[0] !== master);

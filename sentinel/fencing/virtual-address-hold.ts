@@ -12,7 +12,7 @@ import { announce, emit, type State } from '../state/state.js';
 const RELEASE_RETRY_MS = 50;
 
 /**
- * Keeps the virtual addresses on the host where the master takes writes, and nowhere else. The keeper claims them when
+ * Keeps the virtual addresses on the host where the master takes writes, and nowhere else. The local monitor claims them when
  * its server is open, extends the claim with its lease, and removes them before another host can have them.
  */
 export function tendVirtualAddress(state: State): void {
@@ -24,13 +24,13 @@ export function tendVirtualAddress(state: State): void {
   if (address.state === 'unknown' && (isLeftAlone(state) || state.now < address.retryAtMs)) return;
   if (!isRuleOn(state.config, 'release-address')) return;
   become(state, { state: 'releasing' });
-  emit(state, { kind: 'releaseVirtualAddress', limitMs: state.periods.fenceLeadMs });
+  emit(state, { kind: 'releaseVirtualAddress', timeoutMs: state.periods.fenceLeadMs });
 }
 
 /** Tells the shell once to prepare when a server of this host is to become the master or is being opened. */
 function noteExpected(state: State): void {
-  const { table } = state.record;
-  const isTarget = table !== null && table.target !== null && isKeptHere(state, table.target);
+  const { groupState } = state.record;
+  const isTarget = groupState !== null && groupState.target !== null && isKeptHere(state, groupState.target);
   const isExpected = isTarget || state.guard.state === 'opening';
   if (isExpected === state.virtualAddress.isExpected) return;
   state.virtualAddress = { ...state.virtualAddress, isExpected };
@@ -57,28 +57,28 @@ export function onAddressed(
 }
 
 /**
- * Whether a planned move has to wait: the table may name the successor only after this host has released the addresses.
+ * Whether a switchover has to wait: the group state may name the successor only after this host has released the addresses.
  */
 export function waitsForVirtualAddress(state: State, action: Action): boolean {
   const { leadership } = state;
-  const isMove = leadership.state === 'promoting' && leadership.task.kind === 'handover';
+  const isMove = leadership.state === 'promoting' && leadership.task.kind === 'switchover';
   return action === 'promote' && isMove && !isVirtualAddressFree(state);
 }
 
-/** The successor is promoted, but the table must not name it as master yet. */
+/** The successor is promoted, but the group state must not name it as master yet. */
 export function awaitVirtualAddress(state: State, position: Position | null): void {
   if (state.leadership.state === 'promoting') state.leadership = { ...state.leadership, promoted: { position } };
 }
 
 /**
- * Whether this host may have the addresses. In a planned move that this monitor leads, they stay until the old master
+ * Whether this host may have the addresses. In a switchover that this monitor leads, they stay until the old master
  * is demoted: soon after that the successor takes writes. A leader elsewhere was elected by voters whose promises had
  * ended.
  */
 function mayHold(state: State): boolean {
   const { leadership, record } = state;
   if (state.guard.state !== 'open' || !holdsLease(state)) return false;
-  return record.table?.phase !== 'handover' || BEFORE_PROMOTION.has(leadership.state);
+  return record.groupState?.phase !== 'switchover' || BEFORE_PROMOTION.has(leadership.state);
 }
 
 const BEFORE_PROMOTION: ReadonlySet<string> = new Set(['recording', 'nearing', 'holding', 'equalising', 'demoting']);
@@ -93,7 +93,7 @@ function maybeClaim(state: State): void {
   if (isBegun && untilMs < address.untilMs + stepMs) return;
   if (!isBegun) become(state, { state: 'claiming' });
   state.virtualAddress = { ...state.virtualAddress, untilMs };
-  emit(state, { kind: 'claimVirtualAddress', untilMs, limitMs: state.config.actionLimitMs });
+  emit(state, { kind: 'claimVirtualAddress', untilMs, timeoutMs: state.config.actionTimeoutMs });
 }
 
 function onClaimed(state: State, result: VirtualAddressResult): void {
@@ -111,7 +111,7 @@ function onClaimed(state: State, result: VirtualAddressResult): void {
   noteProblem(state, result.reason);
 }
 
-/** Whether the addresses stay while a restarted keeper asks for its lease again: it may have a right to them. */
+/** Whether the addresses stay while a restarted local monitor asks for its lease again: it may have a right to them. */
 function isLeftAlone(state: State): boolean {
   const isOfFormerRun = state.virtualAddress.untilMs === Number.NEGATIVE_INFINITY;
   return isRegaining(state) && isOfFormerRun && state.guard.state !== 'fenced';

@@ -11,7 +11,7 @@ export function onVirtualAddressIncident(state: State, { kind, text }: AddressIn
 
 /** Another machine has the address, or the address was wrong and has been repaired. */
 interface AddressIncident {
-  readonly kind: 'virtualAddressConflict' | 'virtualAddressMended';
+  readonly kind: 'virtualAddressConflict' | 'virtualAddressRepaired';
   readonly text: string;
 }
 
@@ -26,7 +26,7 @@ export function onVirtualAddressDoubt(state: State, text: string | null): void {
 /** How long an incident is shown, in ms. */
 const INCIDENT_MS = 60_000;
 
-/** What is wrong with the addresses on this host, for all tables. */
+/** What is wrong with the addresses on this host, for all group states. */
 export function virtualAddressNotes(state: State): readonly VirtualAddressNote[] {
   const { incident, doubt, problem } = state.virtualAddress;
   const host = hostOf(state.config.self);

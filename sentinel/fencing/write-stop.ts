@@ -1,6 +1,6 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { heldMs } from '../lease/lease.js';
-import { hasQuorum, isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
+import { hasQuorum, isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
 import { strangersOf } from '../members/strangers.js';
 import type { View } from '../model/message.js';
 import { isLinkedTo, type Shortage, type WriteRefusal } from '../model/report.js';
@@ -12,7 +12,7 @@ import { isLost, viewsOf } from '../detection/verdict.js';
 
 /** Why clients cannot write to a master that answers. */
 export type WriteStop =
-  /** Too few monitors promise its keeper a lease. */
+  /** Too few monitors promise its local monitor a lease. */
   | { readonly cause: 'no-lease' }
   /** The master is fenced although leases are off. */
   | { readonly cause: 'fenced' }
@@ -20,24 +20,24 @@ export type WriteStop =
   | { readonly cause: 'loading' }
   /** The monitor's user has no right to open it. */
   | { readonly cause: 'rights'; readonly reason: string }
-  /** Its keeper has had the lease, and has failed to open it. `reason` comes from the engine. */
+  /** Its local monitor has had the lease, and has failed to open it. `reason` comes from the engine. */
   | { readonly cause: 'not-opened'; readonly reason: string }
   | { readonly cause: Exclude<WriteRefusal, 'few-replicas'> }
   | ({ readonly cause: 'few-replicas' } & Shortage);
 
-/** What keeps clients from writing to the master of the table; null when nothing does, as far as the monitors know. */
+/** What keeps clients from writing to the master of the group state; null when nothing does, as far as the monitors know. */
 export function writeStop(state: State): WriteStop | null {
-  const { table } = state.record;
-  if (table === null || table.phase !== 'stable') return null;
-  const keeper = keeperOf(state, table.master);
-  const views = viewsOf(state, table.master);
-  const view = (views.find(({ monitor }) => monitor === keeper) ?? views.find(hasSeen))?.view;
+  const { groupState } = state.record;
+  if (groupState === null || groupState.phase !== 'stable') return null;
+  const localMonitor = localMonitorOf(state, groupState.master);
+  const views = viewsOf(state, groupState.master);
+  const view = (views.find(({ monitor }) => monitor === localMonitor) ?? views.find(hasSeen))?.view;
   if (view?.role !== 'master' || isLost(state, views)) return null;
-  if (view.refusal === 'few-replicas') return { cause: 'few-replicas', ...shortageOf(state, table.master) };
+  if (view.refusal === 'few-replicas') return { cause: 'few-replicas', ...shortageOf(state, groupState.master) };
   if (view.refusal !== null) return { cause: view.refusal };
   const isClosed = views.some(({ view: { evidence } }) => evidence === 'fenced' || evidence === 'not-opened');
   if (state.config.lease === null) return isClosed ? { cause: 'fenced' } : null;
-  const stop = closure(state, keeper);
+  const stop = closure(state, localMonitor);
   return stop !== null && view.evidence === 'loading' ? { cause: 'loading' } : stop;
 }
 
@@ -45,15 +45,15 @@ function hasSeen({ view }: { readonly view: View }): boolean {
   return view.role !== null;
 }
 
-/** Why the master is fenced; null when it is open. Its keeper knows best; without a keeper its own report counts. */
-function closure(state: State, keeper: MonitorId | null): WriteStop | null {
-  const master = state.record.table?.master;
+/** Why the master is fenced; null when it is open. Its local monitor knows best; without a local monitor its own report counts. */
+function closure(state: State, localMonitor: MonitorId | null): WriteStop | null {
+  const master = state.record.groupState?.master;
   if (master === undefined) return null;
-  if (keeper === null || !isPresent(state, keeper)) {
+  if (localMonitor === null || !isPresent(state, localMonitor)) {
     return healthOf(state, master).report?.isFenced === true ? { cause: 'no-lease' } : null;
   }
-  const beat = state.peers.get(keeper)?.heartbeat ?? null;
-  const isOwn = keeper === state.config.self;
+  const beat = state.peers.get(localMonitor)?.heartbeat ?? null;
+  const isOwn = localMonitor === state.config.self;
   if ((isOwn ? heldMs(state) : (beat?.heldMs ?? null)) !== null) return null;
   const reason = isOwn ? obstacleHere(state) : (beat?.obstacle ?? null);
   if (reason !== null) return { cause: 'rights', reason };
@@ -61,7 +61,7 @@ function closure(state: State, keeper: MonitorId | null): WriteStop | null {
   return failure === null ? { cause: 'no-lease' } : { cause: 'not-opened', reason: failure };
 }
 
-/** Why this keeper may not open its server; null when it may. */
+/** Why this local monitor may not open its server; null when it may. */
 export function obstacleHere({ guard: { obstacle } }: State): string | null {
   return obstacle?.isForbidden === true ? obstacle.reason : null;
 }
@@ -73,7 +73,7 @@ function shortageOf(state: State, master: ServerId): Shortage {
   if (told !== null)
     return { ...told, linked: Math.max(0, told.linked - strangers), needed: Math.max(1, told.needed - strangers) };
   // The master has said that it has too few. The reports of the replicas may be newer.
-  const needed = leastReplicas(state);
+  const needed = minReplicas(state);
   return { linked: Math.min(linkedReplicas(state, master).length, Math.max(0, needed - 1)), needed };
 }
 

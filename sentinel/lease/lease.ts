@@ -1,23 +1,23 @@
 import type { ServerHealth } from '../state/detector.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Given } from '../state/lease-book.js';
-import { askedLengthMs, mostLengthMs, noteLength } from './lease-length.js';
-import { electorates, isEnough, isMember, isPresent, keeperOf, neededOf, votersOf } from '../members/members.js';
+import { askedLengthMs, maxLengthMs, noteLength } from './lease-length.js';
+import { electorates, isEnough, isMember, isPresent, localMonitorOf, neededOf, votersOf } from '../members/members.js';
 import type { Heartbeat, LeaseRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
-import { mostLateMs } from '../members/pace.js';
+import { maxLateMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { announce, send, sendAll, type State } from '../state/state.js';
-import { compareTables, type Table } from '../model/table.js';
+import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { lacksToken } from './token.js';
-import { isBlind, unguardedUntilMs } from './unguarded.js';
+import { isBlind, unfenceableUntilMs } from './unfenceable.js';
 
-/** The server on this host if the table names it as the master: this monitor may hold a lease for it. */
+/** The server on this host if the group state names it as the master: this monitor may hold a lease for it. */
 export function keptMaster(state: State): ServerId | null {
-  const { table } = state.record;
-  if (state.config.lease === null || table === null || table.phase === 'promoting') return null;
-  return keeperOf(state, table.master) === state.config.self ? table.master : null;
+  const { groupState } = state.record;
+  if (state.config.lease === null || groupState === null || groupState.phase === 'promoting') return null;
+  return localMonitorOf(state, groupState.master) === state.config.self ? groupState.master : null;
 }
 
 /** Whether a majority has promised, and keeps the promise for longer than it takes to fence. */
@@ -27,15 +27,15 @@ export function holdsLease(state: State): boolean {
 
 /** When the lease counts as lost: early enough to fence before the promises end, even if this monitor acts late. */
 export function leaseEndMs(state: State): number {
-  return state.lease.heldUntilMs - state.periods.fenceLeadMs - mostLateMs(state);
+  return state.lease.heldUntilMs - state.periods.fenceLeadMs - maxLateMs(state);
 }
 
 /**
- * Whether this monitor has only just begun to ask for a lease: it was started, or the group got its first table. A
+ * Whether this monitor has only just begun to ask for a lease: it was started, or the group got its first group state. A
  * server that takes writes is left alone during this time.
  */
-export function isRegaining({ now, periods, tableSinceMs }: State): boolean {
-  return now - tableSinceMs < periods.regainMs;
+export function isRegaining({ now, periods, groupStateSinceMs }: State): boolean {
+  return now - groupStateSinceMs < periods.regainMs;
 }
 
 /**
@@ -44,12 +44,12 @@ export function isRegaining({ now, periods, tableSinceMs }: State): boolean {
  */
 export function requestLease(state: State, seq: number): LeaseRequest | null {
   const master = keptMaster(state);
-  const { table } = state.record;
+  const { groupState } = state.record;
   const length = state.config.lease;
-  if (master === null || table === null || length === null) return null;
+  if (master === null || groupState === null || length === null) return null;
   if (!canPromise(state, state.config.self) || isBlind(viewOf(state, healthOf(state, master)))) return null;
-  if (healthOf(state, master).isDown && !mayGetLease(state, table)) return null;
-  // Without its disk the keeper cannot write the table for a token. Another server must take over.
+  if (healthOf(state, master).isDown && !mayGetLease(state, groupState)) return null;
+  // Without its disk the local monitor cannot write the group state for a token. Another server must take over.
   if (state.muted !== null && healthOf(state, master).isDown && lacksToken(state, master)) return null;
   const lengthMs = askedLengthMs(state, length);
   const { lease } = state;
@@ -59,7 +59,7 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
     if (state.now < asked.atMs + asked.lengthMs) break;
     lease.asked.delete(older);
   }
-  promise(state, { keeper: state.config.self, lengthMs, table });
+  promise(state, { localMonitor: state.config.self, lengthMs, groupState });
   countLease(state);
   return { lengthMs };
 }
@@ -68,7 +68,7 @@ export function requestLease(state: State, seq: number): LeaseRequest | null {
  * Whether enough voters could promise. If not, requests only bind the few that do, and the majority may need their votes
  * to replace the fenced master.
  */
-function mayGetLease(state: State, { epoch }: Table): boolean {
+function mayGetLease(state: State, { epoch }: GroupState): boolean {
   const promisedBy = (voter: MonitorId): number =>
     voter === state.config.self ? state.record.promised : (state.peers.get(voter)?.heartbeat?.promised ?? 0);
   return isEnough(state, (voter) => isPresent(state, voter) && promisedBy(voter) <= epoch);
@@ -80,61 +80,66 @@ export function isOutOfUse({ isDown, evidence }: ServerHealth): boolean {
 }
 
 /**
- * A keeper asks for a lease. The voter promises it only if both have the same table and the voter has promised no
- * higher epoch. The promise runs from now, which is later than the moment from which the keeper counts. Its length must
+ * A local monitor asks for a lease. The voter promises it only if both have the same group state and the voter has promised no
+ * higher epoch. The promise runs from now, which is later than the moment from which the local monitor counts. Its length must
  * be on disk first, because the voter needs it after a restart.
  */
 export function onLeaseRequest(state: State, from: MonitorId, beat: Heartbeat): void {
-  const { table, promised } = state.record;
+  const { groupState, promised } = state.record;
   const request = beat.lease;
-  if (request === null || table === null || !canPromise(state, from)) return;
-  if (table.phase === 'promoting' || keeperOf(state, table.master) !== from) return;
-  if (compareTables(table, beat.version) !== 0 || promised > table.epoch) return;
-  const mostMs = mostLengthMs(state.config);
-  if (request.lengthMs > mostMs) return;
-  // The keeper also reports the longest lease that any voter promised. A voter that loses its memory asks this one for
+  if (request === null || groupState === null || !canPromise(state, from)) return;
+  if (groupState.phase === 'promoting' || localMonitorOf(state, groupState.master) !== from) return;
+  if (compareGroupStates(groupState, beat.version) !== 0 || promised > groupState.epoch) return;
+  const maxMs = maxLengthMs(state.config);
+  if (request.lengthMs > maxMs) return;
+  // The local monitor also reports the longest lease that any voter promised. A voter that loses its memory asks this one for
   // it.
-  noteLength(state, Math.min(mostMs, Math.max(request.lengthMs, beat.longestLeaseMs)));
+  noteLength(state, Math.min(maxMs, Math.max(request.lengthMs, beat.longestLeaseMs)));
   if (request.lengthMs > state.durable.longestLeaseMs) return;
-  promise(state, { keeper: from, lengthMs: request.lengthMs, table });
+  promise(state, { localMonitor: from, lengthMs: request.lengthMs, groupState });
   send(state, from, { kind: 'leased', seq: beat.seq });
 }
 
 /**
- * Whether this voter knows its earlier promises, and no other keeper may still rely on one. It needs no disk here: a
+ * Whether this voter knows its earlier promises, and no other local monitor may still rely on one. It needs no disk here: a
  * voter that cannot write votes for nobody.
  */
-function canPromise(state: State, keeper: MonitorId): boolean {
+function canPromise(state: State, localMonitor: MonitorId): boolean {
   const { given } = state.lease;
   const { self } = state.config;
-  const isFree = given === null || state.now >= given.untilMs || given.keeper === keeper || given.keeper === self;
+  const isFree =
+    given === null || state.now >= given.untilMs || given.localMonitor === localMonitor || given.localMonitor === self;
   return isFree && !mayOweSuccessor(state) && !state.isBlank && isMember(state, self);
 }
 
 /**
- * A restart may have cost this voter the table that ended a planned move, and its promise to the new keeper. That is
- * not so if that keeper has no later table itself.
+ * A restart may have cost this voter the group state that ended a switchover, and its promise to the new local monitor. That is
+ * not so if that local monitor has no later group state itself.
  */
 function mayOweSuccessor(state: State): boolean {
-  const { table } = state.record;
-  if (table?.phase !== 'handover' || table.target === null || state.now >= forgottenUntilMs(state)) return false;
-  const keeper = keeperOf(state, table.target);
-  if (keeper === null || keeper === state.config.self) return false;
-  return !isPresent(state, keeper) || compareTables(state.peers.get(keeper)?.heartbeat?.version ?? null, table) > 0;
+  const { groupState } = state.record;
+  if (groupState?.phase !== 'switchover' || groupState.target === null || state.now >= forgottenUntilMs(state))
+    return false;
+  const localMonitor = localMonitorOf(state, groupState.target);
+  if (localMonitor === null || localMonitor === state.config.self) return false;
+  return (
+    !isPresent(state, localMonitor) ||
+    compareGroupStates(state.peers.get(localMonitor)?.heartbeat?.version ?? null, groupState) > 0
+  );
 }
 
 function promise(
   state: State,
-  { keeper, lengthMs, table }: Pick<Given, 'keeper' | 'table'> & { lengthMs: number },
+  { localMonitor, lengthMs, groupState }: Pick<Given, 'localMonitor' | 'groupState'> & { lengthMs: number },
 ): void {
   const { lease, now } = state;
   const before = lease.given !== null && now < lease.given.untilMs ? lease.given : null;
-  const isRenewal = before?.keeper === keeper && before.table === table;
-  const left = before === null || before.table === table ? lease.earlier : [...lease.earlier, before];
+  const isRenewal = before?.localMonitor === localMonitor && before.groupState === groupState;
+  const left = before === null || before.groupState === groupState ? lease.earlier : [...lease.earlier, before];
   lease.earlier = left.filter(({ untilMs }) => now < untilMs);
-  // A keeper that asks for a shorter lease than before still relies on the earlier promise, also under a new table.
-  const untilMs = Math.max(now + lengthMs, before?.keeper === keeper ? before.untilMs : now);
-  lease.given = { keeper, sinceMs: isRenewal ? before.sinceMs : now, untilMs, table };
+  // A local monitor that asks for a shorter lease than before still relies on the earlier promise, also under a new group state.
+  const untilMs = Math.max(now + lengthMs, before?.localMonitor === localMonitor ? before.untilMs : now);
+  lease.given = { localMonitor, sinceMs: isRenewal ? before.sinceMs : now, untilMs, groupState };
 }
 
 /** A voter gave its promise. */
@@ -153,26 +158,31 @@ function marginMs({ config }: State, lengthMs: number): number {
   return isRuleOn(config, 'margin') ? Math.max(config.lease?.marginMs ?? 0, lengthMs / 10) : 0;
 }
 
-/** The keeper gives its lease back because its server cannot serve any more: its voters are free at once. */
+/** The local monitor gives its lease back because its server cannot serve any more: its voters are free at once. */
 export function releaseLease(state: State): void {
   const { lease } = state;
-  const hadAsked = lease.given?.keeper === state.config.self || lease.promisedUntilMs.size > 0;
+  const hadAsked = lease.given?.localMonitor === state.config.self || lease.promisedUntilMs.size > 0;
   dropLease(state);
-  if (lease.given?.keeper === state.config.self) lease.given = null;
+  if (lease.given?.localMonitor === state.config.self) lease.given = null;
   if (!hadAsked) return;
   announce(state, { kind: 'leaseReleased' });
   sendAll(state, { kind: 'release' });
 }
 
-/** The keeper gave its lease back. */
+/** The local monitor gave its lease back. */
 export function onRelease(state: State, from: MonitorId): void {
-  if (state.lease.given?.keeper === from) state.lease.given = null;
+  if (state.lease.given?.localMonitor === from) state.lease.given = null;
 }
 
-/** The peer has the same table as this monitor. If its server is no longer the master there, it has dropped its lease. */
-export function onSameTable(state: State, peer: MonitorId): void {
-  const { table } = state.record;
-  if (table === null || state.lease.given?.keeper !== peer || keeperOf(state, table.master) === peer) return;
+/** The peer has the same group state as this monitor. If its server is no longer the master there, it has dropped its lease. */
+export function onSameGroupState(state: State, peer: MonitorId): void {
+  const { groupState } = state.record;
+  if (
+    groupState === null ||
+    state.lease.given?.localMonitor !== peer ||
+    localMonitorOf(state, groupState.master) === peer
+  )
+    return;
   onRelease(state, peer);
   state.isHeartbeatDue = true;
 }
@@ -188,24 +198,24 @@ export function dropLease(state: State): void {
 /** Why this voter may not vote for `candidate` now because of a promise; null when it may. */
 export function leaseForbids(state: State, candidate: MonitorId): VoteRefusal | null {
   const { given } = state.lease;
-  const isBound = given !== null && given.keeper !== candidate && state.now < given.untilMs;
+  const isBound = given !== null && given.localMonitor !== candidate && state.now < given.untilMs;
   if (isBound && isRuleOn(state.config, 'lease-promise')) {
-    return { kind: 'leasePromised', keeper: given.keeper, leftMs: Math.ceil(given.untilMs - state.now) };
+    return { kind: 'leasePromised', localMonitor: given.localMonitor, leftMs: Math.ceil(given.untilMs - state.now) };
   }
   const waitMs = forgottenUntilMs(state) - state.now;
   if (waitMs > 0) return { kind: 'leaseForgotten', leftMs: Math.ceil(waitMs) };
-  const unguardedMs = unguardedUntilMs(state) - state.now;
-  return unguardedMs > 0 ? { kind: 'masterUnguarded', leftMs: Math.ceil(unguardedMs) } : null;
+  const unfenceableMs = unfenceableUntilMs(state) - state.now;
+  return unfenceableMs > 0 ? { kind: 'masterUnfenceable', leftMs: Math.ceil(unfenceableMs) } : null;
 }
 
 /** For how much longer this voter keeps its promise, and to whom; null when it keeps none. */
 export function promiseLeft(state: State): Heartbeat['promise'] {
   const { given } = state.lease;
   if (given === null || state.now >= given.untilMs) return null;
-  return { keeper: given.keeper, leftMs: Math.round(given.untilMs - state.now) };
+  return { localMonitor: given.localMonitor, leftMs: Math.round(given.untilMs - state.now) };
 }
 
-/** For how much longer this keeper lets its server take writes; null when it does not. */
+/** For how much longer this local monitor lets its server take writes; null when it does not. */
 export function heldMs(state: State): number | null {
   const isOpen = state.guard.state === 'open' && holdsLease(state);
   return isOpen ? Math.round(leaseEndMs(state) - state.now) : null;
@@ -214,13 +224,13 @@ export function heldMs(state: State): number | null {
 /** When this voter's promises let it vote for any candidate; a time in the past means now. */
 export function freeAtMs(state: State): number {
   const { given } = state.lease;
-  const promisedMs = given === null || given.keeper === state.config.self ? 0 : given.untilMs;
+  const promisedMs = given === null || given.localMonitor === state.config.self ? 0 : given.untilMs;
   return Math.max(promisedMs, abstainsUntilMs(state));
 }
 
-/** Until when this voter votes for nobody, not even for the keeper of the master. */
+/** Until when this voter votes for nobody, not even for the local monitor of the master. */
 export function abstainsUntilMs(state: State): number {
-  return Math.max(forgottenUntilMs(state), unguardedUntilMs(state));
+  return Math.max(forgottenUntilMs(state), unfenceableUntilMs(state));
 }
 
 /** Until when a restarted voter may be bound by a promise that it has forgotten. */
@@ -244,7 +254,7 @@ function countLease(state: State): void {
 function neededUntilMs(state: State, voters: readonly MonitorId[]): number {
   const { lease, config, now, record } = state;
   const lengthMs = config.lease?.lengthMs ?? 0;
-  const hasVoted = record.promised > (record.table?.epoch ?? 0);
+  const hasVoted = record.promised > (record.groupState?.epoch ?? 0);
   const ownMs = hasVoted ? Number.NEGATIVE_INFINITY : now + lengthMs - marginMs(state, lengthMs);
   const untilMs = (voter: MonitorId): number =>
     voter === config.self ? ownMs : (lease.promisedUntilMs.get(voter) ?? Number.NEGATIVE_INFINITY);

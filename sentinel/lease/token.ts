@@ -1,25 +1,25 @@
 /**
  * Fencing tokens: each opening of a master gets a number above all before it, on any host. A token follows from the
- * table, so nothing more is kept on disk. A monitor cannot know which tokens its earlier runs have given. So it gives
- * tokens only under a table that was written after its start (docs/internals/adr/0058-tokens-follow-from-new-tables.md).
+ * group state, so nothing more is kept on disk. A monitor cannot know which tokens its earlier runs have given. So it gives
+ * tokens only under a group state that was written after its start (docs/internals/adr/0058-tokens-follow-from-new-tables.md).
  */
 import { isEnough, isPresent, mutedReason } from '../members/members.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { compareTables, type Version } from '../model/table.js';
+import { compareGroupStates, type Version } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** How many tokens one table has. */
-const TOKENS_A_TABLE = 1_000_000;
+/** How many tokens one group state has. */
+const TOKENS_PER_VERSION = 1_000_000;
 /** After a power cut a later epoch may use the last versions again, so an epoch counts for more than they do. */
 const VERSIONS_AN_EPOCH = 10;
 
 /**
- * Learns which tables may be older than this run. Each epoch that has had a leader is on the disks of a majority. Only
+ * Learns which group states may be older than this run. Each epoch that has had a leader is on the disks of a majority. Only
  * the leader of the last one can tell which of its versions are still to come.
  */
-export function noteSpentTables(state: State): void {
+export function noteSpentGroupStates(state: State): void {
   const { config, tokens, peers, record } = state;
   if (config.hasTokens !== true) return;
   if (state.isBlank) tokens.spent = null;
@@ -34,7 +34,7 @@ export function noteSpentTables(state: State): void {
   }
 }
 
-/** The token for an opening of the own server; absent where the group has none, or the table has none to give. */
+/** The token for an opening of the own server; absent where the group has none, or the group state has none to give. */
 export function takeToken(state: State): { readonly token?: number } {
   const token = nextToken(state);
   if (token === null) return {};
@@ -42,7 +42,7 @@ export function takeToken(state: State): { readonly token?: number } {
   return { token };
 }
 
-/** Whether the own server must wait for a new table. One that has worked since before this run keeps its token. */
+/** Whether the own server must wait for a new group state. One that has worked since before this run keeps its token. */
 export function lacksToken(state: State, server: ServerId): boolean {
   const { config, guard } = state;
   if (config.hasTokens !== true || guard.state === 'open' || guard.state === 'opening') return false;
@@ -52,20 +52,20 @@ export function lacksToken(state: State, server: ServerId): boolean {
 
 /** Whether the group may be older than this run, so that an earlier run may have opened the own server. */
 export function mayHaveOpened({ record, tokens }: State): boolean {
-  return record.table !== null && tokens.spent?.epoch !== 0;
+  return record.groupState !== null && tokens.spent?.epoch !== 0;
 }
 
 function remembers(state: State, voter: MonitorId): boolean {
   return isPresent(state, voter) && mutedReason(state, voter)?.kind !== 'noMemory';
 }
 
-function nextToken({ config, record: { table }, tokens: { spent, last } }: State): number | null {
-  if (table === null || spent === null) return null;
-  if (compareTables(table, spent) <= 0 && isRuleOn(config, 'new-table-for-tokens')) return null;
-  const token = Math.max(firstToken(table), last + 1);
-  return token < firstToken(table) + TOKENS_A_TABLE ? token : null;
+function nextToken({ config, record: { groupState }, tokens: { spent, last } }: State): number | null {
+  if (groupState === null || spent === null) return null;
+  if (compareGroupStates(groupState, spent) <= 0 && isRuleOn(config, 'new-group-state-for-tokens')) return null;
+  const token = Math.max(firstToken(groupState), last + 1);
+  return token < firstToken(groupState) + TOKENS_PER_VERSION ? token : null;
 }
 
 function firstToken({ epoch, version }: Version): number {
-  return (VERSIONS_AN_EPOCH * epoch + version) * TOKENS_A_TABLE;
+  return (VERSIONS_AN_EPOCH * epoch + version) * TOKENS_PER_VERSION;
 }

@@ -6,7 +6,7 @@ import { emit, type Peer, type State } from '../state/state.js';
 const GUEST_MS = 15_000;
 
 /** How many monitors that are to be added may be linked at the same time. */
-const MOST_GUESTS = 8;
+const MAX_GUESTS = 8;
 
 /** A monitor of which nothing is known. */
 export function newPeer(): Peer {
@@ -26,7 +26,7 @@ export function newPeer(): Peer {
 }
 
 /**
- * Keeps links to the monitors that the table names, to those that are to be added, and to removed hosts, which must learn
+ * Keeps links to the monitors that the group state names, to those that are to be added, and to removed hosts, which must learn
  * that they were removed. Forgets servers that are no longer watched. In drop-in mode the shell manages the links.
  */
 export function tendConnections(state: State): void {
@@ -38,15 +38,15 @@ export function tendConnections(state: State): void {
   }
   forgetServers(state);
   maybeKnock(state);
-  if (connections.table === record.table && !connections.isStale) return;
-  Object.assign(connections, { table: record.table, isStale: false });
+  if (connections.groupState === record.groupState && !connections.isStale) return;
+  Object.assign(connections, { groupState: record.groupState, isStale: false });
   if (!state.config.discovers) tendLinks(state, wantedPeers(state));
 }
 
 /** Links with a monitor that an operator wants to add. */
 export function welcome(state: State, guest: MonitorId): void {
   if (isMember(state, guest) || guest === state.config.self) return;
-  if (!state.guests.has(guest) && state.guests.size >= MOST_GUESTS) return;
+  if (!state.guests.has(guest) && state.guests.size >= MAX_GUESTS) return;
   state.guests.set(guest, state.now + GUEST_MS);
   state.connections.isStale = true;
 }
@@ -55,21 +55,21 @@ export function welcome(state: State, guest: MonitorId): void {
 const KNOCK_MS = 3000;
 
 /**
- * A voter that has lost its state may learn an old table from a removed host. If that table makes it the only voter, it
+ * A voter that has lost its state may learn an old group state from a removed host. If that group state makes it the only voter, it
  * asks nobody else, and does not know the hosts that were added since. So these call it (ADR 0068).
  */
 function maybeKnock(state: State): void {
   const { connections, record, now, peers, config } = state;
   if (now - connections.knockedAtMs < KNOCK_MS) return;
   connections.knockedAtMs = now;
-  if (record.table === null || record.table.former.length === 0 || !isMember(state, config.self)) return;
+  if (record.groupState === null || record.groupState.former.length === 0 || !isMember(state, config.self)) return;
   for (const peer of votersOf(state)) if (peers.get(peer)?.isLinked === false) emit(state, { kind: 'knock', peer });
 }
 
-/** The only voter that is left after a removal lets an unknown monitor tell its table. */
+/** The only voter that is left after a removal lets an unknown monitor tell its group state. */
 export function onKnocked(state: State, peer: MonitorId): void {
-  const { table } = state.record;
-  if (table === null || table.former.length === 0) return;
+  const { groupState } = state.record;
+  if (groupState === null || groupState.former.length === 0) return;
   if (votersOf(state).every((voter) => voter === state.config.self)) welcome(state, peer);
 }
 
@@ -84,13 +84,14 @@ export function watchedServers(state: State): readonly ServerId[] {
 
 /**
  * Which monitors to link with, and whether each was removed. The configured ones count only while this monitor has no
- * table or is not in it: one of them must tell it the table.
+ * group state or is not in it: one of them must tell it the group state.
  */
 function wantedPeers(state: State): Map<MonitorId, boolean> {
-  const { table } = state.record;
+  const { groupState } = state.record;
   const { self, voters } = state.config;
-  const former = (table?.former ?? []).flatMap(({ monitor }) => (monitor === null ? [] : [monitor]));
-  const configured = table === null || !isMember(state, self) ? voters.filter((each) => !former.includes(each)) : [];
+  const former = (groupState?.former ?? []).flatMap(({ monitor }) => (monitor === null ? [] : [monitor]));
+  const configured =
+    groupState === null || !isMember(state, self) ? voters.filter((each) => !former.includes(each)) : [];
   const wanted = new Map<MonitorId, boolean>(former.map((monitor) => [monitor, true]));
   for (const monitor of [...configured, ...state.guests.keys(), ...votersOf(state)]) wanted.set(monitor, false);
   wanted.delete(self);

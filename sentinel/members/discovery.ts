@@ -6,7 +6,7 @@ import type { DurableRecord } from '../model/record.js';
 import type { ServerReport } from '../model/report.js';
 import { announce, save, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
-import { MOST_MEMBERS } from '../model/table.js';
+import { MAX_MEMBERS } from '../model/group-state.js';
 import type { ServerHealth } from '../state/detector.js';
 
 /**
@@ -24,7 +24,7 @@ export function onDiscovered(state: State, monitor: MonitorId, former: MonitorId
   if (!state.config.discovers || settledVoters(state).includes(monitor)) return;
   const { servers, monitors } = state.record.discovered;
   const others = monitors.filter((each) => each !== former);
-  if (others.length >= MOST_MEMBERS) return;
+  if (others.length >= MAX_MEMBERS) return;
   save(state, { discovered: { servers, monitors: [...others, monitor] } });
   if (former !== null) state.peers.delete(former);
   if (!state.peers.has(monitor)) state.peers.set(monitor, newPeer());
@@ -33,12 +33,12 @@ export function onDiscovered(state: State, monitor: MonitorId, former: MonitorId
 
 /** Drop-in mode: the replicas that the master reports belong to the group. */
 export function maybeAdopt(state: State, { server }: ServerHealth, report: ServerReport): void {
-  const { table, discovered } = state.record;
-  const isTrusted = table === null ? state.config.servers.includes(server) : table.master === server;
+  const { groupState, discovered } = state.record;
+  const isTrusted = groupState === null ? state.config.servers.includes(server) : groupState.master === server;
   if (!state.config.discovers || !isTrusted || report.role !== 'master') return;
   const known = new Set(serversOf(state));
   const unknown = [...new Set(report.replicas)].filter((replica) => !known.has(replica));
-  const found = unknown.slice(0, Math.max(0, MOST_MEMBERS - known.size));
+  const found = unknown.slice(0, Math.max(0, MAX_MEMBERS - known.size));
   if (found.length === 0) return;
   save(state, { discovered: { ...discovered, servers: [...discovered.servers, ...found] } });
   for (const replica of found) announce(state, { kind: 'replicaFound', server: replica });
@@ -48,7 +48,7 @@ export function maybeAdopt(state: State, { server }: ServerHealth, report: Serve
 export function onReset(state: State): void {
   if (!state.config.discovers) return;
   const { servers, monitors } = state.record.discovered;
-  const master = state.record.table?.master ?? null;
+  const master = state.record.groupState?.master ?? null;
   const left = monitors.filter((monitor) => isPresent(state, monitor));
   for (const monitor of monitors) if (!left.includes(monitor)) state.peers.delete(monitor);
   const answering = servers.filter((server) => server === master || !healthOf(state, server).isDown);

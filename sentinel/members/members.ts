@@ -2,29 +2,29 @@ import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { MuteCause } from '../model/outcome.js';
 import { majorityOf, votesNeeded } from '../model/quorum.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import type { KeeperBook, Peer, State } from '../state/state.js';
-import { compareTables, type Former } from '../model/table.js';
+import type { LocalMonitorBook, Peer, State } from '../state/state.js';
+import { compareGroupStates, type Former } from '../model/group-state.js';
 
-/** Every server of the group, in the order of the table. In drop-in mode: those that this monitor found itself. */
-export function serversOf({ config, record: { table, discovered } }: State): readonly ServerId[] {
-  if (!config.discovers) return table?.order ?? config.servers;
-  const named = [table?.master ?? null, table?.target ?? null].filter((server) => server !== null);
+/** Every server of the group, in the order of the group state. In drop-in mode: those that this monitor found itself. */
+export function serversOf({ config, record: { groupState, discovered } }: State): readonly ServerId[] {
+  if (!config.discovers) return groupState?.order ?? config.servers;
+  const named = [groupState?.master ?? null, groupState?.target ?? null].filter((server) => server !== null);
   return union(discovered.servers, named);
 }
 
 /** Every monitor whose vote counts. While the voters change, these are the old and the new ones. */
 export function votersOf(state: State): readonly MonitorId[] {
-  return union(settledVoters(state), state.record.table?.next?.voters ?? []);
+  return union(settledVoters(state), state.record.groupState?.next?.voters ?? []);
 }
 
-/** The current voters by the table. In drop-in mode: those that this monitor found, and itself. */
-export function settledVoters({ config, record: { table, discovered } }: State): readonly MonitorId[] {
-  return config.discovers ? union(discovered.monitors, [config.self]) : (table?.voters ?? config.voters);
+/** The current voters by the group state. In drop-in mode: those that this monitor found, and itself. */
+export function settledVoters({ config, record: { groupState, discovered } }: State): readonly MonitorId[] {
+  return config.discovers ? union(discovered.monitors, [config.self]) : (groupState?.voters ?? config.voters);
 }
 
 /** The sets of voters that decide: each of them by a majority of its own. Two while the voters change. */
 export function electorates(state: State): readonly (readonly MonitorId[])[] {
-  const next = state.record.table?.next ?? null;
+  const next = state.record.groupState?.next ?? null;
   if (next === null) return [settledVoters(state)];
   return isRuleOn(state.config, 'both-majorities') ? [settledVoters(state), next.voters] : [next.voters];
 }
@@ -54,7 +54,7 @@ export function quorumOf(state: State): number {
  * only on the side of a network cut that has the majority of the servers, even if nobody can fence it. A group of two
  * servers has no such limit, because it could not lose a server then.
  */
-export function leastReplicas(state: State): number {
+export function minReplicas(state: State): number {
   const servers = serversOf(state).length;
   return state.config.minHealthyReplicas ?? (servers > 2 ? Math.floor(servers / 2) : 0);
 }
@@ -68,51 +68,52 @@ export function isMember(state: State, monitor: MonitorId): boolean {
 export function ownRemoval(state: State): Former | null {
   const { self } = state.config;
   if (isMember(state, self)) return null;
-  return state.record.table?.former.findLast(({ monitor }) => monitor === self) ?? null;
+  return state.record.groupState?.former.findLast(({ monitor }) => monitor === self) ?? null;
 }
 
 /** The voter that shares its host with the server; null where the host has several voters or several servers. */
-export function keeperOf(state: State, server: ServerId): MonitorId | null {
-  const keepers = keeperBook(state);
-  const known = keepers.byServer.get(server);
+export function localMonitorOf(state: State, server: ServerId): MonitorId | null {
+  const localMonitors = localMonitorBook(state);
+  const known = localMonitors.byServer.get(server);
   if (known !== undefined) return known;
-  const keeper = findKeeper(state, server);
-  keepers.byServer.set(server, keeper);
-  return keeper;
+  const localMonitor = findLocalMonitor(state, server);
+  localMonitors.byServer.set(server, localMonitor);
+  return localMonitor;
 }
 
-/** The server that this monitor is the keeper of; null when there is none. */
+/** The server that this monitor is the local monitor of; null when there is none. */
 export function serverKeptHere(state: State): ServerId | null {
-  const keepers = keeperBook(state);
-  keepers.own ??= { server: serversOf(state).find((server) => isKeptHere(state, server)) ?? null };
-  return keepers.own.server;
+  const localMonitors = localMonitorBook(state);
+  localMonitors.own ??= { server: serversOf(state).find((server) => isKeptHere(state, server)) ?? null };
+  return localMonitors.own.server;
 }
 
-/** The keepers found so far. They are forgotten when the table or the discovered members change. */
-function keeperBook({ keepers, record }: State): KeeperBook {
-  if (keepers.table === record.table && keepers.discovered === record.discovered) return keepers;
-  Object.assign(keepers, { table: record.table, discovered: record.discovered, own: null });
-  keepers.byServer.clear();
-  return keepers;
+/** The local monitors found so far. They are forgotten when the group state or the discovered members change. */
+function localMonitorBook({ localMonitors, record }: State): LocalMonitorBook {
+  if (localMonitors.groupState === record.groupState && localMonitors.discovered === record.discovered)
+    return localMonitors;
+  Object.assign(localMonitors, { groupState: record.groupState, discovered: record.discovered, own: null });
+  localMonitors.byServer.clear();
+  return localMonitors;
 }
 
-function findKeeper(state: State, server: ServerId): MonitorId | null {
+function findLocalMonitor(state: State, server: ServerId): MonitorId | null {
   const host = hostOf(server);
   const here = votersOf(state).filter((voter) => hostOf(voter) === host);
   const beside = serversOf(state).filter((other) => hostOf(other) === host);
   return here.length === 1 && beside.length === 1 ? (here[0] ?? null) : null;
 }
 
-/** Whether this monitor is the keeper of the server. */
+/** Whether this monitor is the local monitor of the server. */
 export function isKeptHere(state: State, server: ServerId): boolean {
-  return keeperOf(state, server) === state.config.self;
+  return localMonitorOf(state, server) === state.config.self;
 }
 
-/** Whether a monitor can act on the server now. If only the server's keeper can, the keeper must be present. */
+/** Whether a monitor can act on the server now. If only the server's local monitor can, the local monitor must be present. */
 export function canActOn(state: State, server: ServerId): boolean {
   if (state.config.actsFrom !== 'own-host') return true;
-  const keeper = keeperOf(state, server);
-  return keeper !== null && isPresent(state, keeper);
+  const localMonitor = localMonitorOf(state, server);
+  return localMonitor !== null && isPresent(state, localMonitor);
 }
 
 /** Whether the peer is linked and was heard recently. */
@@ -130,11 +131,11 @@ export function isNewlyLinked({ now, config }: State, { isLinked, linkTurnedAtMs
 
 /** How long a peer that was heard counts as present: it may speak less often than this monitor does. */
 export function livenessMs({ periods }: State, { heartbeat }: Peer): number {
-  return Math.max(periods.livenessMs, 3 * Math.min(MOST_SELDOM_MS, heartbeat?.everyMs ?? 0));
+  return Math.max(periods.livenessMs, 3 * Math.min(MAX_SELDOM_MS, heartbeat?.everyMs ?? 0));
 }
 
 /** The longest time between two heartbeats of a peer that this monitor believes, in ms. */
-const MOST_SELDOM_MS = 2000;
+const MAX_SELDOM_MS = 2000;
 
 /** This monitor and every voter that is present, in the order of the voters. */
 export function liveVoters(state: State): readonly MonitorId[] {
@@ -180,7 +181,7 @@ export function promiseLack({ muted, isBlank, pace, now }: State): MuteCause | n
 const STUCK_MS = 10_000;
 
 /**
- * Whether this monitor has just started, and a voter has not spoken yet or has a later table. That voter may have reset
+ * Whether this monitor has just started, and a voter has not spoken yet or has a later group state. That voter may have reset
  * the cluster without this host, and gets a moment to say so. A fenced master counts as down only after twice `downAfterMs`.
  */
 export function isAwaitingVoters(state: State): boolean {
@@ -188,7 +189,7 @@ export function isAwaitingVoters(state: State): boolean {
   if (config.lease === null || now - startedAtMs >= Math.min(AWAIT_VOTERS_MS, 1.5 * config.downAfterMs)) return false;
   return votersOf(state).some((voter) => {
     const beat = peers.get(voter)?.heartbeat ?? null;
-    return voter !== config.self && (beat === null || compareTables(beat.version, state.record.table) > 0);
+    return voter !== config.self && (beat === null || compareGroupStates(beat.version, state.record.groupState) > 0);
   });
 }
 

@@ -3,14 +3,14 @@ import { ownRemoval, serversOf, settledVoters } from './members.js';
 import type { Removal } from '../model/announcement.js';
 import type { Change } from '../model/request.js';
 import { announce, type State } from '../state/state.js';
-import { MOST_FORMER, isSameOrder, type Former, type Membership, type Table } from '../model/table.js';
+import { MAX_FORMER, isSameOrder, type Former, type Membership, type GroupState } from '../model/group-state.js';
 
 /** A change of the members of a group. */
 export type MemberChange = Extract<Change, { kind: 'add' | 'remove' }>;
 
-/** The members by the table, or by the configuration while there is no table. */
+/** The members by the group state, or by the configuration while there is no group state. */
 export function membershipOf(state: State): Membership {
-  return { order: serversOf(state), voters: settledVoters(state), former: state.record.table?.former ?? [] };
+  return { order: serversOf(state), voters: settledVoters(state), former: state.record.groupState?.former ?? [] };
 }
 
 /** The members after the change. Adding a present member or removing an absent one changes no voters and no servers. */
@@ -25,22 +25,22 @@ export function isSameElectorate(a: readonly MonitorId[], b: readonly MonitorId[
 }
 
 /**
- * Whether this voter still keeps a promise from an older set of voters than the one that `table` is about to replace.
+ * Whether this voter still keeps a promise from an older set of voters than the one that `groupState` is about to replace.
  * It may not agree to a further change before that promise has ended (the argument is in README.md).
  */
-export function isBoundByFormerVoters(state: State, table: Table): boolean {
-  if (table.next === null) return false;
+export function isBoundByFormerVoters(state: State, groupState: GroupState): boolean {
+  if (groupState.next === null) return false;
   const { given, earlier, owedUntilMs } = state.lease;
   if (state.now < owedUntilMs) return true;
-  const isSame = (others: readonly MonitorId[]): boolean => isSameElectorate(others, table.voters);
+  const isSame = (others: readonly MonitorId[]): boolean => isSameElectorate(others, groupState.voters);
   return [...earlier, ...(given === null ? [] : [given])].some(
-    ({ untilMs, table: { voters, next } }) =>
+    ({ untilMs, groupState: { voters, next } }) =>
       state.now < untilMs && !isSame(voters) && (next === null || !isSame(next.voters)),
   );
 }
 
 /** Announces which members were added and which were removed. */
-export function announceMembers(state: State, before: Table | null, after: Table): void {
+export function announceMembers(state: State, before: GroupState | null, after: GroupState): void {
   if (before === null || before.order === after.order) return;
   for (const monitor of missing(after.voters, before.voters)) announce(state, { kind: 'memberAdded', monitor });
   for (const monitor of missing(before.voters, after.voters)) announce(state, { kind: 'memberRemoved', monitor });
@@ -49,7 +49,7 @@ export function announceMembers(state: State, before: Table | null, after: Table
 }
 
 /** Announces once that this host was removed, as soon as this monitor hears of it. */
-export function maybeTellRemoval(state: State, before: Table | null): void {
+export function maybeTellRemoval(state: State, before: GroupState | null): void {
   const removal = ownRemoval(state);
   if (removal === null || before?.former.some(({ monitor }) => monitor === removal.monitor) === true) return;
   announce(state, { kind: 'hostRemoved', monitor: state.config.self, removal: removalOf(state, removal) });
@@ -79,7 +79,7 @@ function removed(now: Membership, gone: Pick<Former, 'monitor' | 'server'>, atMs
   return {
     voters: now.voters.filter((voter) => voter !== gone.monitor),
     order: now.order.filter((server) => server !== gone.server),
-    former: [...now.former.filter((each) => !isAbout(each, gone)), entry].slice(-MOST_FORMER),
+    former: [...now.former.filter((each) => !isAbout(each, gone)), entry].slice(-MAX_FORMER),
   };
 }
 

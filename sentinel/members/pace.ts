@@ -1,5 +1,5 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { electorates, isKeptHere, keeperOf, liveVoters, neededOf, serverKeptHere } from './members.js';
+import { electorates, isKeptHere, localMonitorOf, liveVoters, neededOf, serverKeptHere } from './members.js';
 import type { Heartbeat } from '../model/message.js';
 import { measured, medianOf, usualOf } from '../state/recent.js';
 import type { DurableRecord } from '../model/record.js';
@@ -80,7 +80,7 @@ export function lateMs({ pace }: State): number {
  * if that is longer. A process that gets CPU time only at intervals plans its steps for these intervals, so its own
  * delays may look short. Answers that wait for the next interval show how long it is.
  */
-export function mostLateMs(state: State): number {
+export function maxLateMs(state: State): number {
   const server = serverKeptHere(state);
   const answerMs = server === null ? 0 : Math.min(state.periods.fenceLeadMs, usualMs(state, server));
   return state.pace.late.reduce((a, b) => Math.max(a, b), answerMs);
@@ -110,8 +110,8 @@ export function diskMs({ pace, now }: State): number {
 }
 
 /** Time between two writes of the master's position: so long that a promise rarely has to wait for the disk. */
-export function floorPeriodMs({ periods, pace }: State): number {
-  return Math.max(periods.floorMs, 10 * pace.diskMs);
+export function highWaterMarkPeriodMs({ periods, pace }: State): number {
+  return Math.max(periods.highWaterMarkMs, 10 * pace.diskMs);
 }
 
 /** An attempt to lead has failed. The next one has to wait, twice as long after each further failure. */
@@ -124,11 +124,11 @@ export function restAfterFailure(state: State, firstMs: number): void {
 /** Whether that wait is over. It was chosen for the disks and links of that moment, and shrinks if they get faster. */
 export function isRestOver(state: State): boolean {
   const { now, pace } = state;
-  return now >= pace.restUntilMs || now - pace.failedAtMs >= MOST_PATIENCES * patienceMs(state) * patienceFactor(state);
+  return now >= pace.restUntilMs || now - pace.failedAtMs >= MAX_PATIENCES * patienceMs(state) * patienceFactor(state);
 }
 
 /** A first wait is at most this many times `patienceMs`. */
-const MOST_PATIENCES = 4;
+const MAX_PATIENCES = 4;
 
 /** Resets the count of failed attempts: the group has what it needed. */
 export function noteSuccess({ pace }: State): void {
@@ -139,7 +139,7 @@ export function noteSuccess({ pace }: State): void {
 const FORGET_MS = 60_000;
 
 /** How often failures can double a waiting time. */
-const MOST_DOUBLINGS = 5;
+const MAX_DOUBLINGS = 5;
 
 function failuresInRow({ pace, now }: State): number {
   return now - pace.failedAtMs < FORGET_MS ? pace.failures : 0;
@@ -147,7 +147,7 @@ function failuresInRow({ pace, now }: State): number {
 
 /** Factor for waiting times. It doubles with each failed attempt after the first. */
 function patienceFactor(state: State): number {
-  return 2 ** Math.min(MOST_DOUBLINGS, Math.max(0, failuresInRow(state) - 1));
+  return 2 ** Math.min(MAX_DOUBLINGS, Math.max(0, failuresInRow(state) - 1));
 }
 
 /** How long it takes until enough monitors have answered a message that needs no disk. */
@@ -163,7 +163,7 @@ export function agreementMs(state: State): number {
   });
 }
 
-/** How long the keeper of a new master may need for its lease: the voters write the table, and perhaps a longer length. */
+/** How long the local monitor of a new master may need for its lease: the voters write the group state, and perhaps a longer length. */
 export function firstLeaseMs(state: State): number {
   return 2 * agreementMs(state);
 }
@@ -183,7 +183,7 @@ export function patienceMs(state: State): number {
   return state.periods.patienceMs + 3 * agreementMs(state);
 }
 
-/** How long a write of the table may take until it is sent again. */
+/** How long a write of the group state may take until it is sent again. */
 export function writeMs(state: State): number {
   return state.periods.writeMs + 2 * agreementMs(state);
 }
@@ -197,10 +197,10 @@ export function candidateStepMs(state: State): number {
   return state.periods.candidateStepMs + tripsMs;
 }
 
-/** Usual response time of a server, or of its keeper if that is longer. */
+/** Usual response time of a server, or of its local monitor if that is longer. */
 export function usualMs(state: State, server: ServerId): number {
-  const keeper = keeperOf(state, server);
-  return Math.max(usualOf(healthOf(state, server).took), keeper === null ? 0 : tripMs(state, keeper));
+  const localMonitor = localMonitorOf(state, server);
+  return Math.max(usualOf(healthOf(state, server).took), localMonitor === null ? 0 : tripMs(state, localMonitor));
 }
 
 /** Usual round-trip time to a monitor. */
@@ -214,7 +214,7 @@ function tripMs(state: State, monitor: MonitorId): number {
  */
 function presentTripMs(state: State, monitor: MonitorId): number {
   const times = [...state.serverHealth.values()].map(({ server, took, askedAtMs, evidence, isDown }) => {
-    if (keeperOf(state, server) !== monitor || (isDown && evidence === 'silent')) return 0;
+    if (localMonitorOf(state, server) !== monitor || (isDown && evidence === 'silent')) return 0;
     return Math.max(took[0] ?? 0, state.now - (askedAtMs ?? state.now));
   });
   return Math.max(tripMs(state, monitor), ...times);
@@ -230,13 +230,13 @@ export function positionWaitMs(state: State): number {
 }
 
 /** How long the shell lets an action on a server take: it needs several requests and replies, one after another. */
-export function actionLimitMs(state: State, server: ServerId): number {
-  return Math.round(state.config.actionLimitMs + 6 * usualMs(state, server));
+export function actionTimeoutMs(state: State, server: ServerId): number {
+  return Math.round(state.config.actionTimeoutMs + 6 * usualMs(state, server));
 }
 
-/** How long a planned move waits for its successor: the time that writes may wait, and the answers of both servers. */
+/** How long a switchover waits for its successor: the time that writes may wait, and the answers of both servers. */
 export function catchUpMs(state: State, former: ServerId, target: ServerId): number {
-  return state.config.handoverLimitMs + 4 * Math.max(usualMs(state, former), usualMs(state, target));
+  return state.config.switchoverTimeoutMs + 4 * Math.max(usualMs(state, former), usualMs(state, target));
 }
 
 /**

@@ -2,14 +2,14 @@ import type { ServerId } from '../model/ids.js';
 import { isLinkedTo, type ServerReport } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { leastReplicas, ownRemoval, serversOf } from './members.js';
+import { minReplicas, ownRemoval, serversOf } from './members.js';
 
 /**
  * The replicas that the master counts as healthy, but that are no members. A member that announces another address looks
  * the same. So for each linked member that the master does not name, one unknown address is left out.
  */
 export function strangersOf(state: State): readonly ServerId[] {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   if (master === undefined || state.config.lease === null) return [];
   const servers = serversOf(state);
   const { countedReplicas = [], replicas = [] } = healthOf(state, master).report ?? {};
@@ -22,9 +22,9 @@ export function strangersOf(state: State): readonly ServerId[] {
   return unknown.toSorted().slice(unnamed.length);
 }
 
-/** How many healthy replicas the master must require, so that `leastReplicas` of them are members. */
+/** How many healthy replicas the master must require, so that `minReplicas` of them are members. */
 export function requiredReplicas(state: State): number {
-  const least = leastReplicas(state);
+  const least = minReplicas(state);
   return least === 0 ? 0 : least + strangersOf(state).length;
 }
 

@@ -5,7 +5,7 @@ import type { Position } from './report.js';
 export type ServerAction =
   /**
    * Make the server a master, and confirm that it is one; idempotent. With `opens` (where there are no leases) it takes
-   * writes at once, otherwise only after `unfence`. `isReturn`: the server is the master of the table already. It stays
+   * writes at once, otherwise only after `unfence`. `isReturn`: the server is the master of the group state already. It stays
    * fenced or open, as it was. `witnesses`: first it must get all writes of so many other servers that acknowledge no more.
    */
   | {
@@ -17,19 +17,19 @@ export type ServerAction =
     }
   /**
    * Make the server on this host refuse writes, verify that, and disconnect its clients unless `keepsClients` (a
-   * replica's readers). The server is asked for `askMs` at most. If its refusal cannot be verified within `limitMs`,
+   * replica's readers). The server is asked for `askMs` at most. If its refusal cannot be verified within `timeoutMs`,
    * the server is stopped.
    */
   | {
       readonly kind: 'fence';
       readonly server: ServerId;
       readonly askMs: number;
-      readonly limitMs: number;
+      readonly timeoutMs: number;
       readonly keepsClients: boolean;
     }
   /**
-   * Let a server take writes, within the operator's own limits and with the present `leastReplicas`. It is the server
-   * on this host, or the master of the table when that has no keeper. An open server on this host gets this again when
+   * Let a server take writes, within the operator's own limits and with the present `minReplicas`. It is the server
+   * on this host, or the master of the group state when that has no local monitor. An open server on this host gets this again when
    * that number has changed. `token`: the fencing token, where the group has them; an open server keeps the one it has.
    */
   | { readonly kind: 'unfence'; readonly server: ServerId; readonly token?: number }
@@ -49,15 +49,15 @@ export type ServerAction =
    * server follows. The server is made to refuse writes first.
    */
   | {
-      readonly kind: 'keepHistory';
+      readonly kind: 'saveDivergedWrites';
       readonly server: ServerId;
       readonly master: ServerId;
       readonly reference: Position | null;
     }
   /** Switch the server's host off, and confirm that it is off. */
   | { readonly kind: 'powerOff'; readonly server: ServerId }
-  /** Take no write for at most `limitMs`, then read the position. */
-  | { readonly kind: 'hold'; readonly server: ServerId; readonly limitMs: number }
+  /** Take no write for at most `timeoutMs`, then read the position. */
+  | { readonly kind: 'hold'; readonly server: ServerId; readonly timeoutMs: number }
   /** Take writes again, and answer those that have waited; afterwards, on a former master, disconnect the clients. */
   | { readonly kind: 'resume'; readonly server: ServerId; readonly dismissesClients: boolean };
 

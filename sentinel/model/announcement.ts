@@ -1,25 +1,25 @@
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Evidence } from './message.js';
 import type { MuteCause, PowerFenceFailed, RefusedVote, Setback } from './outcome.js';
-import type { Former, Version } from './table.js';
+import type { Former, Version } from './group-state.js';
 import type { WriteRefusal, WriteStopCause } from './report.js';
 
-/** An event: what happened in a group, when, and under which table. Log, subscribers and metrics show it in their own way. */
+/** An event: what happened in a group, when, and under which group state. Log, subscribers and metrics show it in their own way. */
 export type Announcement = Happening & Circumstances;
 
-/** When something happened, and what the table said at that moment. */
+/** When something happened, and what the group state said at that moment. */
 export interface Circumstances {
   /** Unix time in ms, by the clock of the monitor that announces the event. */
   readonly atUnixMs: number;
-  /** The version of the table that reports the event, or of the current table; null before the first table. */
+  /** The version of the group state that reports the event, or of the current group state; null before the first group state. */
   readonly version: Version | null;
-  /** The master in the table. */
+  /** The master in the group state. */
   readonly master: ServerId | null;
 }
 
 /** What happened. `src/texts/event-names.ts` has the names that users see. */
 export type Happening =
-  | TableEvent
+  | GroupStateEvent
   | GroupEvent
   | ServerEvent
   | MonitorEvent
@@ -27,9 +27,9 @@ export type Happening =
   | FailoverEvent
   | VirtualAddressEvent;
 
-/** What a new table says. Every monitor that gets it announces the same; all other events come from one monitor. */
-type TableEvent =
-  /** The master of the table is another one, and takes writes. */
+/** What a new group state says. Every monitor that gets it announces the same; all other events come from one monitor. */
+type GroupStateEvent =
+  /** The master of the group state is another one, and takes writes. */
   | { readonly kind: 'masterChanged'; readonly former: ServerId; readonly master: ServerId }
   | { readonly kind: 'orderChanged'; readonly order: readonly ServerId[] }
   /** The time of a pause of automatic failovers is over. */
@@ -70,17 +70,17 @@ type ServerEvent =
   | { readonly kind: 'writesLost'; readonly server: ServerId; readonly bytes: number | null }
   /** The server has a new process. */
   | { readonly kind: 'serverRestarted'; readonly server: ServerId }
-  /** The role of the server has changed. Now it agrees with the table (`roleMatches`), or differs from it. */
+  /** The role of the server has changed. Now it agrees with the group state (`roleMatches`), or differs from it. */
   | { readonly kind: 'roleMatches' | 'roleDiffers'; readonly server: ServerId; readonly role: 'master' | 'replica' }
   /** Drop-in mode: the master has a replica that was not known. */
   | { readonly kind: 'replicaFound'; readonly server: ServerId }
-  /** A server that differed from the table was told to follow: it was a master, or followed another server. */
+  /** A server that differed from the group state was told to follow: it was a master, or followed another server. */
   | { readonly kind: 'serverDemoted' | 'replicaCorrected'; readonly server: ServerId }
   /** The server refuses writes now, or takes them. */
   | { readonly kind: 'serverFenced' | 'serverOpened'; readonly server: ServerId }
   /** The writes that only this server has were kept, could not be kept, or were given up by an operator. */
   | {
-      readonly kind: 'historyKept' | 'historyNotKept' | 'historyGivenUp';
+      readonly kind: 'divergedWritesSaved' | 'divergedWritesNotSaved' | 'divergedWritesDiscarded';
       readonly server: ServerId;
       readonly text: string;
     };
@@ -116,8 +116,8 @@ type ElectionEvent =
   | { readonly kind: 'leadershipLost'; readonly epoch: Epoch; readonly phase: string }
   /** The monitor named an epoch that is too high to be true. */
   | { readonly kind: 'epochIgnored'; readonly epoch: Epoch; readonly monitor: MonitorId; readonly promised: Epoch }
-  /** This monitor got a table with another master from `monitor`. */
-  | { readonly kind: 'tableReceived'; readonly monitor: MonitorId };
+  /** This monitor got a group state with another master from `monitor`. */
+  | { readonly kind: 'groupStateReceived'; readonly monitor: MonitorId };
 
 /** What a leader does; the kinds are in the order of a failover. */
 type FailoverEvent =
@@ -144,12 +144,12 @@ type FailoverEvent =
   /** This server could not be promoted, and there is no other one to try. */
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
   | PowerFenceFailed
-  /** The master answers, but gives its role away: it refuses writes, or its keeper is overloaded. */
-  | { readonly kind: 'reliefStarted'; readonly server: ServerId; readonly cause: WriteRefusal | 'monitor-late' }
-  /** A planned move to this server was undone. */
-  | { readonly kind: 'handoverUndone'; readonly server: ServerId; readonly setback: Setback }
+  /** The master answers, but gives its role away: it refuses writes, or its local monitor is overloaded. */
+  | { readonly kind: 'autoSwitchoverStarted'; readonly server: ServerId; readonly cause: WriteRefusal | 'monitor-late' }
+  /** A switchover to this server was undone. */
+  | { readonly kind: 'switchoverUndone'; readonly server: ServerId; readonly setback: Setback }
   /**
-   * After a planned move was undone, the old master did not get its role back in time, so another leader must be
+   * After a switchover was undone, the old master did not get its role back in time, so another leader must be
    * elected.
    */
   | { readonly kind: 'returnFailed'; readonly epoch: Epoch; readonly former: ServerId };
@@ -162,7 +162,7 @@ type VirtualAddressEvent =
         | 'virtualAddressProblem'
         | 'virtualAddressDoubt'
         | 'virtualAddressConflict'
-        | 'virtualAddressMended';
+        | 'virtualAddressRepaired';
       readonly text: string;
     };
 
@@ -171,9 +171,9 @@ export interface Removal extends Former {
   readonly group: string;
 }
 
-/** What led to a failover or a planned move, how it ended, and where the time went. */
+/** What led to a failover or a switchover, how it ended, and where the time went. */
 export interface FailoverSummary {
-  readonly cause: 'master-down' | 'handover' | 'relief' | 'resumed';
+  readonly cause: 'master-down' | 'switchover' | 'auto-switchover' | 'resumed';
   readonly outcome: 'done' | 'no-good-replica' | 'not-elected' | 'went-back' | 'deposed';
   readonly phases: readonly { readonly phase: string; readonly durationMs: number }[];
 }

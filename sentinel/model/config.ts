@@ -5,7 +5,7 @@ import type { Rule } from './switchable-rules.js';
 export interface CoreConfig {
   readonly group: string;
   readonly self: MonitorId;
-  /** The operator's order at first start; the table's order holds once there is a table. */
+  /** The operator's order at first start; the group state's order holds once there is a group state. */
   readonly servers: readonly ServerId[];
   /** Every monitor that votes, this one included. */
   readonly voters: readonly MonitorId[];
@@ -15,10 +15,10 @@ export interface CoreConfig {
   readonly rebootAfterMs: number;
   /** How far behind the old master a successor may be, in bytes of the replication stream. */
   readonly maxLagBytes: number;
-  /** How long a handover may hold writes back before it is undone. */
-  readonly handoverLimitMs: number;
+  /** How long a switchover may hold writes back before it is undone. */
+  readonly switchoverTimeoutMs: number;
   /** How long one action (promote, follow) may take before it counts as failed. */
-  readonly actionLimitMs: number;
+  readonly actionTimeoutMs: number;
   /**
    * Where a server can be promoted, or told to follow: from every host, or only by the monitor on its own host. Absent:
    * from anywhere.
@@ -26,7 +26,7 @@ export interface CoreConfig {
   readonly actsFrom?: 'anywhere' | 'own-host';
   /** Leases and fences; null where they are off and any majority may replace the master at once. */
   readonly lease: LeaseLength | null;
-  /** Before a failover promotes, the keeper of the lost master confirms its fence, or its host is switched off. */
+  /** Before a failover promotes, the local monitor of the lost master confirms its fence, or its host is switched off. */
   readonly hasPowerFence?: boolean;
   /** Whether the group has virtual addresses, at which its master takes writes. */
   readonly hasVirtualAddress: boolean;
@@ -47,7 +47,7 @@ export interface CoreConfig {
   /** Each opening of the master carries a fencing token. */
   readonly hasTokens?: boolean;
   /** For a watched group: how many of its servers must work. Absent: only the master. */
-  readonly leastWorking?: number;
+  readonly minWorking?: number;
   /** For a watched group: all servers work, and none is the master. */
   readonly isActiveActive?: boolean;
   /** How many replicas are pointed at a new master at the same time; they may answer slowly while they copy. */
@@ -64,10 +64,10 @@ export interface CoreConfig {
 export interface LeaseLength {
   /** For how long a voter promises, in ms. */
   readonly lengthMs: number;
-  /** What the keeper takes off, for clocks that run at different rates, in ms. */
+  /** What the local monitor takes off, for clocks that run at different rates, in ms. */
   readonly marginMs: number;
   /** How long a master that nobody can fence goes on taking writes when it has lost its replicas, in ms. */
-  readonly unguardedMs: number;
+  readonly unfenceableMs: number;
 }
 
 /** The time, and the settings that apply. */
@@ -100,20 +100,20 @@ export interface Periods {
   readonly electionMs: number;
   /** How long the other monitors wait for a silent leader. */
   readonly patienceMs: number;
-  /** How long a write of the table may take before it is sent again. */
+  /** How long a write of the group state may take before it is sent again. */
   readonly writeMs: number;
   /** How long to wait after an attempt that could not succeed. */
   readonly retryMs: number;
-  /** How long a server may differ from the table before it is corrected. */
+  /** How long a server may differ from the group state before it is corrected. */
   readonly graceMs: number;
   /** A step that comes later than this after the last one means that this process was paused. */
   readonly tiltTriggerMs: number;
-  /** Between two probes of the successor while a handover waits for it. */
+  /** Between two probes of the successor while a switchover waits for it. */
   readonly equaliseProbeMs: number;
   /** How long before its end a lease counts as lost, so that the server is fenced in time. */
   readonly fenceLeadMs: number;
   /**
-   * How long a keeper leaves a serving master open while it asks for a lease, after its start or after its first table.
+   * How long a local monitor leaves a serving master open while it asks for a lease, after its start or after its first group state.
    */
   readonly regainMs: number;
   /** How much earlier than planned a regular task may run, so that it runs together with another one. */
@@ -123,7 +123,7 @@ export interface Periods {
   /** The same while all is well. If the own server is probed seldom, its probes are the only ticks then. */
   readonly calmTickMs: number;
   /** Between two writes of the master's position to the disk. */
-  readonly floorMs: number;
+  readonly highWaterMarkMs: number;
 }
 
 /** The periods that follow from the configuration. */
@@ -158,7 +158,7 @@ export function periodsOf(config: CoreConfig): Periods {
     slackMs,
     tickMs,
     calmTickMs: clamp(ownProbeMs + slackMs, tickMs, Math.min(500, tiltTriggerMs / 2)),
-    floorMs: 1000,
+    highWaterMarkMs: 1000,
   };
 }
 
@@ -181,8 +181,8 @@ export function smallGroup(given: Partial<CoreConfig> & Members): CoreConfig {
     downAfterMs: 1000,
     rebootAfterMs: 10_000,
     maxLagBytes: 1000,
-    handoverLimitMs: 500,
-    actionLimitMs: 300,
+    switchoverTimeoutMs: 500,
+    actionTimeoutMs: 300,
     lease: null,
     hasVirtualAddress: false,
     minHealthyReplicas: 0,

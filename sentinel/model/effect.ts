@@ -20,7 +20,7 @@ export type Effect =
       readonly kind: 'probe';
       readonly server: ServerId;
       readonly depth: 'pulse' | 'report';
-      readonly limitMs: number;
+      readonly timeoutMs: number;
     }
   /** Act on a server; report with `performed`. */
   | ServerAction
@@ -45,11 +45,11 @@ export type Effect =
    * Hold the virtual addresses on this host until `untilMs` (on the clock of the steps) and no longer, even if this
    * process dies. A repeated claim prolongs that. Report with `virtualAddressMoved`.
    */
-  | { readonly kind: 'claimVirtualAddress'; readonly untilMs: number; readonly limitMs: number }
+  | { readonly kind: 'claimVirtualAddress'; readonly untilMs: number; readonly timeoutMs: number }
   /**
    * Close the connections at the virtual addresses, remove the addresses from this host, and verify that. Report with
    * `virtualAddressMoved`.
    */
-  | { readonly kind: 'releaseVirtualAddress'; readonly limitMs: number }
+  | { readonly kind: 'releaseVirtualAddress'; readonly timeoutMs: number }
   | { readonly kind: 'announce'; readonly announcement: Announcement }
   | { readonly kind: 'answer'; readonly id: string; readonly outcome: Outcome };

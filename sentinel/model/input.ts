@@ -26,10 +26,10 @@ export type Input =
       readonly server: ServerId;
       readonly result: ActionResult;
     }
-  /** How much of a history is kept by now, in percent; null when that is unknown. */
-  | { readonly kind: 'historyProgress'; readonly server: ServerId; readonly percent: number | null }
-  /** An operator gives up a history that could not be kept. */
-  | { readonly kind: 'historyGivenUp'; readonly server: ServerId }
+  /** How much of a lineage is kept by now, in percent; null when that is unknown. */
+  | { readonly kind: 'saveProgress'; readonly server: ServerId; readonly percent: number | null }
+  /** An operator gives up a lineage that could not be kept. */
+  | { readonly kind: 'divergedWritesDiscarded'; readonly server: ServerId }
   /** How a `claimVirtualAddress` or a `releaseVirtualAddress` ended; exactly one per effect. */
   | {
       readonly kind: 'virtualAddressMoved';
@@ -39,7 +39,7 @@ export type Input =
   /** Another machine was seen to have a virtual address of this group. */
   | { readonly kind: 'virtualAddressConflict'; readonly text: string }
   /** A virtual address on this host was wrong, and has been repaired. */
-  | { readonly kind: 'virtualAddressMended'; readonly text: string }
+  | { readonly kind: 'virtualAddressRepaired'; readonly text: string }
   /** Why the virtual addresses do not work on this host, or may not come to it; null when the problem is gone. */
   | { readonly kind: 'virtualAddressDoubt'; readonly text: string | null }
   /** An operator asks for a change; answered by exactly one `answer` effect with the same id. */

@@ -3,12 +3,12 @@ import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { ActRefusal, MuteCause, Outcome, VoteRefusal } from './outcome.js';
 import type { Concern, Fault, Position, WriteRefusal } from './report.js';
 import type { Change } from './request.js';
-import type { Table, Version } from './table.js';
+import type { GroupState, Version } from './group-state.js';
 
 /** Everything that monitors tell each other about one group. */
 export type Message =
   | Heartbeat
-  | { readonly kind: 'table'; readonly table: Table }
+  | { readonly kind: 'groupState'; readonly groupState: GroupState }
   /** "My server does not answer me; probe it yourself, now." */
   | { readonly kind: 'probeRequest'; readonly server: ServerId }
   /** "I promise: for the length that you asked for, from now, I vote for nobody else." Answers heartbeat `seq`. */
@@ -19,7 +19,7 @@ export type Message =
   | { readonly kind: 'invite'; readonly monitor: MonitorId }
   | VoteRequest
   | Vote
-  | { readonly kind: 'write'; readonly epoch: Epoch; readonly table: Table }
+  | { readonly kind: 'write'; readonly epoch: Epoch; readonly groupState: GroupState }
   | Written
   | Act
   /** How an action ended. The leader of `epoch` had asked for it in the `act` with this `seq`. */
@@ -32,7 +32,7 @@ export type Message =
   | Observation;
 
 /**
- * A leader asks the keeper of a server to act on it, where that is possible only on the server's own host. The keeper
+ * A leader asks the local monitor of a server to act on it, where that is possible only on the server's own host. The local monitor
  * begins in time or never. It measures the time from its own heartbeat, so different clocks and a slow network do no
  * harm.
  */
@@ -42,9 +42,9 @@ export interface Act {
   readonly epoch: Epoch;
   /** Grows with every `act` of a leader. */
   readonly seq: number;
-  /** The latest heartbeat of the keeper that the sender has heard, and how long ago that was at least, in ms. */
+  /** The latest heartbeat of the local monitor that the sender has heard, and how long ago that was at least, in ms. */
   readonly heard: { readonly seq: number; readonly agoMs: number };
-  /** How long after this message was sent the keeper may still begin, in ms. The sender waits for twice as long. */
+  /** How long after this message was sent the local monitor may still begin, in ms. The sender waits for twice as long. */
   readonly withinMs: number;
   readonly action: AskedAction;
 }
@@ -68,12 +68,12 @@ export interface Heartbeat {
   /** The promised epoch on the sender's disk: only that is remembered after a crash. */
   readonly kept: Epoch;
   readonly version: Version | null;
-  /** The master in the sender's table: two tables of the same version must name the same master. */
+  /** The master in the sender's group state: two group states of the same version must name the same master. */
   readonly master: ServerId | null;
   /** Epoch that the sender leads at this moment; null when it leads nothing. */
   readonly leads: Epoch | null;
   readonly views: readonly View[];
-  /** The request for a lease by the keeper of the master; null from all other monitors. */
+  /** The request for a lease by the local monitor of the master; null from all other monitors. */
   readonly lease: LeaseRequest | null;
   /**
    * The longest lease that may still run, as far as the sender knows, in ms. A monitor that lost its memory may have
@@ -81,14 +81,14 @@ export interface Heartbeat {
    */
   readonly longestLeaseMs: number;
   /**
-   * The keeper to which the sender has given a promise, and how much of it was left when this was sent; null without
+   * The local monitor to which the sender has given a promise, and how much of it was left when this was sent; null without
    * one.
    */
-  readonly promise: { readonly keeper: MonitorId; readonly leftMs: number } | null;
-  /** For how much longer the sender votes for nobody, because it was restarted or the master is unguarded, in ms. */
+  readonly promise: { readonly localMonitor: MonitorId; readonly leftMs: number } | null;
+  /** For how much longer the sender votes for nobody, because it was restarted or the master is unfenceable, in ms. */
   readonly abstainsMs: number;
   /** The highest position of the master that the sender knows; null while it does not find the master down. */
-  readonly floor: Position | null;
+  readonly highWaterMark: Position | null;
   /** For how much longer the sender holds a lease; null when it holds none. */
   readonly heldMs: number | null;
   /** Why the sender has no right to open its server; null when it has that right, or keeps no server. */
@@ -99,13 +99,13 @@ export interface Heartbeat {
   readonly givenUp?: Evidence | undefined;
   /** As in the sender's record. */
   readonly highestTimeline?: number | undefined;
-  /** The master that the sender's table replaces is fenced. `own`: the sender is its keeper. `heard`: the keeper says so. */
+  /** The master that the sender's group state replaces is fenced. `own`: the sender is its local monitor. `heard`: the local monitor says so. */
   readonly masterFence?: 'own' | 'heard' | undefined;
   /** Why the sender cannot vote; null when it can. */
   readonly muted: MuteCause | null;
   /** What is wrong with the virtual addresses on the sender's host. */
   readonly virtualAddressNotes: readonly VirtualAddressNote[];
-  /** How much of the pause in the sender's table is over, in ms; absent if that table has none. */
+  /** How much of the pause in the sender's group state is over, in ms; absent if that group state has none. */
   readonly pausedMs?: number | undefined;
   /** An operator is about to restart the sender's host. */
   readonly isDrained?: true | undefined;
@@ -132,7 +132,7 @@ export interface Echo {
   readonly kept: Epoch;
 }
 
-/** A keeper asks for the promise not to vote its master away. */
+/** A local monitor asks for the promise not to vote its master away. */
 export interface LeaseRequest {
   /**
    * The length of the lease, in ms. It is part of the request, so that a changed setting is safe while not all hosts
@@ -161,13 +161,13 @@ export interface View {
   /** Milliseconds since it last answered, when this was sent; null if it never did. */
   readonly answeredAgoMs: number | null;
   /** How this monitor keeps the writes that the server has and the master lacks; null when there is nothing to tell. */
-  readonly lostHistory: HistoryProgress | null;
+  readonly divergence: SaveProgress | null;
   /** Those of its last report; absent without any. */
   readonly concerns?: readonly Concern[] | undefined;
 }
 
 /** Why a server is not a replica yet: it has writes that would be lost. */
-export type HistoryProgress =
+export type SaveProgress =
   /** Its history is being kept; `percent` is null while the size is unknown. */
   { readonly kind: 'underway'; readonly percent: number | null } | { readonly kind: 'failed'; readonly reason: string };
 
@@ -199,7 +199,7 @@ export interface VoteRequest {
   /** An operator has asked for it, so a pause does not forbid it. */
   readonly isRequested?: true | undefined;
   /** The candidate's own copy: a voter that is behind learns from it. */
-  readonly table: Table | null;
+  readonly groupState: GroupState | null;
 }
 
 /** A voter’s answer, with all that a leader must know. */
@@ -209,15 +209,15 @@ export interface Vote {
   readonly isGranted: boolean;
   /** Why not; null when granted. */
   readonly refusal: VoteRefusal | null;
-  /** How long the voter's promise to a keeper still runs, in ms; 0 when it has given none. */
+  /** How long the voter's promise to a local monitor still runs, in ms; 0 when it has given none. */
   readonly freeInMs: number;
   /** The highest epoch that the voter promised: a refused candidate tries a higher one. */
   readonly promised: Epoch;
-  readonly table: Table | null;
-  readonly floor: Position | null;
+  readonly groupState: GroupState | null;
+  readonly highWaterMark: Position | null;
 }
 
-/** A voter’s answer to a write of the table. */
+/** A voter’s answer to a write of the group state. */
 export interface Written {
   readonly kind: 'written';
   readonly epoch: Epoch;

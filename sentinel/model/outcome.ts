@@ -2,7 +2,7 @@ import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { VoterCount } from './quorum.js';
 import type { WriteRefusal } from './report.js';
 import type { Change } from './request.js';
-import type { Pause } from './table.js';
+import type { Pause } from './group-state.js';
 
 /** How an operator's request ended, as data: `src/texts/refusals.ts` writes the sentence and gives the code. */
 export type Outcome = Done | Mistake | Busy | NoMajority | NoMove | NoChange | NotReady | Late | WentBack;
@@ -106,12 +106,12 @@ export type VoteRefusal =
   | { readonly kind: 'epochPromised'; readonly epoch: Epoch; readonly to: MonitorId | null }
   /** The master may still take writes. */
   | { readonly kind: 'masterOpen'; readonly master: ServerId }
-  /** It has promised the keeper of the master a lease. */
-  | { readonly kind: 'leasePromised'; readonly keeper: MonitorId; readonly leftMs: number }
+  /** It has promised the local monitor of the master a lease. */
+  | { readonly kind: 'leasePromised'; readonly localMonitor: MonitorId; readonly leftMs: number }
   /** It was restarted, and may have promised a lease before. */
   | { readonly kind: 'leaseForgotten'; readonly leftMs: number }
-  /** The lost master had no keeper that could fence it. */
-  | { readonly kind: 'masterUnguarded'; readonly leftMs: number }
+  /** The lost master had no local monitor that could fence it. */
+  | { readonly kind: 'masterUnfenceable'; readonly leftMs: number }
   /** The candidate wants a failover, and the voter does not find the master down. */
   | { readonly kind: 'masterUp'; readonly master: ServerId }
   /** The candidate wants a failover that nobody asked for, and an operator has paused those. */
@@ -133,7 +133,7 @@ export type NoMove =
     }
   /** A master that is up is not replaced by force. */
   | { readonly kind: 'masterUp'; readonly master: ServerId; readonly server: ServerId }
-  /** The master was lost during a planned move, and nobody can take its place. */
+  /** The master was lost during a switchover, and nobody can take its place. */
   | { readonly kind: 'noReplicaLeft' }
   | { readonly kind: 'promotionFailed'; readonly server: ServerId }
   | PowerFenceFailed
@@ -203,7 +203,7 @@ export type NotReady =
   /** `by`: the monitor that has no link with it. */
   | { readonly kind: 'newMonitorSilent'; readonly monitor: MonitorId; readonly by: MonitorId }
   | { readonly kind: 'newMonitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
-  /** It holds the table of another group. */
+  /** It holds the group state of another group. */
   | { readonly kind: 'newMonitorForeign'; readonly monitor: MonitorId }
   | { readonly kind: 'newServerFaulty'; readonly server: ServerId; readonly detail: string }
   | { readonly kind: 'newServerSilent'; readonly server: ServerId }
@@ -217,7 +217,7 @@ export type Late =
   | { readonly kind: 'carrierLate'; readonly carrier: MonitorId }
   | { readonly kind: 'carrierLost'; readonly carrier: MonitorId }
   /** `by` cannot hear the monitor beside the master, so it was not elected. */
-  | { readonly kind: 'keeperSilent'; readonly keeper: MonitorId; readonly by: MonitorId }
+  | { readonly kind: 'localMonitorSilent'; readonly localMonitor: MonitorId; readonly by: MonitorId }
   /** The old master did not get its role back in time. */
   | { readonly kind: 'returnLate'; readonly master: ServerId }
   /** The monitor that carried it out was paused. */
@@ -233,32 +233,32 @@ export interface PowerFenceFailed {
   readonly setback: Setback;
 }
 
-/** A planned move was undone: the old master serves as before. */
+/** A switchover was undone: the old master serves as before. */
 export interface WentBack {
   readonly kind: 'wentBack';
   readonly master: ServerId;
   readonly setback: Setback;
 }
 
-/** Why a planned move was undone. */
+/** Why a switchover was undone. */
 export type Setback =
-  | { readonly kind: 'successorLate'; readonly limitMs: number }
+  | { readonly kind: 'successorLate'; readonly timeoutMs: number }
   | { readonly kind: 'masterLost' }
   /** `reason` comes from the program that moves the addresses; null when it gave none. */
   | { readonly kind: 'addressStays'; readonly reason: string | null }
   /** `reason` comes from the engine. */
   | { readonly kind: 'actionFailed'; readonly reason: string }
-  /** Only the keeper of the server could have acted on it. */
-  | { readonly kind: 'keeperAbsent'; readonly server: ServerId }
-  | { readonly kind: 'keeperLate'; readonly keeper: MonitorId }
-  | { readonly kind: 'keeperRefused'; readonly refusal: ActRefusal }
+  /** Only the local monitor of the server could have acted on it. */
+  | { readonly kind: 'localMonitorAbsent'; readonly server: ServerId }
+  | { readonly kind: 'localMonitorLate'; readonly localMonitor: MonitorId }
+  | { readonly kind: 'localMonitorRefused'; readonly refusal: ActRefusal }
   | { readonly kind: 'leaderLost' }
   | { readonly kind: 'notPromoted'; readonly server: ServerId };
 
 /** Why a monitor refuses an action that a leader asks for. */
 export type ActRefusal =
   /** The server is on another host than this monitor. */
-  | { readonly kind: 'notKeeper'; readonly monitor: MonitorId }
+  | { readonly kind: 'notLocalMonitor'; readonly monitor: MonitorId }
   /** The epoch of the leader is too high to be true. */
   | { readonly kind: 'epochImpossible'; readonly epoch: Epoch }
   /** It has promised this later epoch. */

@@ -1,6 +1,6 @@
 import type { Epoch, MonitorId, ServerId } from './ids.js';
 import type { Position } from './report.js';
-import type { Table } from './table.js';
+import type { GroupState } from './group-state.js';
 
 /** All that a monitor must not forget about a group. */
 export interface DurableRecord {
@@ -8,14 +8,14 @@ export interface DurableRecord {
   readonly promised: Epoch;
   /** The candidate that this monitor voted for in `promised`; null when it only accepted that leader's write. */
   readonly votedFor: MonitorId | null;
-  readonly table: Table | null;
+  readonly groupState: GroupState | null;
   /** The highest position at which this monitor saw the present master; no successor may hold much less. */
-  readonly floor: Position | null;
+  readonly highWaterMark: Position | null;
   /** The highest timeline that any monitor has seen in the group; absent where histories have no numbers. */
   readonly highestTimeline?: number | undefined;
   /** The longest lease that this voter may have promised and that may still run, in ms; 0 when there was none. */
   readonly longestLeaseMs: number;
-  /** How much of the pause in the table is over at least, in ms. Absent: nothing. */
+  /** How much of the pause in the group state is over at least, in ms. Absent: nothing. */
   readonly pausedMs?: number | undefined;
   /** Drop-in mode only: the servers and monitors that were discovered. None is forgotten automatically. */
   readonly discovered: { readonly servers: readonly ServerId[]; readonly monitors: readonly MonitorId[] };
@@ -25,8 +25,8 @@ export interface DurableRecord {
 export const EMPTY_RECORD: DurableRecord = {
   promised: 0 as Epoch,
   votedFor: null,
-  table: null,
-  floor: null,
+  groupState: null,
+  highWaterMark: null,
   longestLeaseMs: 0,
   discovered: { servers: [], monitors: [] },
 };

@@ -67,7 +67,7 @@ export interface Concern {
 }
 
 /** The most concerns of one server. */
-export const MOST_CONCERNS = 16;
+export const MAX_CONCERNS = 16;
 
 /** What a healthy server says about itself. */
 export interface ServerReport {
@@ -75,7 +75,7 @@ export interface ServerReport {
   readonly role: 'master' | 'replica';
   /** Identity of the process: changes when the server is restarted. */
   readonly instance: string;
-  /** Its position in the history of writes; null where the engine cannot say. */
+  /** Its position in the lineage of writes; null where the engine cannot say. */
   readonly position: Position | null;
   /** Whether it refuses writes because it was fenced; null where that cannot be told from outside. */
   readonly isFenced: boolean | null;
@@ -138,21 +138,21 @@ export interface CopyProgress {
 }
 
 /**
- * A place in a history of writes. Every promotion begins a new history, which branches off from the one before. Two
- * positions can be compared if one history is an ancestor of both, or the same for both.
+ * A place in a lineage of writes. Every promotion begins a new lineage, which branches off from the one before. Two
+ * positions can be compared if one lineage is an ancestor of both, or the same for both.
  */
 export interface Position {
-  /** Identity of the history (Redis: the replication id). */
-  readonly history: string;
-  /** Number of bytes in the replication stream up to this place. A new history goes on counting where it began. */
+  /** Identity of the lineage (Redis: the replication id). */
+  readonly lineage: string;
+  /** Number of bytes in the replication stream up to this place. A new lineage goes on counting where it began. */
   readonly offset: number;
-  /** The histories from which this one descends, nearest first; at most `MOST_ANCESTORS`. */
+  /** The histories from which this one descends, nearest first; at most `MAX_ANCESTORS`. */
   readonly ancestors: readonly Ancestor[];
 }
 
-/** An older history, and where the next younger one branched off from it. */
+/** An older lineage, and where the next younger one branched off from it. */
 export interface Ancestor {
-  readonly history: string;
+  readonly lineage: string;
   readonly forkOffset: number;
 }
 
@@ -160,7 +160,7 @@ export interface Ancestor {
  * Each promotion, and each restart of a master, adds an ancestor. Few servers are away for so long that this is not
  * enough.
  */
-export const MOST_ANCESTORS = 16;
+export const MAX_ANCESTORS = 16;
 
 /** What a server reports that takes writes, or is linked to the master that it follows. */
 export function healthyReport(instance: string, follows: ServerId | null): ServerReport {

@@ -1,11 +1,11 @@
 import type { MonitorId, ServerId } from './ids.js';
-import type { Pause } from './table.js';
+import type { Pause } from './group-state.js';
 
 /** What an operator can ask of a group. */
 export type Change =
-  /** Make this the order; its first server becomes master by a handover. */
+  /** Make this the order; its first server becomes master by a switchover. */
   | { readonly kind: 'order'; readonly order: readonly ServerId[] }
-  /** Move the master to the best replica: a handover when it is healthy, a promotion when it is lost. */
+  /** Move the master to the best replica: a switchover when it is healthy, a promotion when it is lost. */
   | { readonly kind: 'failover'; readonly acceptLossBytes: number }
   /** Promote this server in the place of a lost master, whatever data it has. */
   | { readonly kind: 'force'; readonly server: ServerId }

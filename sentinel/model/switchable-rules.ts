@@ -16,11 +16,11 @@ export type Rule =
   | 'power-fence'
   /** The virtual addresses leave a host before its master can be replaced. */
   | 'release-address'
-  | 'table-on-majority'
+  | 'group-state-on-majority'
   /** A monitor acts on its server for no leader whose epoch is below the promised one. */
   | 'latest-leader-acts'
-  | 'floor'
-  | 'history-before-follow'
+  | 'highWaterMark'
+  | 'save-before-follow'
   /** A witness stops acknowledging the writes of the lost master before its position is read. */
   | 'detach-witnesses'
   /** A server leaves a synchronous group only when enough others have all writes that it has acknowledged. */
@@ -31,8 +31,8 @@ export type Rule =
   /** With manual rejoin a failed master stays out until an operator brings it back. */
   | 'failed-stays-out'
   | 'drained-last'
-  /** Fencing tokens are given only under a table that is newer than the monitor's process. */
-  | 'new-table-for-tokens'
+  /** Fencing tokens are given only under a group state that is newer than the monitor's process. */
+  | 'new-group-state-for-tokens'
   /** While the voters change, a majority of the old voters and one of the new voters are needed. */
   | 'both-majorities';
 

@@ -1,8 +1,8 @@
 import { successors } from '../detection/successor.js';
-import { TELL_LIMIT_MS } from '../fencing/master-open.js';
+import { TELL_TIMEOUT_MS } from '../fencing/master-open.js';
 import { askedLengthMs } from '../lease/lease-length.js';
 import { freeAtMs } from '../lease/lease.js';
-import { actionLimitMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../members/pace.js';
+import { actionTimeoutMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../members/pace.js';
 import { hostOf, type ServerId } from '../model/ids.js';
 import type { State } from '../state/state.js';
 import { withoutHost } from './without-host.js';
@@ -32,12 +32,12 @@ export function failoverBudget(state: State, master: ServerId): FailoverBudget |
   const { config, periods, now } = after;
   const noticeMs = periods.probeMs + config.downAfterMs + usualMs(state, master) + majorityTripMs(after);
   const boundMs = config.lease === null ? 0 : Math.max(askedLengthMs(after, config.lease), freeAtMs(after) - now);
-  const openMs = config.lease === null ? 0 : TELL_LIMIT_MS;
+  const openMs = config.lease === null ? 0 : TELL_TIMEOUT_MS;
   return {
     noticeMs: Math.round(noticeMs + (config.confirmDelayMs ?? 0) + positionWaitMs(after)),
     fenceMs: Math.round(boundMs + positionWaitMs(after)),
     voteMs: Math.round(electionMs(after) + writeMs(after)),
-    promoteMs: Math.round(actionLimitMs(after, successor) + writeMs(after) + openMs),
-    addressMs: config.hasVirtualAddress ? config.actionLimitMs : null,
+    promoteMs: Math.round(actionTimeoutMs(after, successor) + writeMs(after) + openMs),
+    addressMs: config.hasVirtualAddress ? config.actionTimeoutMs : null,
   };
 }

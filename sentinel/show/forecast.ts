@@ -13,7 +13,7 @@ import { lossOf, type HostLoss } from './host-loss.js';
  * what they would decide. Plain data.
  */
 export interface Forecast {
-  /** In the order of the table; empty before the first table. */
+  /** In the order of the group state; empty before the first group state. */
   readonly servers: readonly ServerProspect[];
   /** Every host with a server or a monitor. Empty while the master is down or is being changed. */
   readonly hosts: readonly ({ readonly host: string } & HostLoss)[];
@@ -32,12 +32,12 @@ export type ServerProspect = { readonly server: ServerId } & (
 /** Looks ahead; changes nothing. */
 export function forecast(observed: State): Forecast {
   const state = atOneMoment(observed);
-  const { table } = state.record;
-  if (table === null || !isMember(state, state.config.self)) return { servers: [], hosts: [], budget: null };
-  const { master } = table;
+  const { groupState } = state.record;
+  if (groupState === null || !isMember(state, state.config.self)) return { servers: [], hosts: [], budget: null };
+  const { master } = groupState;
   const ranked = successors(state);
   const servers = serversOf(state).map((server) => prospectOf(state, server, ranked));
-  if (table.phase !== 'stable' || state.isOdown) return { servers, hosts: [], budget: null };
+  if (groupState.phase !== 'stable' || state.isOdown) return { servers, hosts: [], budget: null };
   const names = new Set([...serversOf(state), ...votersOf(state)].map(hostOf));
   const hosts = [...names].map((host) => ({ host, ...lossOf(state, master, host) }));
   const isReplaceable = hosts.some(({ kind }) => kind === 'masterReplaced');
@@ -49,8 +49,8 @@ export function forecast(observed: State): Forecast {
  * master is, as it would be if all were probed in the same moment.
  */
 function atOneMoment(state: State): State {
-  const { table } = state.record;
-  const master = table?.phase === 'stable' ? state.serverHealth.get(table.master) : undefined;
+  const { groupState } = state.record;
+  const master = groupState?.phase === 'stable' ? state.serverHealth.get(groupState.master) : undefined;
   const position = master?.evidence === null ? (master.report?.position ?? null) : null;
   if (position === null) return state;
   const levelled = (health: ServerHealth): ServerHealth =>
@@ -59,7 +59,7 @@ function atOneMoment(state: State): State {
 }
 
 function prospectOf(state: State, server: ServerId, ranked: readonly ServerId[]): ServerProspect {
-  if (server === state.record.table?.master) return { server, kind: 'isMaster' };
+  if (server === state.record.groupState?.master) return { server, kind: 'isMaster' };
   const exclusion = whyExcluded(state, server);
   const trouble = troubleOf(state, server);
   return exclusion === null

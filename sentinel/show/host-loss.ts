@@ -2,10 +2,10 @@ import { currentBackoff, type Backoff } from '../detection/confirmation.js';
 import { successors, whyExcluded } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
 import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
-import { hasQuorum, isPresent, keeperOf, leastReplicas, serversOf } from '../members/members.js';
+import { hasQuorum, isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
 import { hostOf, type ServerId } from '../model/ids.js';
 import type { VoterCount } from '../model/quorum.js';
-import type { PauseNotice } from '../model/table.js';
+import type { PauseNotice } from '../model/group-state.js';
 import { pauseNotice } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
@@ -47,8 +47,8 @@ export function lossOf(state: State, master: ServerId, host: string): HostLoss {
 
 /** Whether the master is fenced when its lease ends. */
 function isLeased(state: State, master: ServerId): boolean {
-  const keeper = keeperOf(state, master);
-  return state.config.lease !== null && keeper !== null && isPresent(state, keeper);
+  const localMonitor = localMonitorOf(state, master);
+  return state.config.lease !== null && localMonitor !== null && isPresent(state, localMonitor);
 }
 
 function excludedReplicas(state: State, master: ServerId): readonly ExcludedReplica[] {
@@ -65,8 +65,8 @@ function stopOf(state: State, master: ServerId): WriteStop | null {
   if (refusal !== null && refusal !== 'few-replicas') return { cause: refusal };
   // Without leases Quorate sets no such limit, and the engine of application processes has none.
   if (state.config.lease === null || report?.hasData === null) return null;
-  const followers = linkedReplicas(state, state.record.table?.master ?? master);
+  const followers = linkedReplicas(state, state.record.groupState?.master ?? master);
   const linked = followers.filter((server) => server !== master).length;
-  const needed = leastReplicas(state);
+  const needed = minReplicas(state);
   return linked < needed ? { cause: 'few-replicas', linked, needed } : null;
 }

@@ -1,11 +1,20 @@
 import { isNeverPromoted } from '../model/config.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { hasQuorum, isLive, isPresent, keeperOf, needed, quorumOf, serversOf, votersOf } from '../members/members.js';
+import {
+  hasQuorum,
+  isLive,
+  isPresent,
+  localMonitorOf,
+  needed,
+  quorumOf,
+  serversOf,
+  votersOf,
+} from '../members/members.js';
 import { notesOf } from './notes.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { isServerOdown, viewsOf } from '../detection/verdict.js';
 import { heldMs, promiseLeft } from '../lease/lease.js';
-import type { GroupPicture, LeasePicture, MonitorPicture, ServerPicture } from './picture.js';
+import type { GroupSnapshot, LeaseSnapshot, MonitorSnapshot, ServerSnapshot } from './snapshot.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import type { State } from '../state/state.js';
@@ -14,47 +23,47 @@ import { writeStop } from '../fencing/write-stop.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 
 /** The whole of what this monitor knows, as plain data. */
-export function picture(state: State): GroupPicture {
-  const { table, promised } = state.record;
+export function snapshot(state: State): GroupSnapshot {
+  const { groupState, promised } = state.record;
   return {
     group: state.config.group,
     self: state.config.self,
-    epoch: table?.epoch ?? promised,
-    version: table?.version ?? 0,
-    phase: table?.phase ?? 'unsettled',
-    master: table?.master ?? null,
-    clientMaster: state.untoldSwitch?.from ?? table?.master ?? null,
-    target: table?.target ?? null,
+    epoch: groupState?.epoch ?? promised,
+    version: groupState?.version ?? 0,
+    phase: groupState?.phase ?? 'unsettled',
+    master: groupState?.master ?? null,
+    clientMaster: state.untoldSwitch?.from ?? groupState?.master ?? null,
+    target: groupState?.target ?? null,
     order: serversOf(state),
-    sinceUnixMs: table?.sinceUnixMs ?? null,
+    sinceUnixMs: groupState?.sinceUnixMs ?? null,
     quorum: quorumOf(state),
     majority: needed(state),
     hasQuorum: hasQuorum(state),
-    servers: serversOf(state).map((server) => serverPicture(state, server)),
+    servers: serversOf(state).map((server) => serverSnapshot(state, server)),
     monitors: votersOf(state)
       .toSorted()
-      .map((voter) => monitorPicture(state, voter)),
-    former: table?.former ?? [],
-    nextVoters: table?.next?.voters ?? null,
+      .map((voter) => monitorSnapshot(state, voter)),
+    former: groupState?.former ?? [],
+    nextVoters: groupState?.next?.voters ?? null,
     leadership: state.leadership.state,
     leader: leaderOf(state),
-    lease: leasePicture(state),
+    lease: leaseSnapshot(state),
     virtualAddress: state.config.hasVirtualAddress ? state.virtualAddress.state : null,
     writeStop: writeStop(state),
     notes: notesOf(state),
   };
 }
 
-function serverPicture(state: State, server: ServerId): ServerPicture {
-  const { table } = state.record;
+function serverSnapshot(state: State, server: ServerId): ServerSnapshot {
+  const { groupState } = state.record;
   const health = healthOf(state, server);
   const views = viewsOf(state, server).toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   const own = viewOf(state, health);
   return {
     server,
-    role: table === null ? null : server === table.master ? 'master' : 'replica',
+    role: groupState === null ? null : server === groupState.master ? 'master' : 'replica',
     status: statusOf(state, server),
-    keeper: keeperOf(state, server),
+    localMonitor: localMonitorOf(state, server),
     priority: own.priority,
     position: own.position,
     lagBytes: lagOf(state, server, own.position),
@@ -71,9 +80,9 @@ function serverPicture(state: State, server: ServerId): ServerPicture {
   };
 }
 
-function leasePicture(state: State): LeasePicture {
-  const { table } = state.record;
-  const keeper = table === null ? null : keeperOf(state, table.master);
+function leaseSnapshot(state: State): LeaseSnapshot {
+  const { groupState } = state.record;
+  const localMonitor = groupState === null ? null : localMonitorOf(state, groupState.master);
   const own = { monitor: state.config.self, promise: promiseLeft(state), held: heldMs(state) };
   const others = [...state.peers].map(([monitor, peer]) => ({
     monitor,
@@ -82,21 +91,21 @@ function leasePicture(state: State): LeasePicture {
   }));
   const all = [own, ...others].toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   return {
-    isOn: state.config.lease !== null && keeper !== null,
-    keeper,
-    heldMs: all.find(({ monitor }) => monitor === keeper)?.held ?? null,
+    isOn: state.config.lease !== null && localMonitor !== null,
+    localMonitor,
+    heldMs: all.find(({ monitor }) => monitor === localMonitor)?.held ?? null,
     promises: all.flatMap(({ monitor, promise }) => (promise === null ? [] : [{ monitor, ...promise }])),
   };
 }
 
 function lagOf(state: State, server: ServerId, position: Position | null): number | null {
-  const { table } = state.record;
-  if (table === null || server === table.master || position === null) return null;
-  const held = healthOf(state, table.master).report?.position ?? null;
+  const { groupState } = state.record;
+  if (groupState === null || server === groupState.master || position === null) return null;
+  const held = healthOf(state, groupState.master).report?.position ?? null;
   return held === null ? null : lagBehind(held, position);
 }
 
-function monitorPicture(state: State, monitor: MonitorId): MonitorPicture {
+function monitorSnapshot(state: State, monitor: MonitorId): MonitorSnapshot {
   const isSelf = monitor === state.config.self;
   const peer = state.peers.get(monitor);
   const heardAtMs = peer?.heardAtMs ?? null;

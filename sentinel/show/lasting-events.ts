@@ -21,7 +21,7 @@ export function announceLasting(state: State): void {
 
 function lookAtWrites(state: State): void {
   const { lasting, now, record } = state;
-  const server = record.table?.master;
+  const server = record.groupState?.master;
   if (server === undefined) return;
   // A new master is an event of its own.
   if (lasting.refusal?.server !== server) lasting.refusal = null;
@@ -39,10 +39,10 @@ function lookAtWrites(state: State): void {
   announce(state, { kind: 'writesRefused', server, cause: stop.cause });
 }
 
-/** If an operator ends the pause, the table has none any more, and the request is the event. */
+/** If an operator ends the pause, the group state has none any more, and the request is the event. */
 function lookAtPause(state: State): void {
   const { lasting, record } = state;
   const isPaused = currentPause(state) !== null;
-  if (lasting.isPaused && !isPaused && record.table?.pause !== null) announce(state, { kind: 'pauseEnded' });
+  if (lasting.isPaused && !isPaused && record.groupState?.pause !== null) announce(state, { kind: 'pauseEnded' });
   lasting.isPaused = isPaused;
 }

@@ -5,7 +5,7 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
 import type { JudgedReplica, MuteCause } from '../model/outcome.js';
 import type { VoterCount } from '../model/quorum.js';
-import type { Failure, PauseNotice } from '../model/table.js';
+import type { Failure, PauseNotice } from '../model/group-state.js';
 
 /** One thing that the operator should know, as data: `src/texts/notes.ts` writes the sentence. */
 export type Note =
@@ -17,7 +17,7 @@ export type Note =
   /** An operator has switched automatic failovers off. `isMasterDown`: nobody replaces it until the pause ends. */
   | ({ readonly kind: 'paused'; readonly isMasterDown: boolean } & PauseNotice)
   | { readonly kind: 'votersChange'; readonly voters: readonly MonitorId[] }
-  /** `firstStart`: what a first start needs besides a quorum; null where the group has a table, or needs no more. */
+  /** `firstStart`: what a first start needs besides a quorum; null where the group has a group state, or needs no more. */
   | { readonly kind: 'noQuorum'; readonly counts: readonly VoterCount[]; readonly firstStart: FirstStart | null }
   /** `successor`: the replica that will take the master's place; null when there is none. */
   | {
@@ -37,16 +37,16 @@ export type Note =
   /** The monitor gets too little processor time. */
   | { readonly kind: 'monitorLate'; readonly monitor: MonitorId; readonly lateMs: number }
   /** The monitor asks for a longer lease than this one promises. */
-  | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly askedMs: number; readonly mostMs: number }
-  /** Two monitors hold different tables of the same version. */
-  | { readonly kind: 'tablesDiffer'; readonly monitors: readonly [MonitorId, MonitorId] }
+  | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly askedMs: number; readonly maxMs: number }
+  /** Two monitors hold different group states of the same version. */
+  | { readonly kind: 'groupStatesDiffer'; readonly monitors: readonly [MonitorId, MonitorId] }
   /** Drop-in mode: the group has as many servers or monitors as are possible. */
   | { readonly kind: 'groupFull'; readonly group: string; readonly most: number }
-  /** There is no table yet, because several servers claim to be master. `servers`: all of the group, in order. */
+  /** There is no group state yet, because several servers claim to be master. `servers`: all of the group, in order. */
   | { readonly kind: 'severalMasters'; readonly masters: readonly ServerId[]; readonly servers: readonly ServerId[] }
-  /** There is no table yet, because these servers do not answer. */
+  /** There is no group state yet, because these servers do not answer. */
   | { readonly kind: 'serversAwaited'; readonly servers: readonly ServerId[] }
-  /** There is no table yet, because no server claims to be master. */
+  /** There is no group state yet, because no server claims to be master. */
   | { readonly kind: 'noMaster'; readonly servers: readonly ServerId[] }
   /** The servers elect their master themselves. None of them claims to be master, or several do. */
   | { readonly kind: 'mastersElected'; readonly masters: readonly ServerId[] }
@@ -79,7 +79,12 @@ export type Note =
   /** The server cannot be supervised. */
   | { readonly kind: 'serverFaulty'; readonly server: ServerId; readonly detail: string; readonly seenBy: MonitorId }
   /** The server holds writes that the master lacks, and the monitor could not keep them. */
-  | { readonly kind: 'historyNotKept'; readonly server: ServerId; readonly monitor: MonitorId; readonly reason: string }
+  | {
+      readonly kind: 'divergedWritesNotSaved';
+      readonly server: ServerId;
+      readonly monitor: MonitorId;
+      readonly reason: string;
+    }
   /** The monitor cannot send notifications on this channel. Only the shell notices that, and adds this note. */
   | { readonly kind: 'channelFailing'; readonly channel: string; readonly monitor: MonitorId; readonly reason: string }
   /** Processes of these names run as the same monitor. Only the shell notices that, and adds this note. */

@@ -4,7 +4,7 @@ import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
 import { currentBackoff, isLossUnconfirmed } from '../detection/confirmation.js';
 import { currentFailure, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop } from '../fencing/write-stop.js';
-import { mostLengthMs } from '../lease/lease-length.js';
+import { maxLengthMs } from '../lease/lease-length.js';
 import { hasQuorum, isMember, liveVoters, mutedReason, ownRemoval, serversOf, votersOf } from '../members/members.js';
 import { removalOf } from '../members/membership.js';
 import { strangersOf } from '../members/strangers.js';
@@ -12,7 +12,7 @@ import { isTooLate, lateMs } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
 import { witnessesNeeded } from '../model/quorum.js';
 import { masterFence } from '../detection/witnesses.js';
-import { MOST_MEMBERS, forcedTarget } from '../model/table.js';
+import { MAX_MEMBERS, forcedTarget } from '../model/group-state.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
 import {
@@ -47,7 +47,7 @@ export function notesOf(state: State): readonly Note[] {
     ...failoverNotes(state),
     ...faultNotes(state),
     ...concernNotes(serversOf(state).flatMap((server) => viewsOf(state, server).map(({ view }) => view))),
-    ...lostHistoryNotes(state),
+    ...divergenceNotes(state),
     ...allAddressNotes(state),
   ];
 }
@@ -58,7 +58,7 @@ function memberNotes(state: State): readonly Note[] {
   const removal = ownRemoval(state);
   if (removal !== null) return [{ kind: 'removed', ...removalOf(state, removal) }];
   if (!isMember(state, self)) return [{ kind: 'notMember', group, monitor: self }];
-  const next = state.record.table?.next ?? null;
+  const next = state.record.groupState?.next ?? null;
   return next === null ? [] : [{ kind: 'votersChange', voters: next.voters }];
 }
 
@@ -71,7 +71,7 @@ function pauseNotes(state: State): readonly Note[] {
 function waitingNotes(state: State): readonly Note[] {
   const drained = votersOf(state).filter((voter) => isDrained(state, voter));
   const notes = drained.toSorted().map((monitor): Note => ({ kind: 'hostDrained', monitor }));
-  const [master, failure] = [state.record.table?.master, currentFailure(state)];
+  const [master, failure] = [state.record.groupState?.master, currentFailure(state)];
   if (master === undefined) return notes;
   if (failure !== null) notes.push({ kind: 'serverFailed', ...failure, master });
   const backoff = currentBackoff(state);
@@ -84,9 +84,9 @@ function quorumNotes(state: State): readonly Note[] {
   return hasQuorum(state) ? [] : [{ kind: 'noQuorum', counts: voterCounts(state), firstStart: firstStartOf(state) }];
 }
 
-/** Before the first table no monitor has a memory, so more monitors must be present than later. */
+/** Before the first group state no monitor has a memory, so more monitors must be present than later. */
 function firstStartOf(state: State): FirstStart | null {
-  if (state.record.table !== null || state.config.discovers) return null;
+  if (state.record.groupState !== null || state.config.discovers) return null;
   return {
     monitor: state.config.self,
     othersNeeded: witnessesNeeded(votersOf(state).length),
@@ -97,13 +97,13 @@ function firstStartOf(state: State): FirstStart | null {
 /** Why nobody can write to a master that answers; empty when only the quorum is missing. */
 function writeNotes(state: State): readonly Note[] {
   const stop = writeStop(state);
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   if (stop === null || master === undefined || (stop.cause === 'no-lease' && !hasQuorum(state))) return [];
   return [{ kind: 'writesRefused', master, stop, successor: betterOff(state) }];
 }
 
 function syncNotes(state: State): readonly Note[] {
-  const master = state.record.table?.master;
+  const master = state.record.groupState?.master;
   const lost = master === undefined ? null : lostSync(state, master);
   return master === undefined || lost === null
     ? []
@@ -111,7 +111,7 @@ function syncNotes(state: State): readonly Note[] {
 }
 
 function strangerNotes(state: State): readonly Note[] {
-  const [master, replicas] = [state.record.table?.master, strangersOf(state)];
+  const [master, replicas] = [state.record.groupState?.master, strangersOf(state)];
   const isKnown = master !== undefined && isReachable(state, master);
   return isKnown && replicas.length > 0 ? [{ kind: 'strangers', master, replicas }] : [];
 }
@@ -127,8 +127,8 @@ function monitorNotes(state: State): readonly Note[] {
     const ms = monitor === state.config.self ? lateMs(state) : (heartbeat?.lateMs ?? 0);
     if (isTooLate(state, ms)) notes.push({ kind: 'monitorLate', monitor, lateMs: ms });
     const askedMs = heartbeat?.lease?.lengthMs ?? 0;
-    const mostMs = mostLengthMs(state.config);
-    if (askedMs > mostMs) notes.push({ kind: 'leaseTooLong', monitor, askedMs, mostMs });
+    const maxMs = maxLengthMs(state.config);
+    if (askedMs > maxMs) notes.push({ kind: 'leaseTooLong', monitor, askedMs, maxMs });
   }
   return notes;
 }
@@ -143,24 +143,24 @@ function absenceOf(state: State, monitor: MonitorId): Note {
 const DISPUTE_MS = 10_000;
 
 /**
- * Two monitors hold different tables of one version: a state file was replaced by an older one, or by the file of
+ * Two monitors hold different group states of one version: a state file was replaced by an older one, or by the file of
  * another group.
  */
 function disputeNotes({ disputed, now, config }: State): readonly Note[] {
   if (disputed === null || now - disputed.atMs > DISPUTE_MS) return [];
-  return [{ kind: 'tablesDiffer', monitors: [config.self, disputed.by] }];
+  return [{ kind: 'groupStatesDiffer', monitors: [config.self, disputed.by] }];
 }
 
 /** Drop-in mode: a full group takes in no more members until the absent ones are forgotten. */
 function discoveryNotes({ config, record }: State): readonly Note[] {
   const { servers, monitors } = record.discovered;
-  if (!config.discovers || Math.max(servers.length, monitors.length) < MOST_MEMBERS) return [];
-  return [{ kind: 'groupFull', group: config.group, most: MOST_MEMBERS }];
+  if (!config.discovers || Math.max(servers.length, monitors.length) < MAX_MEMBERS) return [];
+  return [{ kind: 'groupFull', group: config.group, most: MAX_MEMBERS }];
 }
 
-/** Why there is no first table yet. Empty without a quorum: then the missing quorum is the reason. */
+/** Why there is no first group state yet. Empty without a quorum: then the missing quorum is the reason. */
 function startNotes(state: State): readonly Note[] {
-  if (state.record.table !== null || !hasQuorum(state)) return [];
+  if (state.record.groupState !== null || !hasQuorum(state)) return [];
   const servers = state.config.picksFirstMaster === true ? firstCandidates(state) : serversOf(state);
   const masters = servers.filter(
     (server) => isReachable(state, server) && healthOf(state, server).report?.role === 'master',
@@ -173,16 +173,16 @@ function startNotes(state: State): readonly Note[] {
 }
 
 function failoverNotes(state: State): readonly Note[] {
-  const { table } = state.record;
-  if (table?.phase === 'promoting') {
-    const { target, master } = table;
+  const { groupState } = state.record;
+  if (groupState?.phase === 'promoting') {
+    const { target, master } = groupState;
     const isUnfenced =
-      state.config.hasPowerFence === true && forcedTarget(table) === null && masterFence(state) === null;
+      state.config.hasPowerFence === true && forcedTarget(groupState) === null && masterFence(state) === null;
     if (isUnfenced && target !== null) return [{ kind: 'powerFenceAwaited', target, master }];
     return [{ kind: 'promotionUnderway', target, master }];
   }
-  if (table === null || !state.isOdown || !hasQuorum(state) || successors(state).length > 0) return [];
-  const { master, order } = table;
+  if (groupState === null || !state.isOdown || !hasQuorum(state) || successors(state).length > 0) return [];
+  const { master, order } = groupState;
   if (order.length === 1) return [{ kind: 'onlyServerDown', server: master }];
   const judged = order.map((server) => ({ server, unfit: whyUnfit(state, server) }));
   const replicas = judged.filter(({ server }) => server !== master);
@@ -204,14 +204,14 @@ function faultNotes(state: State): readonly Note[] {
 }
 
 /** Why a server that came back is not a replica yet. */
-function lostHistoryNotes(state: State): readonly Note[] {
+function divergenceNotes(state: State): readonly Note[] {
   const notes: Note[] = [];
   for (const server of serversOf(state)) {
     const failed = viewsOf(state, server).flatMap(({ monitor, view }) =>
-      view.lostHistory?.kind === 'failed' ? [{ monitor, reason: view.lostHistory.reason }] : [],
+      view.divergence?.kind === 'failed' ? [{ monitor, reason: view.divergence.reason }] : [],
     );
     const [seen] = failed.toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
-    if (seen !== undefined) notes.push({ kind: 'historyNotKept', server, ...seen });
+    if (seen !== undefined) notes.push({ kind: 'divergedWritesNotSaved', server, ...seen });
   }
   return notes;
 }

@@ -1,4 +1,4 @@
-import { hasQuorum, isPresent, keeperOf, needed, serversOf, usableVoters, votersOf } from '../members/members.js';
+import { hasQuorum, isPresent, localMonitorOf, needed, serversOf, usableVoters, votersOf } from '../members/members.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { CopyProgress, Fault } from '../model/report.js';
@@ -22,7 +22,7 @@ export type Status =
   /** Clients cannot write to the master. */
   | { readonly kind: 'writesRefused'; readonly stop: WriteStop }
   /** The writes that only this server has are being kept; `percent` is null while the size is unknown. */
-  | { readonly kind: 'keepingHistory'; readonly percent: number | null }
+  | { readonly kind: 'savingDivergedWrites'; readonly percent: number | null }
   /** It gets the data of the master, and serves no client until then. */
   | ({ readonly kind: 'copying' } & CopyProgress)
   /** Its engine has found a problem, and has this word for it. */
@@ -38,8 +38,8 @@ export type PlainStatus =
   | 'claimsMaster'
   | 'beingPromoted'
   | 'notMaster'
-  /** The keeper of the master is absent. */
-  | 'unguarded'
+  /** The local monitor of the master is absent. */
+  | 'unfenceable'
   /** The master serves, but the group may not survive one more failure. */
   | 'degraded'
   /** The master acknowledges writes that fewer replicas have than the configuration asks for. */
@@ -52,7 +52,7 @@ export type PlainStatus =
   /** It has data, but has had no link since its start, and the master is down. */
   | 'unknownAge'
   | 'linkDown'
-  | 'historyNotKept';
+  | 'divergedWritesNotSaved';
 
 /** The status of a server, from what all monitors see. */
 export function statusOf(state: State, server: ServerId): Status {
@@ -61,10 +61,10 @@ export function statusOf(state: State, server: ServerId): Status {
   const doubtful = views.filter(isDoubtful);
   const down = doubtful.filter(({ view }) => view.isDown);
   if (isLost(state, views)) return { kind: 'down', evidence: mostFrequent(down.map(({ view }) => view.evidence)) };
-  const lostHistory = views.find(({ view }) => view.lostHistory !== null)?.view.lostHistory ?? null;
-  if (lostHistory?.kind === 'failed') return { kind: 'historyNotKept' };
-  if (lostHistory !== null) return { kind: 'keepingHistory', percent: lostHistory.percent };
-  const stop = server === state.record.table?.master ? writeStop(state) : null;
+  const divergence = views.find(({ view }) => view.divergence !== null)?.view.divergence ?? null;
+  if (divergence?.kind === 'failed') return { kind: 'divergedWritesNotSaved' };
+  if (divergence !== null) return { kind: 'savingDivergedWrites', percent: divergence.percent };
+  const stop = server === state.record.groupState?.master ? writeStop(state) : null;
   if (stop !== null) return { kind: 'writesRefused', stop };
   if (doubtful.length > 0) {
     return { kind: 'suspect', evidence: mostFrequent(doubtful.map(({ view }) => view.evidence)) };
@@ -72,7 +72,7 @@ export function statusOf(state: State, server: ServerId): Status {
   const view = bestView(state, server, views);
   if (view.fault !== null) return { kind: 'faulty', fault: view.fault };
   if (view.role === null) return { kind: 'unknown' };
-  const kind = hasQuorum(state) ? statusInTable(state, server, view) : 'noQuorum';
+  const kind = hasQuorum(state) ? statusInGroupState(state, server, view) : 'noQuorum';
   const concern = kind === 'ok' || kind === 'degraded' ? concernStatus(view) : null;
   if (concern !== null) return concern;
   const copy = kind === 'syncing' ? healthOf(state, server).report?.upstream?.copy : undefined;
@@ -86,14 +86,14 @@ export function concernStatus(view: View): Status | null {
   return word === null ? null : { kind: 'concern', word, ...(stopsWrites && { stopsWrites }) };
 }
 
-/** The status of a server that answers, compared with the table. */
-function statusInTable(state: State, server: ServerId, view: View): PlainStatus {
-  const { table } = state.record;
-  if (table === null) return view.role === 'master' ? 'claimsMaster' : 'waiting';
-  if (table.phase !== 'stable') return server === table.target ? 'beingPromoted' : 'waiting';
-  if (server === table.master) return view.role === 'master' ? masterStatus(state, server) : 'notMaster';
+/** The status of a server that answers, compared with the group state. */
+function statusInGroupState(state: State, server: ServerId, view: View): PlainStatus {
+  const { groupState } = state.record;
+  if (groupState === null) return view.role === 'master' ? 'claimsMaster' : 'waiting';
+  if (groupState.phase !== 'stable') return server === groupState.target ? 'beingPromoted' : 'waiting';
+  if (server === groupState.master) return view.role === 'master' ? masterStatus(state, server) : 'notMaster';
   if (view.role === 'master') return 'claimsMaster';
-  if (view.follows !== table.master) return 'followsAnother';
+  if (view.follows !== groupState.master) return 'followsAnother';
   if (view.isSyncing) return unlinkedStatus(state, server);
   return view.isLinked ? 'ok' : 'linkDown';
 }
@@ -109,8 +109,8 @@ function unlinkedStatus(state: State, server: ServerId): PlainStatus {
 /** The status of a master that serves: whether it can survive one more failure. */
 function masterStatus(state: State, master: ServerId): PlainStatus {
   if (state.config.lease !== null) {
-    const keeper = keeperOf(state, master);
-    if (keeper !== null && !isPresent(state, keeper)) return 'unguarded';
+    const localMonitor = localMonitorOf(state, master);
+    if (localMonitor !== null && !isPresent(state, localMonitor)) return 'unfenceable';
   }
   if (failedServer(state) !== null) return 'takeover';
   if (lostSync(state, master) !== null) return 'syncLost';
@@ -126,7 +126,7 @@ function isLastStand(state: State, master: ServerId): boolean {
   return (replicas.length > 1 && healthy.length <= 1) || isFewVoters;
 }
 
-/** The server's keeper knows first that it follows a new master, because it probes the server most often. */
+/** The server's local monitor knows first that it follows a new master, because it probes the server most often. */
 function isHealthy(state: State, server: ServerId): boolean {
   const views = viewsOf(state, server);
   const view = bestView(state, server, views);
@@ -135,25 +135,25 @@ function isHealthy(state: State, server: ServerId): boolean {
 
 /** For a while after a change the replicas are still on their way to the new master. */
 function isTurning(state: State, { follows, isSyncing }: View): boolean {
-  const { table } = state.record;
-  if (table === null || isSyncing) return false;
-  const changedAtMs = Math.max(state.reignSinceMs, state.tableSinceMs);
+  const { groupState } = state.record;
+  if (groupState === null || isSyncing) return false;
+  const changedAtMs = Math.max(state.reignSinceMs, state.groupStateSinceMs);
   const isNew = changedAtMs > state.startedAtMs && state.now - changedAtMs < TURNING_MS;
-  return isNew && (follows === table.master || !table.order.includes(follows ?? table.master));
+  return isNew && (follows === groupState.master || !groupState.order.includes(follows ?? groupState.master));
 }
 
 const TURNING_MS = 5000;
 
-/** The view of the server's keeper; otherwise that of the first monitor that knows something about the server. */
+/** The view of the server's local monitor; otherwise that of the first monitor that knows something about the server. */
 function bestView(
   state: State,
   server: ServerId,
   views: readonly { readonly monitor: MonitorId; readonly view: View }[],
 ): View {
-  const keeper = keeperOf(state, server);
+  const localMonitor = localMonitorOf(state, server);
   const sorted = views.toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   const telling = sorted.filter(({ view }) => view.role !== null || view.fault !== null);
-  const found = telling.find(({ monitor }) => monitor === keeper) ?? telling[0] ?? sorted[0];
+  const found = telling.find(({ monitor }) => monitor === localMonitor) ?? telling[0] ?? sorted[0];
   if (found === undefined) throw new TypeError('there is always the own view');
   return found.view;
 }

@@ -1,6 +1,6 @@
 import { isReachable } from '../detection/successor.js';
 import { viewsOf } from '../detection/verdict.js';
-import { keeperOf, usableVoters, votersOf } from '../members/members.js';
+import { localMonitorOf, usableVoters, votersOf } from '../members/members.js';
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import { isDrained } from '../state/pause.js';
@@ -31,7 +31,7 @@ export function withoutHost(state: State, host: string): State | null {
         isLost(server) ? silenced(health, now) : handedOver(state, health, self),
       ]),
     ),
-    keepers: { table: null, discovered: null, byServer: new Map(), own: null },
+    localMonitors: { groupState: null, discovered: null, byServer: new Map(), own: null },
     effects: [],
   };
 }
@@ -49,7 +49,9 @@ function failuresOf({ peers, now, reign }: State, viewer: MonitorId): Pick<State
 function handedOver(state: State, health: ServerHealth, viewer: MonitorId): ServerHealth {
   const view = viewsOf(state, health.server).find(({ monitor }) => monitor === viewer)?.view;
   const kind =
-    keeperOf(state, health.server) === viewer && state.config.actsFrom === 'own-host' ? (view?.fault ?? null) : null;
+    localMonitorOf(state, health.server) === viewer && state.config.actsFrom === 'own-host'
+      ? (view?.fault ?? null)
+      : null;
   const fault = kind === null ? health.fault : { kind, detail: view?.faultDetail ?? '' };
   return { ...health, fault, answeredAtMs: isReachable(state, health.server) ? state.now : null };
 }

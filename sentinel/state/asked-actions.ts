@@ -2,7 +2,7 @@ import type { Action, AskedAction } from '../model/action.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Message } from '../model/message.js';
 
-/** The actions that this monitor asks the keepers of other servers to do, and those that it is asked for. */
+/** The actions that this monitor asks the local monitors of other servers to do, and those that it is asked for. */
 export interface AskedActions {
   /** Number of the latest request. */
   seq: number;
@@ -19,10 +19,10 @@ export interface OpenQuestion {
   /** The epoch that this monitor led when it asked; null when it led none. */
   readonly epoch: Epoch | null;
   /** The monitor that was asked; null when nobody can do it. */
-  readonly keeper: MonitorId | null;
+  readonly localMonitor: MonitorId | null;
   /** When it counts as failed, on the clock of the steps. */
   readonly untilMs: number;
-  /** For a request that was sent: when it is repeated, and until when the keeper may begin. */
+  /** For a request that was sent: when it is repeated, and until when the local monitor may begin. */
   readonly repeat?: { readonly action: AskedAction; atMs: number; readonly beginByMs: number };
 }
 

@@ -42,9 +42,9 @@ export interface ServerHealth {
   refusedSinceMs: number | null;
   refusals: number;
   loadingSinceMs: number | null;
-  /** Since when the server refuses writes because it is fenced, although it is the master of the table. */
+  /** Since when the server refuses writes because it is fenced, although it is the master of the group state. */
   fencedSinceMs: number | null;
-  /** Since when the server reports that it is a replica, although it is the master of the table. */
+  /** Since when the server reports that it is a replica, although it is the master of the group state. */
   mismatchSinceMs: number | null;
   /** Whether peers were already asked to probe the server since it stopped answering. */
   hasCalled: boolean;
@@ -94,13 +94,13 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
 /** What else the monitor knows when it judges a server. */
 export interface Standpoint {
   /** The monitor shares the host with the server: a refusal is proof. */
-  readonly isKeeper: boolean;
-  /** When the server's keeper said that its process is gone; null when it does not say so. */
+  readonly isLocalMonitor: boolean;
+  /** When the server's local monitor said that its process is gone; null when it does not say so. */
   readonly provenGoneAtMs: number | null;
-  /** The table says that it is the master and nothing is being changed. */
+  /** The group state says that it is the master and nothing is being changed. */
   readonly isMaster: boolean;
   /**
-   * Whether promises let the keeper open the server. `fresh`: it is about to do so. `old`: it has had enough time for
+   * Whether promises let the local monitor open the server. `fresh`: it is about to do so. `old`: it has had enough time for
    * that.
    */
   readonly lease: 'none' | 'fresh' | 'old';
@@ -110,13 +110,13 @@ export interface Standpoint {
    */
   readonly usualMs: number;
   /**
-   * How long the disks of the voters may delay the first lease: the keeper opens nothing before that.
+   * How long the disks of the voters may delay the first lease: the local monitor opens nothing before that.
    * Needed only while the server is fenced.
    */
   readonly firstLeaseMs: number;
   /** The server claims to be the master that this monitor knew, but it does not hold that master's data. */
   readonly hasLostData: boolean;
-  /** Why the keeper has given up this master; absent or null if it has not. */
+  /** Why the local monitor has given up this master; absent or null if it has not. */
   readonly givenUp?: Evidence | null;
 }
 
@@ -198,7 +198,7 @@ function weigh(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
   }
   if (from.hasLostData) return { evidence: 'refused', isDown: true };
   if (health.fencedSinceMs !== null) {
-    // Its keeper has had the promises that it needs, and still does not open it: more than a lease is missing.
+    // Its local monitor has had the promises that it needs, and still does not open it: more than a lease is missing.
     const evidence = from.lease === 'old' ? 'not-opened' : 'fenced';
     return { evidence, isDown: at.now - health.fencedSinceMs > at.config.downAfterMs + from.firstLeaseMs };
   }
@@ -208,14 +208,14 @@ function weigh(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
   return { evidence: null, isDown: false };
 }
 
-/** The keeper's report counts only until the server answers this monitor again. */
+/** The local monitor's report counts only until the server answers this monitor again. */
 function isProvenGone(health: ServerHealth, from: Standpoint): boolean {
   return from.provenGoneAtMs !== null && (health.answeredAtMs === null || health.answeredAtMs < from.provenGoneAtMs);
 }
 
 function weighRefusal(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
   const lastedMs = at.now - (health.refusedSinceMs ?? at.now);
-  const isProof = from.isKeeper || (health.refusals >= 2 && lastedMs >= at.periods.refusalGapMs);
+  const isProof = from.isLocalMonitor || (health.refusals >= 2 && lastedMs >= at.periods.refusalGapMs);
   return { evidence: 'refused', isDown: isProof || missingMs(health, at.now) > at.config.downAfterMs + from.usualMs };
 }
 

@@ -31,7 +31,7 @@ export function noteCrash({ reign, now }: State): void {
 
 /** The masters that were lost one after the other, as long as no failover has helped. */
 export function recentLosses({ reign, record }: State): readonly ServerId[] {
-  return reign.hasServedWell ? [] : (record.table?.shortLived ?? []);
+  return reign.hasServedWell ? [] : (record.groupState?.shortLived ?? []);
 }
 
 /** Why the server on this host cannot be opened now, or could not for a long time lately; null if it could. */

@@ -1,5 +1,5 @@
 /**
- * What the keeper knows of the fence of its own server: `unknown` until it has fenced or opened the present process of
+ * What the local monitor knows of the fence of its own server: `unknown` until it has fenced or opened the present process of
  * the server, `open` only under a lease. Times in ms.
  */
 export interface Guard {
@@ -8,7 +8,7 @@ export interface Guard {
   /** The process of the server that this state belongs to. A new process must be fenced or opened again. */
   readonly instance: string | null;
   /** The number of healthy replicas that the server was last told to require for writes; null when that is unknown. */
-  readonly leastReplicas: number | null;
+  readonly minReplicas: number | null;
   /** How many fences of this process have failed in a row. */
   readonly failures: number;
   /** Why the server could not be opened when that was last tried; null when it could. */
@@ -21,7 +21,7 @@ export interface Obstacle {
   readonly isForbidden: boolean;
 }
 
-/** The state before the keeper has fenced or opened anything. */
+/** The state before the local monitor has fenced or opened anything. */
 export function newGuard(now: number): Guard {
-  return { state: 'unknown', sinceMs: now, instance: null, leastReplicas: null, failures: 0, obstacle: null };
+  return { state: 'unknown', sinceMs: now, instance: null, minReplicas: null, failures: 0, obstacle: null };
 }

@@ -2,10 +2,10 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Vote } from '../model/message.js';
 import type { Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
-import type { Membership, Pause, Table } from '../model/table.js';
+import type { Membership, Pause, GroupState } from '../model/group-state.js';
 
 /**
- * Whether a monitor leads its group, and which step it is at. The transitions between the states are the table in
+ * Whether a monitor leads its group, and which step it is at. The transitions between the states are the group state in
  * failover/transitions.ts. Times are monotonic ms; `sinceMs` is when the state was entered.
  */
 export type Leadership = Idle | Looking | Campaigning | Leading | Underway;
@@ -41,7 +41,7 @@ export interface Campaigning {
   readonly askedAtMs: number;
 }
 
-/** Was elected and has nothing more to do; may write the table until somebody leads a higher epoch. */
+/** Was elected and has nothing more to do; may write the group state until somebody leads a higher epoch. */
 export interface Leading {
   readonly state: 'leading';
   readonly epoch: Epoch;
@@ -66,11 +66,11 @@ export interface Underway {
   readonly epoch: Epoch;
   readonly task: Task;
   readonly sinceMs: number;
-  /** The table on its way to a majority; null where the state does not write. */
+  /** The group state on its way to a majority; null where the state does not write. */
   readonly write: Write | null;
   /** The states gone through so far, for the report at the end. */
   readonly trail: readonly { readonly phase: string; readonly durationMs: number }[];
-  /** In a planned move: the successor is promoted, but the old master's host still has the virtual addresses. */
+  /** In a switchover: the successor is promoted, but the old master's host still has the virtual addresses. */
   readonly promoted?: { readonly position: Position | null };
 }
 
@@ -101,18 +101,18 @@ export type Task =
     }
   /** Give the role of a healthy master to `target`, and make `order` the order. */
   | {
-      readonly kind: 'handover';
+      readonly kind: 'switchover';
       /** The master that gives its role away. */
       readonly former: ServerId;
       readonly target: ServerId;
       readonly order: readonly ServerId[];
       /** The master's position when the move began. The successor must reach it. Null until it is known. */
       readonly mark: Position | null;
-      /** Where the master's history ends; null until its writes are held. */
+      /** Where the master's lineage ends; null until its writes are held. */
       readonly held: Position | null;
       readonly request: string | null;
     }
-  /** Write the first table, another order, or a pause; the master stays the same. */
+  /** Write the first group state, another order, or a pause; the master stays the same. */
   | {
       readonly kind: 'settle';
       readonly master: ServerId;
@@ -130,7 +130,7 @@ export type Task =
       readonly mark?: Position;
       readonly request: string | null;
     }
-  /** Undo a handover: the old master stays. */
+  /** Undo a switchover: the old master stays. */
   | {
       readonly kind: 'return';
       readonly master: ServerId;
@@ -140,9 +140,9 @@ export type Task =
       readonly failures?: number;
     };
 
-/** A version of the table on its way to a majority. */
+/** A version of the group state on its way to a majority. */
 export interface Write {
-  readonly table: Table;
+  readonly groupState: GroupState;
   /** The other voters that have it on disk. */
   readonly stored: Set<MonitorId>;
   /** The voters that know it but do not agree to it yet, because an old promise binds them. */

@@ -1,9 +1,9 @@
 import type { CoreConfig } from '../model/config.js';
 import type { MonitorId } from '../model/ids.js';
 import type { DurableRecord } from '../model/record.js';
-import type { Table } from '../model/table.js';
+import type { GroupState } from '../model/group-state.js';
 
-/** A monitor's part in leases: what it promised as a voter, and what it was promised as a keeper. Times in ms. */
+/** A monitor's part in leases: what it promised as a voter, and what it was promised as a local monitor. Times in ms. */
 export interface LeaseBook {
   /** Until then this voter may be bound by promises of its last run, which are not on disk. */
   owedUntilMs: number;
@@ -11,13 +11,13 @@ export interface LeaseBook {
    * The longest lease that was asked for or promised since `sinceMs`. Before that, a lease may have been as long as the
    * longest on record.
    */
-  recent: { readonly sinceMs: number; readonly mostMs: number };
+  recent: { readonly sinceMs: number; readonly maxMs: number };
   /**
-   * The promise not to replace the keeper's master. Null when this voter gave none in this run, or when the keeper
+   * The promise not to replace the local monitor's master. Null when this voter gave none in this run, or when the local monitor
    * released it.
    */
   given: Given | null;
-  /** Promises that were given under earlier tables and still run. They count for the voters of those tables. */
+  /** Promises that were given under earlier group states and still run. They count for the voters of those group states. */
   earlier: readonly Given[];
   /** When the recent requests were sent, and for how long each asked, by heartbeat number. */
   readonly asked: Map<number, { readonly atMs: number; readonly lengthMs: number }>;
@@ -27,13 +27,13 @@ export interface LeaseBook {
   heldUntilMs: number;
 }
 
-/** A promise, and the table under which it was given. */
+/** A promise, and the group state under which it was given. */
 export interface Given {
-  readonly keeper: MonitorId;
+  readonly localMonitor: MonitorId;
   /** Since when it has been renewed without a gap. */
   readonly sinceMs: number;
   readonly untilMs: number;
-  readonly table: Table;
+  readonly groupState: GroupState;
 }
 
 /**
@@ -44,7 +44,7 @@ export function newLeaseBook(config: CoreConfig, start: { now: number; record: D
   const owedMs = start.record?.longestLeaseMs ?? config.lease?.lengthMs ?? 0;
   return {
     owedUntilMs: start.now + owedMs,
-    recent: { sinceMs: start.now, mostMs: 0 },
+    recent: { sinceMs: start.now, maxMs: 0 },
     given: null,
     earlier: [],
     asked: new Map(),

@@ -1,5 +1,5 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
-import type { Failure, Pause, PauseNotice, Table } from '../model/table.js';
+import type { Failure, Pause, PauseNotice, GroupState } from '../model/group-state.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { save, type State } from './state.js';
 
@@ -10,31 +10,31 @@ import { save, type State } from './state.js';
  * after a restart. So no count is too high, and each monitor takes the highest that it hears.
  */
 export function currentPause(state: State): Pause | null {
-  return pauseLeftMs(state) > 0 ? (state.record.table?.pause ?? null) : null;
+  return pauseLeftMs(state) > 0 ? (state.record.groupState?.pause ?? null) : null;
 }
 
 /** For how much longer the pause lasts; 0 without one. */
 export function pauseLeftMs(state: State): number {
-  const pause = state.record.table?.pause ?? null;
+  const pause = state.record.groupState?.pause ?? null;
   if (pause === null) return 0;
   return isRuleOn(state.config, 'counted-pause')
     ? pause.forMs - pausedMs(state)
     : pause.untilUnixMs - state.now - state.unixOffsetMs;
 }
 
-/** How much of the pause in the table is over; 0 without one. */
-export function pausedMs({ record: { table }, now, pauseBeganMs }: State): number {
-  return Math.min(table?.pause?.forMs ?? 0, Math.floor(now - pauseBeganMs));
+/** How much of the pause in the group state is over; 0 without one. */
+export function pausedMs({ record: { groupState }, now, pauseBeganMs }: State): number {
+  return Math.min(groupState?.pause?.forMs ?? 0, Math.floor(now - pauseBeganMs));
 }
 
-/** A peer with the same table says how much of the pause is over. */
+/** A peer with the same group state says how much of the pause is over. */
 export function onPeerPaused(state: State, overMs: number): void {
   if (overMs > pausedMs(state)) state.pauseBeganMs = state.now - overMs;
 }
 
-/** Begins to count if the table that is about to be stored has a new pause. */
-export function noteNewPause(state: State, { pause }: Table): void {
-  const before = state.record.table?.pause;
+/** Begins to count if the group state that is about to be stored has a new pause. */
+export function noteNewPause(state: State, { pause }: GroupState): void {
+  const before = state.record.groupState?.pause;
   if (pause?.untilUnixMs === before?.untilUnixMs && pause?.forMs === before?.forMs) return;
   state.pauseBeganMs = state.now;
   state.record = { ...state.record, pausedMs: 0 };
@@ -63,9 +63,10 @@ export function pauseNotice(state: State): PauseNotice | null {
 }
 
 /** The record of the preferred master if it was replaced and waits for an operator; otherwise null. */
-export function currentFailure({ config, record: { table } }: State): Failure | null {
-  if (config.rejoin !== 'manual' || table?.failed === undefined || !isRuleOn(config, 'failed-stays-out')) return null;
-  return [table.master, table.target].includes(table.failed.server) ? null : table.failed;
+export function currentFailure({ config, record: { groupState } }: State): Failure | null {
+  if (config.rejoin !== 'manual' || groupState?.failed === undefined || !isRuleOn(config, 'failed-stays-out'))
+    return null;
+  return [groupState.master, groupState.target].includes(groupState.failed.server) ? null : groupState.failed;
 }
 
 /** The server of that record. */

@@ -2,17 +2,17 @@
 export type Recent = readonly number[];
 
 /** How many measurements are remembered, and how many are needed for a result. */
-const MOST = 5;
-const LEAST = 3;
+const MAX = 5;
+const MIN = 3;
 
 /** The measurements with a new one added. */
 export function measured(recent: Recent, ms: number): Recent {
-  return [ms, ...recent.slice(0, MOST - 1)];
+  return [ms, ...recent.slice(0, MAX - 1)];
 }
 
 /** The median of the measurements; 0 until there are enough. */
 export function medianOf(recent: Recent): number {
-  if (recent.length < LEAST) return 0;
+  if (recent.length < MIN) return 0;
   return recent.toSorted((a, b) => a - b)[Math.floor(recent.length / 2)] ?? 0;
 }
 
@@ -21,5 +21,5 @@ export function medianOf(recent: Recent): number {
  * lasting change shows after some measurements.
  */
 export function usualOf(recent: Recent): number {
-  return recent.length < LEAST ? 0 : recent.reduce((a, b) => Math.min(a, b));
+  return recent.length < MIN ? 0 : recent.reduce((a, b) => Math.min(a, b));
 }

@@ -12,9 +12,9 @@ export interface Reign {
   crashes: Streak | null;
   /** Whether it has not come back from the last of them. */
   isCrashed: boolean;
-  /** On its keeper: the attempts to open it that have failed in a row; null without any. */
+  /** On its local monitor: the attempts to open it that have failed in a row; null without any. */
   openings: Streak | null;
-  /** On its keeper: why it was last given up, and when; null if it never was. */
+  /** On its local monitor: why it was last given up, and when; null if it never was. */
   givenUp: { readonly evidence: Evidence; readonly atMs: number } | null;
 }
 

@@ -1,6 +1,6 @@
 import { newHealth, type ServerHealth } from './detector.js';
 import type { ServerId } from '../model/ids.js';
-import type { HistoryProgress, View } from '../model/message.js';
+import type { SaveProgress, View } from '../model/message.js';
 import type { ServerReport } from '../model/report.js';
 import type { State } from './state.js';
 
@@ -14,7 +14,7 @@ export function healthOf(state: State, server: ServerId): ServerHealth {
 }
 
 /** What this monitor sees of one server, in the form that peers are told. */
-export function viewOf(state: Pick<State, 'now' | 'lostHistories'>, health: ServerHealth): View {
+export function viewOf(state: Pick<State, 'now' | 'divergences'>, health: ServerHealth): View {
   const { report } = health;
   return {
     server: health.server,
@@ -30,7 +30,7 @@ export function viewOf(state: Pick<State, 'now' | 'lostHistories'>, health: Serv
     fault: health.fault?.kind ?? null,
     faultDetail: health.fault?.detail ?? null,
     answeredAgoMs: health.answeredAtMs === null ? null : Math.max(0, Math.round(state.now - health.answeredAtMs)),
-    lostHistory: historyProgressOf(state, health.server),
+    divergence: saveProgressOf(state, health.server),
     ...(report?.concerns === undefined ? {} : { concerns: report.concerns }),
   };
 }
@@ -41,9 +41,9 @@ function isCopying(report: ServerReport | null): boolean {
   return upstream !== null && (upstream.isSyncing || (!upstream.isLinked && upstream.downMs === null));
 }
 
-/** What peers and people are told of a history that is kept; null when there is nothing to tell. */
-function historyProgressOf(state: Pick<State, 'lostHistories'>, server: ServerId): HistoryProgress | null {
-  const known = state.lostHistories.get(server);
+/** What peers and people are told of a lineage that is kept; null when there is nothing to tell. */
+function saveProgressOf(state: Pick<State, 'divergences'>, server: ServerId): SaveProgress | null {
+  const known = state.divergences.get(server);
   if (known?.state === 'underway') return { kind: 'underway', percent: known.percent };
   return known?.state === 'failed' ? { kind: 'failed', reason: known.reason } : null;
 }

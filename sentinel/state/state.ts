@@ -17,8 +17,8 @@ import type { Recent } from './recent.js';
 import type { Position } from '../model/report.js';
 import type { DurableRecord } from '../model/record.js';
 import type { Change } from '../model/request.js';
-import type { LostHistory } from './lost-history.js';
-import type { Version } from '../model/table.js';
+import type { Divergence } from './divergence.js';
+import type { Version } from '../model/group-state.js';
 
 /** Everything that one monitor knows about one group. Plain data: it can be copied and compared. */
 export interface State {
@@ -27,8 +27,8 @@ export interface State {
   /** Monotonic ms of the step under way. */
   now: number;
   readonly startedAtMs: number;
-  /** Since when this monitor has a table in this run: since its start, or since it learned of its first table. */
-  tableSinceMs: number;
+  /** Since when this monitor has a group state in this run: since its start, or since it learned of its first group state. */
+  groupStateSinceMs: number;
   /** Turns `now` into Unix time in ms, to show. Changes when somebody sets the clock of the host. */
   unixOffsetMs: number;
   record: DurableRecord;
@@ -38,7 +38,7 @@ export interface State {
   readonly lease: LeaseBook;
   /** The fence of the server on this host. */
   guard: Guard;
-  /** Fencing tokens. `spent`: the latest table that may be older than this run; null until known. `last`: 0 at first. */
+  /** Fencing tokens. `spent`: the latest group state that may be older than this run; null until known. `last`: 0 at first. */
   readonly tokens: { spent: Version | null; last: number };
   /** The virtual addresses on this host. */
   virtualAddress: VirtualAddressHold;
@@ -47,8 +47,8 @@ export interface State {
   /** Why this monitor cannot keep its promises (its disk); null when it can. */
   muted: MuteCause | null;
   /**
-   * The monitor that last showed a different table of the same version, and when; null when there was none. One of the
-   * two tables was never agreed.
+   * The monitor that last showed a different group state of the same version, and when; null when there was none. One of the
+   * two group states was never agreed.
    */
   disputed: { readonly by: MonitorId; readonly atMs: number } | null;
   /** When to try the disk again while muted; null otherwise. */
@@ -58,8 +58,8 @@ export interface State {
   leadership: Leadership;
   /** Until then this monitor leaves the election to another candidate. */
   standDownUntilMs: number;
-  /** Since when the master has served without a keeper that could fence it; null while it has one. */
-  unguardedSinceMs: number | null;
+  /** Since when the master has served without a local monitor that could fence it; null while it has one. */
+  unfenceableSinceMs: number | null;
   /** A new master that clients were not told of yet, because it does not take writes yet; null when there is none. */
   untoldSwitch: UntoldSwitch | null;
   /** Whether the quorum finds the master down. */
@@ -70,27 +70,27 @@ export interface State {
   toldOdownAtMs: number;
   /** Whether an operator is about to restart this host. */
   isDrained: boolean;
-  /** When the pause in the table began at the latest. */
+  /** When the pause in the group state began at the latest. */
   pauseBeganMs: number;
   readonly lasting: Lasting;
   nextHeartbeatAtMs: number;
   /** Something in the views changed: peers hear it at the end of this step. */
   isHeartbeatDue: boolean;
-  floorSavedAtMs: number;
-  /** Whether the floor has risen since then. */
-  isFloorUnsaved: boolean;
+  highWaterMarkSavedAtMs: number;
+  /** Whether the high-water mark has risen since then. */
+  isHighWaterMarkUnsaved: boolean;
   /**
-   * The floor that this monitor and its voters know together, from its election until a successor is promoted;
+   * The high-water mark that this monitor and its voters know together, from its election until a successor is promoted;
    * null if there was none.
    */
-  votedFloor: { readonly floor: Position | null } | null;
-  /** When this monitor learned of the present master; the start of this run if that master was in its table already. */
+  votedHighWaterMark: { readonly highWaterMark: Position | null } | null;
+  /** When this monitor learned of the present master; the start of this run if that master was in its group state already. */
   reignSinceMs: number;
   reign: Reign;
   /** Why the server on this host could not be opened for a long time, and when that was last tried; null if it could. */
   unopened: { readonly reason: string; readonly atMs: number } | null;
-  /** The keeper of each server, remembered because it is asked for many times in each step. */
-  readonly keepers: KeeperBook;
+  /** The local monitor of each server, remembered because it is asked for many times in each step. */
+  readonly localMonitors: LocalMonitorBook;
   /** Monitors that an operator wants to add, and until when this monitor keeps a link to them for that. */
   readonly guests: Map<MonitorId, number>;
   /** Candidates that get their answer when a promise of this monitor has ended. */
@@ -100,26 +100,26 @@ export interface State {
   /** The reset that an operator has confirmed here, and that waits for the end of all leases; null when there is none. */
   reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null;
   readonly corrections: Map<ServerId, Correction>;
-  /** What the keepers of other servers were asked to do. */
+  /** What the local monitors of other servers were asked to do. */
   readonly asked: AskedActions;
   /** Histories that this monitor keeps, or could not keep, before their servers follow the master. */
-  readonly lostHistories: Map<ServerId, LostHistory>;
+  readonly divergences: Map<ServerId, Divergence>;
   readonly random: Random;
   effects: Effect[];
 }
 
-/** The remembered answers of `keeperOf`. They are valid for this table and these discoveries. */
-export interface KeeperBook {
-  table: DurableRecord['table'];
+/** The remembered answers of `localMonitorOf`. They are valid for this group state and these discoveries. */
+export interface LocalMonitorBook {
+  groupState: DurableRecord['groupState'];
   discovered: DurableRecord['discovered'] | null;
   readonly byServer: Map<ServerId, MonitorId | null>;
-  /** The server of which this monitor is the keeper; null until that was looked up. */
+  /** The server of which this monitor is the local monitor; null until that was looked up. */
   own: { readonly server: ServerId | null } | null;
 }
 
-/** The monitors that this one wants links to, and the table from which they were chosen. */
+/** The monitors that this one wants links to, and the group state from which they were chosen. */
 export interface Connections {
-  table: DurableRecord['table'];
+  groupState: DurableRecord['groupState'];
   isStale: boolean;
   /** Whether each of these monitors is a former member. */
   readonly wanted: Map<MonitorId, boolean>;
@@ -147,7 +147,7 @@ export interface Peer {
   kept: Epoch;
   /** When it first said that the process of the server on its host is gone; null when it does not say so. */
   goneAtMs: number | null;
-  /** The version of the table that was last sent to it unasked. */
+  /** The version of the group state that was last sent to it unasked. */
   toldVersion: Version | null;
 }
 
@@ -182,11 +182,11 @@ interface UntoldSwitch {
   /** The master that clients know. */
   readonly from: ServerId;
   readonly sinceMs: number;
-  /** The table that named the new master. There may be later tables when clients are told. */
+  /** The group state that named the new master. There may be later group states when clients are told. */
   readonly version: Version;
 }
 
-/** A server that differs from the table, and what was done about it. */
+/** A server that differs from the group state, and what was done about it. */
 export interface Correction {
   readonly sinceMs: number;
   /** When the server was last told to follow; null if not yet. */
@@ -208,12 +208,15 @@ export function sendAll(state: State, message: Message): void {
   for (const [to, peer] of state.peers) if (peer.isLinked) send(state, to, message);
 }
 
-/** Announces an event to people, clients and metrics. It belongs to the present table, unless another version is given. */
-export function announce(state: State, happening: Happening, given: Version | null = state.record.table): void {
-  const { table } = state.record;
+/** Announces an event to people, clients and metrics. It belongs to the present group state, unless another version is given. */
+export function announce(state: State, happening: Happening, given: Version | null = state.record.groupState): void {
+  const { groupState } = state.record;
   const version = given === null ? null : { epoch: given.epoch, version: given.version };
   const atUnixMs = Math.round(state.now + state.unixOffsetMs);
-  emit(state, { kind: 'announce', announcement: { atUnixMs, version, master: table?.master ?? null, ...happening } });
+  emit(state, {
+    kind: 'announce',
+    announcement: { atUnixMs, version, master: groupState?.master ?? null, ...happening },
+  });
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * What the keeper knows of the virtual addresses of the group on its host: `unknown` until they were claimed or
+ * What the local monitor knows of the virtual addresses of the group on its host: `unknown` until they were claimed or
  * released in this run, `free` when none of them is here. Times in ms.
  */
 export interface VirtualAddressHold {

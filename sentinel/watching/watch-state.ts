@@ -61,7 +61,7 @@ export function freshObservations(watch: Watch): readonly HeardObservation[] {
 
 /** What this monitor sees, as it tells the others. */
 export function ownObservation({ master, now, serverHealth, isDrained }: Watch): Observation {
-  const views = [...serverHealth.values()].map((health) => viewOf({ now, lostHistories: new Map() }, health));
+  const views = [...serverHealth.values()].map((health) => viewOf({ now, divergences: new Map() }, health));
   return { kind: 'observation', views, master, ...(isDrained ? { isDrained } : {}) };
 }
 

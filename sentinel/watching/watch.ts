@@ -131,8 +131,8 @@ function onMessage({ now, peers, serverHealth }: Watch, from: MonitorId, message
 
 function judgeServer(watch: Watch, health: ServerHealth): void {
   const wasDown = health.isDown;
-  const isKeeper = hostOf(health.server) === hostOf(watch.config.self);
-  judge(health, { ...STANDPOINT, isKeeper }, watch);
+  const isLocalMonitor = hostOf(health.server) === hostOf(watch.config.self);
+  judge(health, { ...STANDPOINT, isLocalMonitor }, watch);
   if (health.isDown === wasDown) return;
   const { evidence, isDown, server } = health;
   watch.changedUnixMs.set(server, Math.round(watch.now + watch.unixOffsetMs));
@@ -142,7 +142,7 @@ function judgeServer(watch: Watch, health: ServerHealth): void {
   );
 }
 
-/** Such a group has no table, lease or fence, so only the answer of the server counts. */
+/** Such a group has no group state, lease or fence, so only the answer of the server counts. */
 const STANDPOINT = {
   provenGoneAtMs: null,
   isMaster: false,
@@ -184,11 +184,11 @@ function tellProblems(watch: Watch): void {
 function maybeProbe(watch: Watch, health: ServerHealth): void {
   if (health.askedAtMs !== null || watch.now < health.nextProbeAtMs) return;
   health.askedAtMs = watch.now;
-  const limitMs = Math.min(LIMITS_MS.most, Math.max(LIMITS_MS.least, watch.config.downAfterMs));
-  watch.effects.push({ kind: 'probe', server: health.server, depth: 'report', limitMs });
+  const timeoutMs = Math.min(TIMEOUTS_MS.most, Math.max(TIMEOUTS_MS.least, watch.config.downAfterMs));
+  watch.effects.push({ kind: 'probe', server: health.server, depth: 'report', timeoutMs });
 }
 
-const LIMITS_MS = { least: 300, most: 3000 };
+const TIMEOUTS_MS = { least: 300, most: 3000 };
 
 function maybeTell(watch: Watch): void {
   const message = ownObservation(watch);

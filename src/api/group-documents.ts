@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../sentinel/index.js';
+import type { GroupSnapshot } from '../../sentinel/index.js';
 import { groupDocument, type GroupDocument } from './documents/group.js';
 import type { Supervisor } from './supervisor.js';
 
@@ -6,17 +6,17 @@ import type { Supervisor } from './supervisor.js';
 export function createGroupDocuments(options: {
   supervisor: Pick<Supervisor, 'settings' | 'forecast'>;
   nowUnixMs: () => number;
-}): (picture: GroupPicture) => GroupDocument {
+}): (snapshot: GroupSnapshot) => GroupDocument {
   const { supervisor, nowUnixMs } = options;
-  return (picture) =>
+  return (snapshot) =>
     groupDocument({
-      picture,
-      prospects: picture.notes.some(({ kind }) => kind === 'noSuccessor')
-        ? (supervisor.forecast(picture.group)?.servers ?? [])
+      snapshot,
+      prospects: snapshot.notes.some(({ kind }) => kind === 'noSuccessor')
+        ? (supervisor.forecast(snapshot.group)?.servers ?? [])
         : [],
-      engine: supervisor.settings(picture.group)?.engine ?? 'unknown',
-      labels: supervisor.settings(picture.group)?.labels,
-      countsMembers: supervisor.settings(picture.group)?.rejoin === 'manual',
+      engine: supervisor.settings(snapshot.group)?.engine ?? 'unknown',
+      labels: supervisor.settings(snapshot.group)?.labels,
+      countsMembers: supervisor.settings(snapshot.group)?.rejoin === 'manual',
       nowUnixMs: nowUnixMs(),
     });
 }

@@ -1,7 +1,7 @@
 import type {
   Change,
   Forecast,
-  GroupPicture,
+  GroupSnapshot,
   MonitorId,
   Preview,
   PreviewedChange,
@@ -9,7 +9,7 @@ import type {
 } from '../../sentinel/index.js';
 import type { AuditEntry } from '../net/client-limits/audit.js';
 import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
-import type { RungReport } from '../host/fence/rung.js';
+import type { FenceAttempt } from '../host/fence/method.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import type { Caution, MasterChange } from '../engines/contract/engine.js';
 import type { ChannelDocument, ChannelTest } from './documents/events/notifications.js';
@@ -31,8 +31,8 @@ export interface Supervisor {
   readonly startedUnixMs: number;
   /** Names of the groups in the order of the configuration. */
   groupNames(): readonly string[];
-  /** Undefined for an unknown group. The picture may be `mostAgeMs` old if the group has had no event since. */
-  picture(group: string, mostAgeMs?: number): GroupPicture | undefined;
+  /** Undefined for an unknown group. The snapshot may be `maxAgeMs` old if the group has had no event since. */
+  snapshot(group: string, maxAgeMs?: number): GroupSnapshot | undefined;
   settings(group: string): GroupSettings | undefined;
   /** What would happen in the group now; null where the servers elect their master themselves. */
   forecast(group: string): Forecast | null;
@@ -44,7 +44,7 @@ export interface Supervisor {
   runIdOf(monitor: MonitorId): string | null;
   /** Time since the last hello of a monitor; null without one. It is the only sign of life of a genuine Sentinel. */
   helloAgoMs(monitor: MonitorId): number | null;
-  /** Carries out an operator's request; ends within its own time limit, never rejects. */
+  /** Carries out an operator's request; ends within its own timeout, never rejects. */
   request(group: string, change: Change): Promise<Answer>;
   readonly host: HostControl;
   /** Drop-in mode: forgets the monitors and replicas of a group that do not answer at this moment. */
@@ -60,13 +60,13 @@ export interface Supervisor {
   /** Adds an operator's request that has ended to the history of its group. */
   recordRequest(entry: AuditEntry): void;
   /** Calls back for every attempt to fence a server, with its result. Returns a function that stops listening. */
-  listenToRungs(listener: (group: string, report: RungReport) => void): () => void;
+  listenToFenceAttempts(listener: (group: string, report: FenceAttempt) => void): () => void;
   /** For tests of failovers: the process ends with code 99 at these points; an empty list switches this off. */
   simulateFailure(points: readonly CrashPoint[]): void;
   /** The lost histories on this monitor; null for an unknown group, and where none are kept. */
   lost(group: string): Pick<LostAndFound, 'list' | 'drop'> | null;
   /** Lets a server follow although this monitor could not keep its history; false when there is no such server. */
-  giveUpHistory(group: string, server: ServerId): boolean;
+  discardDivergedWrites(group: string, server: ServerId): boolean;
   /** State of a group's virtual addresses on this host; undefined for a group that does not run. */
   addresses(group: string): Promise<readonly VirtualAddressReport[] | undefined>;
   /** Counts that only the shell knows. */

@@ -1,42 +1,42 @@
-import { hostOf, type Table } from '../../sentinel/index.js';
+import { hostOf, type GroupState } from '../../sentinel/index.js';
 import { AppError } from '../platform/errors.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
 import type { Issue } from './file/problem.js';
 
 /** The members of each group of a monitor, as its record or its memory has them. */
-export type Records = ReadonlyMap<string, { readonly table: Members | null }>;
-type Members = Pick<Table, 'voters' | 'order'>;
+export type Records = ReadonlyMap<string, { readonly groupState: Members | null }>;
+type Members = Pick<GroupState, 'voters' | 'order'>;
 
 /**
- * Where a configuration names other members than the agreed table. This is normal after a change of members, until
- * somebody edits the file. The monitors use the table. Only a monitor without a state file begins with the
+ * Where a configuration names other members than the agreed group state. This is normal after a change of members, until
+ * somebody edits the file. The monitors use the group state. Only a monitor without a state file begins with the
  * configuration.
  */
 export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
   const known = config.groups.flatMap((group, place) => {
-    const table = records.get(group.name)?.table ?? null;
-    return table === null || group.discovers || group.isWatched ? [] : [{ group, place, table }];
+    const groupState = records.get(group.name)?.groupState ?? null;
+    return groupState === null || group.discovers || group.isWatched ? [] : [{ group, place, groupState }];
   });
   return [
-    ...known.flatMap(({ group, table }) => absentSelf(config, group, table)),
-    ...known.flatMap(({ group, table }) => lackingPeers(config, group, table)),
+    ...known.flatMap(({ group, groupState }) => absentSelf(config, group, groupState)),
+    ...known.flatMap(({ group, groupState }) => lackingPeers(config, group, groupState)),
     ...(known.length === config.groups.length
       ? surplusPeers(
           config,
-          known.map(({ table }) => table),
+          known.map(({ groupState }) => groupState),
         )
       : []),
-    ...known.flatMap(({ group, place, table }) => serverIssues(group, place, table)),
+    ...known.flatMap(({ group, place, groupState }) => serverIssues(group, place, groupState)),
   ];
 }
 
 /**
- * Refuses a changed RESP port, because the table names each monitor with its port. With another port a monitor is a
+ * Refuses a changed RESP port, because the group state names each monitor with its port. With another port a monitor is a
  * stranger to its own group; if all monitors change it, none can vote. Throws AppError E_CONFIG.
  */
 export function requireKnownPort({ monitor, groups }: MonitorConfig, records: Records): void {
   for (const { name, discovers, isWatched } of groups) {
-    const voters = records.get(name)?.table?.voters ?? [];
+    const voters = records.get(name)?.groupState?.voters ?? [];
     const [known, ...more] = voters.filter((voter) => hostOf(voter) === hostOf(monitor));
     if (known === undefined || known === monitor || more.length > 0 || discovers || isWatched) continue;
     throw new AppError(
@@ -65,8 +65,8 @@ function lackingPeers({ monitor, peers }: MonitorConfig, { name }: GroupConfig, 
 }
 
 /** All groups share the peers: a peer is surplus only when it votes in none of them. */
-function surplusPeers({ peers }: MonitorConfig, tables: readonly Members[]): Issue[] {
-  const surplus = peers.filter((peer) => tables.every(({ voters }) => !voters.includes(peer)));
+function surplusPeers({ peers }: MonitorConfig, groupStates: readonly Members[]): Issue[] {
+  const surplus = peers.filter((peer) => groupStates.every(({ voters }) => !voters.includes(peer)));
   const hint = 'remove it here, or add it with ts add host';
   return surplus.map((peer) => ({
     path: ['monitor', 'peers'],

@@ -96,12 +96,12 @@ function settleGroup(
     downAfterMs: group.down_after,
     rebootAfterMs: group.reboot_after ?? 10 * group.down_after,
     maxLagBytes: group.max_lag,
-    handoverLimitMs: group.handover_limit,
-    actionLimitMs: group.action_limit ?? led?.actionLimitMs ?? 1000,
+    switchoverTimeoutMs: group.switchover_timeout,
+    actionTimeoutMs: group.action_timeout ?? led?.actionTimeoutMs ?? 1000,
     ...(led?.acknowledgements === undefined ? {} : { acknowledgements: led.acknowledgements(engineKeys) }),
     ...(led?.ownProbes === undefined ? {} : { ownProbes: led.ownProbes }),
     ...ownRulesOf(group, engineKeys),
-    lease: isWatched ? null : settleLease(group, kind.unguardedMs(engineKeys)),
+    lease: isWatched ? null : settleLease(group, kind.unfenceableMs(engineKeys)),
     // A program without data stops by itself when its lease ends.
     ...(!isWatched && led?.hasData === true && group.watchdog ? { hasWatchdog: true } : {}),
     ...(!isWatched && group.watchdog && watchdogDevice !== undefined ? { watchdogDevice } : {}),
@@ -134,7 +134,7 @@ function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Pa
   const { confirm_delay, rejoin, depends_on, labels, servers, power_fence: power } = group;
   return {
     ...(kind.elects === 'servers'
-      ? { leastWorking: kind.leastWorking(engineKeys, servers.length), isActiveActive: kind.isActiveActive }
+      ? { minWorking: kind.minWorking(engineKeys, servers.length), isActiveActive: kind.isActiveActive }
       : kind.picksFirstMaster && { picksFirstMaster: true }),
     ...(kind.elects === 'monitors' && kind.hasTokens?.(engineKeys) === true ? { hasTokens: true } : {}),
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
@@ -150,9 +150,9 @@ function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Pa
 }
 
 /** The margin covers clocks that run at different rates: a tenth, but at least the time that a message may take. */
-function settleLease({ down_after, lease }: GroupTree, unguardedMs: number): LeaseLength {
+function settleLease({ down_after, lease }: GroupTree, unfenceableMs: number): LeaseLength {
   const lengthMs = lease ?? Math.max(500, down_after);
-  return { lengthMs, marginMs: Math.max(100, lengthMs / 10), unguardedMs };
+  return { lengthMs, marginMs: Math.max(100, lengthMs / 10), unfenceableMs };
 }
 
 function settleAuth({ auth }: GroupTree, textOf: TextOf): Auth | null {

@@ -28,7 +28,7 @@ Exit codes: 0 stopped, or nothing to do; 1 could not start; 64 something is wron
 `;
 
 /** Then `postgres.stop` is killed: later it could stop a server that is in use again. The signal has as long again. */
-const STOP_LIMIT_SECONDS = 30;
+const STOP_TIMEOUT_SECONDS = 30;
 
 /** The program `quorate-postgres`. */
 export async function runAgents(args: readonly string[]): Promise<void> {
@@ -97,7 +97,7 @@ async function serve(config: MonitorConfig): Promise<void> {
     site,
     config: group,
     startCommand: prepareCommand(site.settings.start),
-    stopCommand: prepareCommand(site.settings.stop, STOP_LIMIT_SECONDS),
+    stopCommand: prepareCommand(site.settings.stop, STOP_TIMEOUT_SECONDS),
   }));
   become(first.owner);
   for (const options of prepared) {
@@ -127,8 +127,8 @@ function wardsOf({ address, groups }: MonitorConfig): readonly Ward[] {
 
 /** The socket is made with the rights of the monitor's user, so only that user and root can connect. */
 function listen(path: string, agent: () => Agent | undefined): void {
-  const MOST_PATH_BYTES = 107;
-  if (Buffer.byteLength(path) > MOST_PATH_BYTES)
+  const MAX_PATH_BYTES = 107;
+  if (Buffer.byteLength(path) > MAX_PATH_BYTES)
     throw new AppError('E_CONFIG', `${path} is too long for a socket`, {
       hint: 'Shorten monitor.data_dir or the name of the group.',
     });

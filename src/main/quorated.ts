@@ -215,7 +215,7 @@ async function loadGroupParts(
     log,
     nowUnixMs: Date.now,
     relayOf: (group) => daemon.relays.of(group),
-    onRung: (group, report) => daemon.reportRung(group, report),
+    onFenceAttempt: (group, report) => daemon.reportFenceAttempt(group, report),
     onVirtualAddress: (group, { kind, text }) => {
       log.warn({ group, kind, text }, 'virtual address');
       daemon.reportVirtualAddress(group, { kind, text });
@@ -234,7 +234,7 @@ async function maybeDropIn(options: Omit<DropInOptions, 'timers'>): Promise<Drop
 }
 
 /** How long stopping may take, in ms. */
-const STOP_LIMIT_MS = 5000;
+const STOP_TIMEOUT_MS = 5000;
 
 function endInOrder(stop: (signal: string) => Promise<void>): void {
   let isStopping = false;
@@ -242,7 +242,7 @@ function endInOrder(stop: (signal: string) => Promise<void>): void {
     process.on(signal, () => {
       if (isStopping) process.exit(EXIT.failed);
       isStopping = true;
-      systemTimers.after(STOP_LIMIT_MS, () => process.exit(EXIT.failed));
+      systemTimers.after(STOP_TIMEOUT_MS, () => process.exit(EXIT.failed));
       void stop(signal).then(
         () => process.exit(EXIT.ok),
         () => process.exit(EXIT.failed),
@@ -258,7 +258,7 @@ function endOnDefect(log: OwnedLog['log'], close: OwnedLog['close']): void {
     process.stderr.write(
       `quorate: a defect: ${withoutArguments(error instanceof Error ? (error.stack ?? error.message) : String(error))}\n`,
     );
-    systemTimers.after(STOP_LIMIT_MS, () => process.exit(EXIT.bug));
+    systemTimers.after(STOP_TIMEOUT_MS, () => process.exit(EXIT.bug));
     void close().then(() => process.exit(EXIT.bug));
   };
   process.on('uncaughtException', end);

@@ -11,7 +11,7 @@ import { createFencer, type Fencer } from '../host/fence/fencer.js';
 import { createLimitsFile } from '../host/fence/limits-file.js';
 import { createPortBlock, type PortBlock } from '../host/fence/port-block.js';
 import { PowerFence } from '../host/fence/power-fence.js';
-import type { RungReport } from '../host/fence/rung.js';
+import type { FenceAttempt } from '../host/fence/method.js';
 import { prepareWatchdogs, Watchdog, type WatchdogOptions } from '../host/fence/watchdog.js';
 import type { Log } from '../platform/log.js';
 import { createLostStore, type LostStore } from '../host/lost-and-found/lost-store.js';
@@ -46,14 +46,14 @@ export interface GroupPartsOptions {
   readonly log: Log;
   readonly nowUnixMs: () => number;
   readonly relayOf: (group: string) => Relay;
-  readonly onRung: (group: string, report: RungReport) => void;
+  readonly onFenceAttempt: (group: string, report: FenceAttempt) => void;
   readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
   /** Called with a problem of a group's virtual addresses on this host; null when there is none any more. */
   readonly onVirtualAddressDoubt: (group: string, text: string | null) => void;
 }
 
-/** Time limit for finding the ports that an earlier run has left blocked, in ms. */
-const RETAIN_LIMIT_MS = 1000;
+/** Timeout for finding the ports that an earlier run has left blocked, in ms. */
+const RETAIN_TIMEOUT_MS = 1000;
 
 /** Makes everything with which the groups act on their servers; finds ports that an earlier run has left blocked. */
 export async function buildGroupParts(
@@ -67,7 +67,7 @@ export async function buildGroupParts(
   if (guarded.length > 0) {
     const left = await portBlock.retain(
       guarded.flatMap(({ servers }) => servers),
-      RETAIN_LIMIT_MS,
+      RETAIN_TIMEOUT_MS,
     );
     log.debug({ ...left }, 'port block');
   }
@@ -177,7 +177,7 @@ interface FenceMeans {
 
 async function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: FenceMeans): Promise<Fencer | null> {
   if (group.lease === null) return null;
-  const { config, timers, log, onRung } = options;
+  const { config, timers, log, onFenceAttempt } = options;
   const limitsFile = await createLimitsFile({ directory: dirname(config.stateFile), group: group.name, log });
   return createFencer({
     limitsFile,
@@ -187,6 +187,6 @@ async function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: F
     openProcesses: () => means.programs('quorate-process'),
     timers,
     log,
-    onRung: (report) => onRung(group.name, report),
+    onFenceAttempt: (report) => onFenceAttempt(group.name, report),
   });
 }

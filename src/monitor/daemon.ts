@@ -4,7 +4,7 @@ import type { VirtualAddressFinding } from '../host/virtual-address/mover.js';
 import type { GroupParts, WatchedParts } from './build-group.js';
 import type { GroupConfig } from '../config/config.js';
 import { createDoubleIdentities, type DoubleIdentities } from './double-identity.js';
-import type { RungReport } from '../host/fence/rung.js';
+import type { FenceAttempt } from '../host/fence/method.js';
 import { createEventFunnel, type EventFunnel } from './event-funnel.js';
 import { startGroup, type Group } from './group.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
@@ -29,7 +29,7 @@ export interface Daemon {
   /** Begins to supervise; to be called when the ports are open. */
   start(parts: ReadonlyMap<string, GroupParts | WatchedParts>): void;
   /** Reports an attempt to keep writes from a server. */
-  reportRung(group: string, report: RungReport): void;
+  reportFenceAttempt(group: string, report: FenceAttempt): void;
   /** Drop-in mode: another monitor was found. */
   discover(group: string, found: FoundMonitor): void;
   /** Drop-in mode: whether the monitor was found, and not forgotten since. */
@@ -53,7 +53,7 @@ export function createDaemon(options: DaemonOptions): Daemon {
   return new RunningDaemon(options);
 }
 
-type RungListener = Parameters<Supervisor['listenToRungs']>[0];
+type FenceListener = Parameters<Supervisor['listenToFenceAttempts']>[0];
 
 class RunningDaemon implements Daemon {
   readonly supervisor: Supervisor;
@@ -65,7 +65,7 @@ class RunningDaemon implements Daemon {
   readonly #lostAndFound = new Map<string, LostAndFound | null>();
   /** Problems may be found before the group runs. */
   readonly #addressDoubts = new Map<string, string | null>();
-  readonly #rungListeners = new Set<RungListener>();
+  readonly #fenceListeners = new Set<FenceListener>();
   readonly #doubles: DoubleIdentities;
   readonly #host: HostSteering;
   readonly #requests;
@@ -75,7 +75,7 @@ class RunningDaemon implements Daemon {
   constructor(options: DaemonOptions) {
     this.#options = options;
     const { config } = options;
-    const monitorsOf = (group: string) => this.#groups.get(group)?.picture().monitors ?? [];
+    const monitorsOf = (group: string) => this.#groups.get(group)?.snapshot().monitors ?? [];
     this.#events = createEventFunnel({
       ...options,
       monitor: config.monitor,
@@ -107,7 +107,7 @@ class RunningDaemon implements Daemon {
       this.reportVirtualAddressDoubt(group.name, this.#addressDoubts.get(group.name) ?? null);
     }
     this.#host.tellGroups();
-    // In drop-in mode the links do not depend on the table.
+    // In drop-in mode the links do not depend on the group state.
     if (config.groups.some((group) => group.discovers)) {
       for (const peer of knownPeers(config, this.#records)) this.links.add(peer);
     }
@@ -125,13 +125,13 @@ class RunningDaemon implements Daemon {
     return this.#records.get(group)?.discovered.monitors.includes(monitor) === true;
   }
 
-  reportRung(group: string, report: RungReport): void {
-    for (const listener of this.#rungListeners) listener(group, report);
+  reportFenceAttempt(group: string, report: FenceAttempt): void {
+    for (const listener of this.#fenceListeners) listener(group, report);
   }
 
   reportVirtualAddress(group: string, { kind, text }: VirtualAddressFinding): void {
     if (kind === 'problem') return;
-    const incident = kind === 'conflict' ? 'virtualAddressConflict' : 'virtualAddressMended';
+    const incident = kind === 'conflict' ? 'virtualAddressConflict' : 'virtualAddressRepaired';
     this.#groups.get(group)?.feed({ kind: incident, text });
   }
 
@@ -177,8 +177,8 @@ class RunningDaemon implements Daemon {
   }
 
   #votersOf(group: string): readonly MonitorId[] {
-    const table = this.#records.get(group)?.table;
-    return table?.next?.voters ?? table?.voters ?? this.#options.config.peers;
+    const groupState = this.#records.get(group)?.groupState;
+    return groupState?.next?.voters ?? groupState?.voters ?? this.#options.config.peers;
   }
 
   /** The link may exist already, for another group. */
@@ -197,7 +197,7 @@ class RunningDaemon implements Daemon {
 
   /** Also ends the links to monitors that no group knows any more. */
   #reset(group: string): void {
-    const monitorsOf = (each: Group): readonly MonitorId[] => each.picture().monitors.map(({ monitor }) => monitor);
+    const monitorsOf = (each: Group): readonly MonitorId[] => each.snapshot().monitors.map(({ monitor }) => monitor);
     const groups = [...this.#groups.values()];
     const before = groups.flatMap(monitorsOf);
     this.#groups.get(group)?.feed({ kind: 'reset' });
@@ -244,10 +244,10 @@ class RunningDaemon implements Daemon {
       version,
       startedUnixMs: nowUnixMs(),
       groupNames: () => config.groups.map((group) => group.name),
-      picture: (group) => {
-        const picture = this.#groups.get(group)?.picture();
-        const notes = [...(picture?.notes ?? []), ...this.#events.notifier.notes(group)];
-        return picture && this.#doubles.addTo({ ...picture, notes });
+      snapshot: (group) => {
+        const snapshot = this.#groups.get(group)?.snapshot();
+        const notes = [...(snapshot?.notes ?? []), ...this.#events.notifier.notes(group)];
+        return snapshot && this.#doubles.addTo({ ...snapshot, notes });
       },
       forecast: (group) => this.#groups.get(group)?.forecast() ?? null,
       preview: (group, change) =>
@@ -264,20 +264,20 @@ class RunningDaemon implements Daemon {
       testNotifications: (sample) => this.#events.notifier.test(sample),
       events: (group) => this.#events.history.events(group),
       recordRequest: (entry) => {
-        const picture = entry.group === null ? undefined : this.#groups.get(entry.group)?.picture();
-        if (picture !== undefined) this.#events.history.add(requestEvent(entry, picture, nowUnixMs()));
+        const snapshot = entry.group === null ? undefined : this.#groups.get(entry.group)?.snapshot();
+        if (snapshot !== undefined) this.#events.history.add(requestEvent(entry, snapshot, nowUnixMs()));
       },
-      listenToRungs: (listener) => {
-        this.#rungListeners.add(listener);
-        return () => this.#rungListeners.delete(listener);
+      listenToFenceAttempts: (listener) => {
+        this.#fenceListeners.add(listener);
+        return () => this.#fenceListeners.delete(listener);
       },
       simulateFailure: (points) => this.#events.simulateFailure(points),
       lost: (group) => this.#lostAndFound.get(group) ?? null,
-      giveUpHistory: (group, server) => {
-        const picture = this.#groups.get(group)?.picture();
-        const views = picture?.servers.find((each) => each.server === server)?.views ?? [];
-        const hasFailed = views.some((v) => v.monitor === config.monitor && v.view.lostHistory?.kind === 'failed');
-        if (hasFailed) this.#groups.get(group)?.feed({ kind: 'historyGivenUp', server });
+      discardDivergedWrites: (group, server) => {
+        const snapshot = this.#groups.get(group)?.snapshot();
+        const views = snapshot?.servers.find((each) => each.server === server)?.views ?? [];
+        const hasFailed = views.some((v) => v.monitor === config.monitor && v.view.divergence?.kind === 'failed');
+        if (hasFailed) this.#groups.get(group)?.feed({ kind: 'divergedWritesDiscarded', server });
         return hasFailed;
       },
       addresses: async (group) => await this.#groups.get(group)?.addresses(),

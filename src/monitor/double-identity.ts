@@ -1,4 +1,4 @@
-import type { GroupPicture, MonitorId, Note } from '../../sentinel/index.js';
+import type { GroupSnapshot, MonitorId, Note } from '../../sentinel/index.js';
 import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
 
@@ -8,8 +8,8 @@ import type { Timers } from '../platform/timers.js';
 export interface DoubleIdentities {
   /** Processes of these names both speak as the monitor. */
   found(monitor: MonitorId, names: readonly string[]): void;
-  /** The picture, with a note for each such monitor of the group. */
-  addTo(picture: GroupPicture): GroupPicture;
+  /** The snapshot, with a note for each such monitor of the group. */
+  addTo(snapshot: GroupSnapshot): GroupSnapshot;
 }
 
 /** Two such monitors replace each other all the time. When that has stopped for this long, one of them was stopped. */
@@ -24,10 +24,13 @@ export function createDoubleIdentities({ log, timers }: { log: Pick<Log, 'warn'>
       if (!isStanding(monitor)) log.warn({ peer: monitor, names }, 'two processes run under one identity');
       notes.set(monitor, { note: { kind: 'doubleIdentity', monitor, names }, untilMs: timers.nowMs() + NOTE_MS });
     },
-    addTo: (picture) => {
-      if (notes.size === 0) return picture;
-      const own = picture.monitors.filter(({ monitor }) => isStanding(monitor));
-      return { ...picture, notes: [...picture.notes, ...own.flatMap(({ monitor }) => notes.get(monitor)?.note ?? [])] };
+    addTo: (snapshot) => {
+      if (notes.size === 0) return snapshot;
+      const own = snapshot.monitors.filter(({ monitor }) => isStanding(monitor));
+      return {
+        ...snapshot,
+        notes: [...snapshot.notes, ...own.flatMap(({ monitor }) => notes.get(monitor)?.note ?? [])],
+      };
     },
   };
 }

@@ -1,5 +1,5 @@
 import {
-  actionLimitMs,
+  actionTimeoutMs,
   create,
   deadline,
   endWrite,
@@ -8,7 +8,7 @@ import {
   isFenceConfirmed,
   isLeftBehind,
   lastWatchdogOrder,
-  MOST_CONCERNS,
+  MAX_CONCERNS,
   newPipeline,
   previewOf,
   pushEffects,
@@ -24,7 +24,7 @@ import {
   type DurableRecord,
   type Effect,
   type Forecast,
-  type GroupPicture,
+  type GroupSnapshot,
   type Input,
   type Message,
   type ProbeResult,
@@ -80,7 +80,7 @@ export interface Group {
   readonly steering?: Steering | undefined;
   /** Hands the core one thing that happened; its effects begin before this returns, unless the core is at work. */
   feed(input: Input): void;
-  picture(): GroupPicture;
+  snapshot(): GroupSnapshot;
   /** What would happen now; null where the servers elect their master themselves. */
   forecast(): Forecast | null;
   /** What a request would do now; changes nothing. */
@@ -139,7 +139,7 @@ class RunningGroup implements Group {
   }
 
   /** Of this moment: after a pause of the process somebody may ask before the core has had its next step. */
-  picture(): GroupPicture {
+  snapshot(): GroupSnapshot {
     return inspect({ ...this.#state, now: this.#options.timers.nowMs() });
   }
 
@@ -249,14 +249,14 @@ class RunningGroup implements Group {
     }
   }
 
-  async #probe({ server, depth, limitMs }: Extract<Effect, { kind: 'probe' }>): Promise<void> {
+  async #probe({ server, depth, timeoutMs }: Extract<Effect, { kind: 'probe' }>): Promise<void> {
     const { lostAndFound, timers } = this.#options;
     const beganAtMs = timers.nowMs();
     const reached = this.#reach(server);
-    const result = await (depth === 'pulse' ? reached.pulse(limitMs) : reached.probe(limitMs));
+    const result = await (depth === 'pulse' ? reached.pulse(timeoutMs) : reached.probe(timeoutMs));
     if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - beganAtMs);
     if (result.kind === 'answered' && result.position !== null) lostAndFound?.note(server, result.position);
-    if (result.kind === 'answered' && isLeftBehind(this.#state, server, result)) void reached.leave?.(limitMs);
+    if (result.kind === 'answered' && isLeftBehind(this.#state, server, result)) void reached.leave?.(timeoutMs);
     const seen = this.#options.fencer?.completeProbe(server, result);
     this.#options.powerFence?.maybeCheck(server);
     this.feed({ kind: 'probed', server, result: this.#withConcerns(server, seen ?? result) });
@@ -268,7 +268,7 @@ class RunningGroup implements Group {
     const { watchdogs = [], powerFence } = this.#options;
     const found = [...watchdogs, powerFence].flatMap((fence) => fence?.concerns(server) ?? []);
     if (found.length === 0) return result;
-    return { ...result, concerns: [...(result.concerns ?? []), ...found].slice(0, MOST_CONCERNS) };
+    return { ...result, concerns: [...(result.concerns ?? []), ...found].slice(0, MAX_CONCERNS) };
   }
 
   async #moveAddress(
@@ -277,8 +277,8 @@ class RunningGroup implements Group {
     const { mover } = this.#options;
     const moving =
       effect.kind === 'claimVirtualAddress'
-        ? mover?.claim(effect.untilMs, effect.limitMs)
-        : mover?.release(effect.limitMs);
+        ? mover?.claim(effect.untilMs, effect.timeoutMs)
+        : mover?.release(effect.timeoutMs);
     const result = (await moving) ?? { isDone: true };
     this.feed({ kind: 'virtualAddressMoved', action: effect.kind, result });
   }
@@ -300,17 +300,17 @@ class RunningGroup implements Group {
     const acting = actOnServer(effect, {
       server: this.#reach(effect.server),
       others: () => [...this.#servers.values()].filter(({ server }) => server !== effect.server),
-      master: this.#state.record.table?.master ?? null,
-      floor: this.#state.record.floor,
+      master: this.#state.record.groupState?.master ?? null,
+      highWaterMark: this.#state.record.highWaterMark,
       epoch,
       isFenceConfirmed: () => isFenceConfirmed(this.#state, epoch),
       timers,
-      limitMs: actionLimitMs(this.#state, effect.server),
+      timeoutMs: actionTimeoutMs(this.#state, effect.server),
       fencer,
       powerFence,
       lostAndFound,
-      fenceLimitMs: config.actionLimitMs,
-      onHistoryProgress: (percent) => this.feed({ kind: 'historyProgress', server: effect.server, percent }),
+      fenceTimeoutMs: config.actionTimeoutMs,
+      onSaveProgress: (percent) => this.feed({ kind: 'saveProgress', server: effect.server, percent }),
     });
     this.#actions.add(acting);
     return acting.finally(() => this.#actions.delete(acting));

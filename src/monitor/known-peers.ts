@@ -10,6 +10,6 @@ export function knownPeers(
   records: ReadonlyMap<string, DurableRecord>,
 ): ReadonlySet<MonitorId> {
   const own = groups.flatMap(({ name }) => records.get(name) ?? []);
-  const found = own.flatMap(({ table, discovered }) => [...(table?.voters ?? []), ...discovered.monitors]);
+  const found = own.flatMap(({ groupState, discovered }) => [...(groupState?.voters ?? []), ...discovered.monitors]);
   return new Set([...peers, ...found].filter((peer) => peer !== monitor));
 }

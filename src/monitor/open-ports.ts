@@ -11,7 +11,7 @@ import type { Daemon } from './daemon.js';
 import { logEvents } from './event-log.js';
 import { putFailoverFirst } from './failover-first.js';
 import type { HttpServer, HttpServerOptions } from '../ports/http/server.js';
-import { keepPictures } from './kept-pictures.js';
+import { cacheSnapshots } from './snapshot-cache.js';
 import type { Log } from '../platform/log.js';
 import { createRespServer, type RespServerOptions } from '../ports/resp/server.js';
 import { processorMs, type Timers } from '../platform/timers.js';
@@ -58,9 +58,9 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     turns,
     isPeerHost: (host) => daemon.links.isPeerHost(host),
   });
-  const pictures = keepPictures(daemon.supervisor, timers);
+  const snapshots = cacheSnapshots(daemon.supervisor, timers);
   const shared = {
-    supervisor: pictures.supervisor,
+    supervisor: snapshots.supervisor,
     turns,
     limits,
     audit: createAudit({ log, countedLog, onRequest: (entry) => daemon.supervisor.recordRequest(entry) }),
@@ -74,7 +74,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     hosts: hostsOf(config),
     port: config.respPort,
     rights: { password: config.password, isSentinel: config.groups.some((group) => group.discovers) },
-    handOver: (socket, args, rest) => daemon.links.accept(socket, args, rest),
+    switchOver: (socket, args, rest) => daemon.links.accept(socket, args, rest),
   });
   let http: HttpPorts = { servers: [], sources: [] };
   const stopLogging = logEvents({ supervisor: daemon.supervisor, log, timers });
@@ -87,7 +87,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     admitPeers: () => daemon.links.admit(),
     close: async () => {
       stopLogging();
-      pictures.close();
+      snapshots.close();
       countedLog.close();
       for (const source of http.sources) source.close();
       tls.close();

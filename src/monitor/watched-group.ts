@@ -2,8 +2,8 @@ import {
   createWatch,
   stepWatch,
   watchDeadline,
-  watchPicture,
-  type GroupPicture,
+  watchSnapshot,
+  type GroupSnapshot,
   type Input,
   type Preview,
   type ServerId,
@@ -53,8 +53,8 @@ class WatchedGroup implements Group {
     if (!this.#isClosed) this.#step(input);
   }
 
-  picture(): GroupPicture {
-    return watchPicture(this.#watch);
+  snapshot(): GroupSnapshot {
+    return watchSnapshot(this.#watch);
   }
 
   forecast(): null {
@@ -91,7 +91,7 @@ class WatchedGroup implements Group {
   #perform(effect: WatchEffect): void {
     switch (effect.kind) {
       case 'probe':
-        return void this.#probe(effect.server, effect.limitMs);
+        return void this.#probe(effect.server, effect.timeoutMs);
       case 'send':
         return this.#options.send(effect.to, effect.message);
       case 'link':
@@ -103,10 +103,10 @@ class WatchedGroup implements Group {
     }
   }
 
-  async #probe(server: ServerId, limitMs: number): Promise<void> {
+  async #probe(server: ServerId, timeoutMs: number): Promise<void> {
     const { timers } = this.#options;
     const beganAtMs = timers.nowMs();
-    const result = await this.#servers.get(server)?.probe(limitMs);
+    const result = await this.#servers.get(server)?.probe(timeoutMs);
     if (result === undefined) return;
     if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - beganAtMs);
     this.feed({ kind: 'probed', server, result });

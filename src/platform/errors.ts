@@ -12,7 +12,7 @@ export const ERROR_CODES = [
   'E_UNREACHABLE',
   'E_BAD_ANSWER',
   'E_UNKNOWN_GROUP',
-  'E_NO_HISTORY',
+  'E_NO_DIVERGED_WRITES',
   'E_UNAUTHORIZED',
   'E_HOST_NAME',
   'E_UNKNOWN_SERVER',
@@ -52,7 +52,7 @@ export const EXIT = {
   bug: 70,
 } as const;
 
-/** An operating failure: something that the operator can mend. */
+/** An operating failure: something that the operator can repair. */
 export class AppError extends Error {
   readonly code: ErrorCode;
   /** What to do about it, as one sentence; may be empty. */

@@ -6,10 +6,10 @@ export interface LastLines {
 }
 
 /** Some hours of a quiet monitor, and the latest minutes of a busy one. */
-const MOST_CHARACTERS = 1024 * 1024;
+const MAX_CHARACTERS = 1024 * 1024;
 
 /** Keeps the latest lines in memory. */
-export function createLastLines(most = MOST_CHARACTERS): LastLines {
+export function createLastLines(most = MAX_CHARACTERS): LastLines {
   const lines: string[] = [];
   let length = 0;
   return {

@@ -20,12 +20,12 @@ export function loggedError(error: unknown, depth = 1): LoggedError {
     message: withoutArguments(message),
     ...(stack === undefined ? {} : { stack: withoutArguments(stack) }),
     ...('code' in error && typeof error.code === 'string' ? { code: error.code } : {}),
-    ...(cause === undefined || depth === MOST_CAUSES ? {} : { cause: loggedError(cause, depth + 1) }),
+    ...(cause === undefined || depth === MAX_CAUSES ? {} : { cause: loggedError(cause, depth + 1) }),
   };
 }
 
 /** An error may be its own cause. */
-const MOST_CAUSES = 5;
+const MAX_CAUSES = 5;
 
 /** Redis repeats the arguments of a command that it does not know, AUTH under another name for example. */
 export function withoutArguments(text: string): string {

@@ -4,7 +4,7 @@ import { timingSafeEqual } from 'node:crypto';
 export const SHORTEST_SECRET = 16;
 
 /** Secrets that may be valid at the same time. */
-export const MOST_SECRETS = 16;
+export const MAX_SECRETS = 16;
 
 /** The secrets in a file, one a line, without the white space around them. The first one is preferred. */
 export function secretsIn(text: string): readonly string[] {
@@ -17,7 +17,7 @@ export function secretsIn(text: string): readonly string[] {
 /** Why these cannot be the secrets of a monitor, as the rest of a sentence that begins with their file; null when they can. */
 export function whyNotSecrets(secrets: readonly string[]): string | null {
   if (secrets.length === 0) return 'holds no secret';
-  if (secrets.length > MOST_SECRETS) return `holds more than ${MOST_SECRETS} secrets`;
+  if (secrets.length > MAX_SECRETS) return `holds more than ${MAX_SECRETS} secrets`;
   const short = secrets.findIndex((secret) => secret.length < SHORTEST_SECRET);
   return short < 0 ? null : `holds a secret of less than ${SHORTEST_SECRET} characters (number ${short + 1})`;
 }

@@ -26,7 +26,7 @@ function describe(message: Message): string | null {
         ? `votes in epoch ${message.epoch}`
         : `refuses epoch ${message.epoch}: ${voteRefusalText(message.refusal)}`;
     case 'write':
-      return `write ${message.epoch}/${message.table.version}: ${message.table.phase} ${hostOf(message.table.target ?? message.table.master)}`;
+      return `write ${message.epoch}/${message.groupState.version}: ${message.groupState.phase} ${hostOf(message.groupState.target ?? message.groupState.master)}`;
     case 'written':
       return `${message.isStored ? 'stored' : 'did not store'} ${message.epoch}/${message.version}`;
     case 'act':
@@ -38,7 +38,7 @@ function describe(message: Message): string | null {
     case 'release':
       return 'releases the lease';
     case 'heartbeat':
-    case 'table':
+    case 'groupState':
     case 'invite':
     case 'probeRequest':
     case 'leased':

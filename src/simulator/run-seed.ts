@@ -6,7 +6,7 @@ import { watchCommits } from './checkers/commits.js';
 import { boundMs, endingOf, noteExcuses, type Ending } from './checkers/convergence.js';
 import { watchLateActions } from './checkers/late-actions.js';
 import { watchLeases } from './checkers/lease-cover.js';
-import { watchHistories } from './checkers/histories.js';
+import { watchHistories } from './checkers/diverged-writes.js';
 import { watchMembers } from './checkers/members.js';
 import { watchHolders } from './checkers/one-holder.js';
 import { watchNeedless } from './checkers/needless.js';
@@ -175,26 +175,26 @@ function canReplace(world: World): boolean {
 }
 
 /**
- * A probe of a lost host began on slow links. Its time limit fits them, and it may end only after they are fast again.
+ * A probe of a lost host began on slow links. Its timeout fits them, and it may end only after they are fast again.
  */
 function slowProbeMs({ conditions: { delayMs, jitterMs } }: LastingTrouble): number {
   return 8 * (delayMs + jitterMs);
 }
 
-/** `lateAnswerMs` is added to the time limit of the recovery. */
+/** `lateAnswerMs` is added to the timeout of the recovery. */
 function settle({ world, ledger }: Run, lateAnswerMs = 0): Ending {
   const beganMs = world.now;
-  let limitMs = 0;
+  let timeoutMs = 0;
   let ending = endingOf(world);
   while (ending.kind !== 'well') {
-    limitMs = Math.max(limitMs, boundMs(world, ledger.isForgiven()) + lateAnswerMs);
-    if (world.now - beganMs >= limitMs) break;
+    timeoutMs = Math.max(timeoutMs, boundMs(world, ledger.isForgiven()) + lateAnswerMs);
+    if (world.now - beganMs >= timeoutMs) break;
     world.run(REST_MS);
     revive(world);
     rejoinFailed(world);
     ending = endingOf(world);
   }
-  if (ending.kind === 'open') throw new Violation('recovery', `not well ${limitMs} ms after\n${summaryOf(world)}`);
+  if (ending.kind === 'open') throw new Violation('recovery', `not well ${timeoutMs} ms after\n${summaryOf(world)}`);
   noteExcuses(world, world.now - beganMs - REST_MS);
   if (ending.kind === 'well') ledger.settle(ending.master);
   return ending;

@@ -103,10 +103,10 @@ export function replay(seed: number, scenario: ScenarioOptions, rules: ReadonlyS
 }
 
 /** The most seeds that are named. */
-const MOST_NAMED = 50;
+const MAX_NAMED = 50;
 
 function withBroken({ broken }: Totals, seed: number, rule: string): Totals['broken'] {
-  return broken.length < MOST_NAMED ? [...broken, { seed, rule }] : broken;
+  return broken.length < MAX_NAMED ? [...broken, { seed, rule }] : broken;
 }
 
 function add(totals: Totals, result: SeedResult): Totals {

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import { MOST_ANCESTORS, MOST_MEMBERS, type Epoch, type MonitorId, type ServerId } from '../../sentinel/index.js';
+import { MAX_ANCESTORS, MAX_MEMBERS, type Epoch, type MonitorId, type ServerId } from '../../sentinel/index.js';
 import { readAddress } from '../platform/endpoint/host-port.js';
 import { LAST_UNIX_MS } from '../platform/values/times.js';
 
@@ -18,27 +18,27 @@ const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Numb
 const isMoment = (value: unknown): boolean => typeof value === 'number' && value >= 0 && value <= LAST_UNIX_MS;
 
 /** `host:port` of a server. */
-export const serverShape = z.custom<ServerId>(isAddress, 'expected the host:port of a server');
+export const serverSchema = z.custom<ServerId>(isAddress, 'expected the host:port of a server');
 /** `host:port` of a monitor. */
-export const monitorShape = z.custom<MonitorId>(isAddress, 'expected the host:port of a monitor');
-/** A text that names something: a group, a history, a request. */
-export const nameShape = z.custom<string>(isName, 'expected a name');
+export const monitorSchema = z.custom<MonitorId>(isAddress, 'expected the host:port of a monitor');
+/** A text that names something: a group, a lineage, a request. */
+export const nameSchema = z.custom<string>(isName, 'expected a name');
 /** A whole number that can be represented exactly, 0 or more. */
-export const countShape = z.custom<number>(isCount, 'expected a count');
+export const countSchema = z.custom<number>(isCount, 'expected a count');
 /** The number of a leadership. */
-export const epochShape = z.custom<Epoch>(isCount, 'expected an epoch');
+export const epochSchema = z.custom<Epoch>(isCount, 'expected an epoch');
 /** Unix time or a duration, in ms; may have fractions. */
-export const timeMsShape = z.custom<number>(isMoment, 'expected a time in ms');
+export const timeMsSchema = z.custom<number>(isMoment, 'expected a time in ms');
 
 /** The older histories of a position. */
-export const ancestorsShape = z
-  .array(z.strictObject({ history: nameShape, forkOffset: countShape }))
-  .check(z.maxLength(MOST_ANCESTORS));
+export const ancestorsSchema = z
+  .array(z.strictObject({ lineage: nameSchema, forkOffset: countSchema }))
+  .check(z.maxLength(MAX_ANCESTORS));
 
 /** Longest text for people, in characters. */
 const MAX_TEXT_LENGTH = 4096;
 /** A text for people. */
-export const textShape = z.string().check(z.maxLength(MAX_TEXT_LENGTH));
+export const textSchema = z.string().check(z.maxLength(MAX_TEXT_LENGTH));
 /** A list with an entry for each server or each monitor of a group. */
-export const listShape = <T extends z.ZodMiniType>(item: T): z.ZodMiniArray<T> =>
-  z.array(item).check(z.maxLength(MOST_MEMBERS));
+export const listSchema = <T extends z.ZodMiniType>(item: T): z.ZodMiniArray<T> =>
+  z.array(item).check(z.maxLength(MAX_MEMBERS));

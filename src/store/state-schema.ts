@@ -1,26 +1,26 @@
 import * as z from 'zod/mini';
 import {
-  ancestorsShape as ANCESTORS,
-  countShape as COUNT,
-  epochShape as EPOCH,
-  monitorShape as MONITOR,
-  nameShape as NAME,
-  serverShape as SERVER,
-  textShape as TEXT,
-  timeMsShape as TIME_MS,
+  ancestorsSchema as ANCESTORS,
+  countSchema as COUNT,
+  epochSchema as EPOCH,
+  monitorSchema as MONITOR,
+  nameSchema as NAME,
+  serverSchema as SERVER,
+  textSchema as TEXT,
+  timeMsSchema as TIME_MS,
 } from './core-values.js';
 
 /** Before version 4 a position had one ancestor at most. */
 const oldPosition = z.pipe(
   z.strictObject({
-    history: NAME,
+    lineage: NAME,
     offset: COUNT,
-    parent: z.nullable(z.strictObject({ history: NAME, forkOffset: COUNT })),
+    parent: z.nullable(z.strictObject({ lineage: NAME, forkOffset: COUNT })),
   }),
   z.transform(({ parent, ...place }) => ({ ...place, ancestors: parent === null ? [] : [parent] })),
 );
 
-const position = z.union([z.strictObject({ history: NAME, offset: COUNT, ancestors: ANCESTORS }), oldPosition]);
+const position = z.union([z.strictObject({ lineage: NAME, offset: COUNT, ancestors: ANCESTORS }), oldPosition]);
 
 const former = z.array(z.strictObject({ monitor: z.nullable(MONITOR), server: z.nullable(SERVER), atUnixMs: TIME_MS }));
 
@@ -29,10 +29,10 @@ const membership = z.strictObject({ order: z.array(SERVER), voters: z.array(MONI
 const pause = z.strictObject({ forMs: COUNT, untilUnixMs: TIME_MS, reason: TEXT });
 
 /** Versions before 5 had no pause. Version 1 had no changes of members: no former members, and no pending change. */
-const table = z.strictObject({
+const groupState = z.strictObject({
   epoch: EPOCH,
   version: COUNT,
-  phase: z.enum(['stable', 'promoting', 'handover']),
+  phase: z.enum(['stable', 'promoting', 'switchover']),
   master: SERVER,
   target: z.nullable(SERVER),
   order: z.array(SERVER),
@@ -50,8 +50,8 @@ const table = z.strictObject({
 const record = z.strictObject({
   promised: EPOCH,
   votedFor: z.nullable(MONITOR),
-  table: z.nullable(table),
-  floor: z.nullable(position),
+  groupState: z.nullable(groupState),
+  highWaterMark: z.nullable(position),
   highestTimeline: z.optional(COUNT),
   longestLeaseMs: z._default(TIME_MS, 0),
   pausedMs: z.optional(COUNT),

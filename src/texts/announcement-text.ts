@@ -43,7 +43,7 @@ function leadershipText(event: Happening): string | undefined {
       return `${event.former} did not get its role back in time`;
     case 'noSuccessor':
       return 'no replica can be promoted';
-    case 'handoverUndone':
+    case 'switchoverUndone':
       return setbackText(event.setback);
     default:
       return 'text' in event ? event.text : undefined;

@@ -41,16 +41,16 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   writesLost: ({ server, bytes }) =>
     `${server} is the master without ${bytes === null ? 'the data' : `the last ${bytes} bytes`} that the group had before: writes may be lost`,
   serverRestarted: ({ server }) => `${server} was restarted`,
-  roleMatches: ({ server, role }) => `${server} is ${role} now, as the table says`,
-  roleDiffers: ({ server, role }) => `${server} is ${role} now, but the table says otherwise`,
+  roleMatches: ({ server, role }) => `${server} is ${role} now, as the group state says`,
+  roleDiffers: ({ server, role }) => `${server} is ${role} now, but the group state says otherwise`,
   replicaFound: ({ server }) => `a new replica was found: ${server}`,
   serverDemoted: ({ server }) => `${server} said that it was master, and was made a replica`,
   replicaCorrected: ({ server }) => `${server} followed the wrong server, and was told to follow the master`,
   serverFenced: ({ server }) => `${server} refuses writes now`,
   serverOpened: ({ server }) => `${server} takes writes now`,
-  historyKept: ({ server, text }) => `writes that only ${server} had were kept: ${text}`,
-  historyNotKept: ({ server, text }) => `writes that only ${server} has could not be kept: ${text}`,
-  historyGivenUp: ({ server, text }) => `writes that only ${server} had were given up: ${text}`,
+  divergedWritesSaved: ({ server, text }) => `writes that only ${server} had were kept: ${text}`,
+  divergedWritesNotSaved: ({ server, text }) => `writes that only ${server} has could not be kept: ${text}`,
+  divergedWritesDiscarded: ({ server, text }) => `writes that only ${server} had were given up: ${text}`,
 
   monitorHeard: ({ monitor }, by) => `${by} hears ${monitor}`,
   monitorLost: ({ monitor }, by) => `${by} does not hear ${monitor} any more`,
@@ -71,7 +71,7 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   leadershipLost: ({ epoch, phase }, by) =>
     `${by} does not lead epoch ${epoch} any more; it gave up in the state ${phase}`,
   epochIgnored: (event, by) => `${by} ignores an epoch: ${announcementText(event)}`,
-  tableReceived: ({ monitor }, by) => `${by} got the new table from ${monitor}`,
+  groupStateReceived: ({ monitor }, by) => `${by} got the new group state from ${monitor}`,
 
   successorSought: (_event, by) => `${by} chooses a new master`,
   successorChosen: ({ server }) => `${server} was chosen as the new master`,
@@ -87,16 +87,16 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   powerFenceDone: ({ server }) => `the host of ${server} is switched off`,
   powerFenceFailed: powerFenceText,
   promotionFailed: ({ server }) => `${server} could not be promoted, and there is no other replica to try`,
-  reliefStarted: ({ server, cause }) => `the master ${server} gives its role away: ${causeText(cause)}`,
-  handoverUndone: (event) => `the planned move to ${event.server} was undone: ${announcementText(event)}`,
-  returnFailed: (event) => `a planned move was undone, but ${announcementText(event)}`,
+  autoSwitchoverStarted: ({ server, cause }) => `the master ${server} gives its role away: ${causeText(cause)}`,
+  switchoverUndone: (event) => `the switchover to ${event.server} was undone: ${announcementText(event)}`,
+  returnFailed: (event) => `a switchover was undone, but ${announcementText(event)}`,
 
   virtualAddressTaken: (_event, by) => `the virtual addresses are on the host of ${by}`,
   virtualAddressReleased: (_event, by) => `the virtual addresses were removed from the host of ${by}`,
   virtualAddressProblem: addressText,
   virtualAddressDoubt: addressText,
   virtualAddressConflict: addressText,
-  virtualAddressMended: addressText,
+  virtualAddressRepaired: addressText,
   virtualAddressDoubtEnded: (_event, by) => `the virtual addresses on the host of ${by} are as they should be again`,
 };
 
@@ -110,8 +110,8 @@ function memberOf(event: HappeningOf<'memberAdded'>): string {
 
 const CAUSES: Readonly<Record<FailoverSummary['cause'], string>> = {
   'master-down': 'the failover',
-  handover: 'the planned move',
-  relief: 'the automatic move',
+  switchover: 'the switchover',
+  'auto-switchover': 'the automatic move',
   resumed: 'the failover that an earlier leader had begun',
 };
 

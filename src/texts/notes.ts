@@ -32,7 +32,7 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
       return `No quorum: ${voterCountText(note.counts)}. ${quorumAdvice(note.firstStart)}${resetAdvice(note)}`;
     case 'writesRefused':
       return `The master ${note.master} refuses writes: ${writeStopText(note)}`;
-    case 'tablesDiffer':
+    case 'groupStatesDiffer':
       return (
         `Monitors ${note.monitors.join(' and ')} have different tables. One of them has an old state file or ` +
         'that of another group, or its host was reset to a snapshot. Find the one that differs from all others, stop quorated there, remove its state file, and start it.'
@@ -120,7 +120,7 @@ function monitorText(note: MonitorNote): string {
     case 'monitorLate':
       return `Monitor ${monitor} is overloaded, it acts ${note.lateMs} ms late: find out what uses the processors of that host.`;
     case 'leaseTooLong': {
-      const lengths = `${Math.ceil(note.askedMs / 1000)} s, and this one promises ${Math.floor(note.mostMs / 1000)} s at most`;
+      const lengths = `${Math.ceil(note.askedMs / 1000)} s, and this one promises ${Math.floor(note.maxMs / 1000)} s at most`;
       return `Monitor ${monitor} asks for a lease of ${lengths}: set the same lease on all hosts.`;
     }
     case 'doubleIdentity':
@@ -139,7 +139,7 @@ type ServerNote = NoteOf<
   | 'serverFailed'
   | 'serverFaulty'
   | 'syncLost'
-  | 'historyNotKept'
+  | 'divergedWritesNotSaved'
 >;
 
 function serverText(note: ServerNote): string {
@@ -176,7 +176,7 @@ function serverText(note: ServerNote): string {
       );
     case 'serverFaulty':
       return `${note.server}: ${note.detail} (seen by ${note.seenBy}).`;
-    case 'historyNotKept':
+    case 'divergedWritesNotSaved':
       return (
         `${note.server} holds writes that the master does not have, and ${note.monitor} could not keep them: ${note.reason}. ` +
         `It does not become a replica until that is solved, or until you give up the writes: ts lost give-up ${note.server} --yes-lose-history.`

@@ -18,7 +18,7 @@ function changeText(preview: Change, isLossless: boolean): string {
     case 'move':
       return (
         `${preview.master} would become the master in the place of ${preview.former}. ` +
-        `No write would be taken until it has caught up${isLossless ? ', and none would be lost' : ''}. After ${durationText(preview.limitMs)} the move would be undone.`
+        `No write would be taken until it has caught up${isLossless ? ', and none would be lost' : ''}. After ${durationText(preview.timeoutMs)} the move would be undone.`
       );
     case 'promotion':
       return `${preview.master} would be promoted${formerText(preview)}. ${lossText(preview)}`;

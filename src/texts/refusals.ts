@@ -209,7 +209,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   newMonitorForeign: [
     'E_NOT_READY',
     ({ monitor }) =>
-      `the monitor ${monitor} holds a table of another group: stop it, remove its state file, and start it again; nothing was changed`,
+      `the monitor ${monitor} holds the group state of another group: stop it, remove its state file, and start it again; nothing was changed`,
   ],
   newServerFaulty: [
     'E_NOT_READY',
@@ -231,10 +231,10 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     ({ carrier }) => `${carrier}, which carries it out, did not finish it in time; look at the table`,
   ],
   carrierLost: ['E_TIMEOUT', ({ carrier }) => `${carrier}, which carried it out, was lost; look at the table`],
-  keeperSilent: [
+  localMonitorSilent: [
     'E_TIMEOUT',
-    ({ keeper, by }) =>
-      `${keeper}, the monitor beside the master, does not answer ${by}: start it or mend the network between the two, ` +
+    ({ localMonitor, by }) =>
+      `${localMonitor}, the monitor beside the master, does not answer ${by}: start it or repair the network between the two, ` +
       'or ask another monitor with --monitor; look at the table',
   ],
   returnLate: ['E_TIMEOUT', ({ master }) => `${master} did not get its role back in time; look at the table`],
@@ -305,22 +305,22 @@ export function powerFenceText({ server, target, setback }: Extract<Outcome, { k
   return `the host of ${server} could not be switched off (${setbackText(setback)}); ${way}`;
 }
 
-/** Why a planned move was undone. */
+/** Why a switchover was undone. */
 export function setbackText(setback: Setback): string {
   switch (setback.kind) {
     case 'successorLate':
-      return `the successor did not catch up within ${setback.limitMs} ms`;
+      return `the successor did not catch up within ${setback.timeoutMs} ms`;
     case 'masterLost':
       return 'the master went down during the move';
     case 'addressStays':
       return setback.reason ?? 'a virtual address could not be taken away from this host';
     case 'actionFailed':
       return setback.reason;
-    case 'keeperAbsent':
+    case 'localMonitorAbsent':
       return `no monitor on the host of ${setback.server} can be asked`;
-    case 'keeperLate':
-      return `${setback.keeper} did not answer in time`;
-    case 'keeperRefused':
+    case 'localMonitorLate':
+      return `${setback.localMonitor} did not answer in time`;
+    case 'localMonitorRefused':
       return actRefusalText(setback.refusal);
     case 'leaderLost':
       return 'its leader was lost in the middle';
@@ -332,7 +332,7 @@ export function setbackText(setback: Setback): string {
 /** Why a monitor did not act for a leader. */
 export function actRefusalText(refusal: ActRefusal): string {
   switch (refusal.kind) {
-    case 'notKeeper':
+    case 'notLocalMonitor':
       return `${refusal.monitor} is not the monitor on its host`;
     case 'epochImpossible':
       return `epoch ${refusal.epoch} cannot be`;

@@ -11,7 +11,7 @@ export function requestText(request: string, given: string, askedHost: string): 
   return write?.(body, request, askedHost) ?? `${request} ${given}`.trim();
 }
 
-const bodyShape = z.object({
+const bodySchema = z.object({
   order: z.optional(z.array(z.string())),
   accept_loss_bytes: z.optional(z.number()),
   force: z.optional(z.string()),
@@ -22,7 +22,7 @@ const bodyShape = z.object({
   server: z.optional(z.string()),
 });
 
-type Body = z.output<typeof bodyShape>;
+type Body = z.output<typeof bodySchema>;
 
 type Write = (body: Body, request: string, askedHost: string) => string | undefined;
 
@@ -56,7 +56,7 @@ function lossText(bytes: number): string {
 /** Empty for anything but a JSON object. A long body is not complete. */
 function readBody(given: string): Body {
   try {
-    return bodyShape.safeParse(JSON.parse(given)).data ?? {};
+    return bodySchema.safeParse(JSON.parse(given)).data ?? {};
   } catch {
     return {};
   }

@@ -10,7 +10,7 @@ export function statusText(status: Status): string {
       return status.fault.replace('-', ' ');
     case 'writesRefused':
       return `refuses writes (${stopText(status.stop)})`;
-    case 'keepingHistory':
+    case 'savingDivergedWrites':
       return status.percent === null ? 'keeping history' : `keeping history ${status.percent} %`;
     case 'concern':
       return status.word;
@@ -35,7 +35,7 @@ const TEXTS: Readonly<Record<PlainStatus, string>> = {
   claimsMaster: 'claims master',
   beingPromoted: 'being promoted',
   notMaster: 'not master',
-  unguarded: 'unguarded',
+  unfenceable: 'unfenceable',
   degraded: 'degraded, no further failure allowed',
   syncLost: 'sync lost',
   failed: 'failed',
@@ -44,7 +44,7 @@ const TEXTS: Readonly<Record<PlainStatus, string>> = {
   syncing: 'syncing',
   unknownAge: 'data of unknown age',
   linkDown: 'link down',
-  historyNotKept: 'history not kept',
+  divergedWritesNotSaved: 'history not kept',
 };
 
 /** The operator's own words for roles and statuses. */

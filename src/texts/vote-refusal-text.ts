@@ -32,10 +32,10 @@ export function voteRefusalText(refusal: VoteRefusal): string {
     case 'masterOpen':
       return `waits because ${refusal.master} may still take writes`;
     case 'leasePromised':
-      return `has promised ${refusal.keeper} a lease, which ends in ${refusal.leftMs} ms`;
+      return `has promised ${refusal.localMonitor} a lease, which ends in ${refusal.leftMs} ms`;
     case 'leaseForgotten':
       return `was restarted, and may have promised a lease that runs for ${refusal.leftMs} ms more`;
-    case 'masterUnguarded':
+    case 'masterUnfenceable':
       return `waits because the lost master had no monitor that fences it, and may take writes for ${refusal.leftMs} ms more`;
     case 'masterUp':
       return `does not find ${refusal.master} down`;

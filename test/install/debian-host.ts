@@ -29,8 +29,8 @@ export interface DebianHostOptions {
   readonly namespace: string;
 }
 
-const BOOT_LIMIT_MS = 60_000;
-const RUN_LIMIT_MS = 120_000;
+const BOOT_TIMEOUT_MS = 60_000;
+const RUN_TIMEOUT_MS = 120_000;
 
 /** Boots a host, and waits until all its services have started. */
 export async function bootHost(options: DebianHostOptions): Promise<DebianHost> {
@@ -76,10 +76,10 @@ async function boot({ name, directory, base, namespace }: DebianHostOptions): Pr
   closeSync(console);
   const ended = once(container, 'exit');
   let init = 0;
-  await waitFor(`${name} to begin`, () => (init = initOf(container.pid ?? 0)) > 0, BOOT_LIMIT_MS);
+  await waitFor(`${name} to begin`, () => (init = initOf(container.pid ?? 0)) > 0, BOOT_TIMEOUT_MS);
   // A service of the system itself may fail in a container. These tests ignore that.
   const isUp = async () => /^(?:running|degraded)$/m.test((await runInside(init, IS_UP)).output);
-  await waitFor(`${name} to be up`, isUp, BOOT_LIMIT_MS).catch(async (cause: unknown) => {
+  await waitFor(`${name} to be up`, isUp, BOOT_TIMEOUT_MS).catch(async (cause: unknown) => {
     const { output } = await runInside(init, 'timeout 5 systemctl --failed; timeout 5 systemctl list-jobs');
     const said = readFileSync(join(directory, 'console'), 'latin1').slice(-2000);
     throw new Error(`${name} does not come up:\n${said}\n${output}`, { cause });
@@ -87,7 +87,7 @@ async function boot({ name, directory, base, namespace }: DebianHostOptions): Pr
   return { init, ended };
 }
 
-/** The command has a time limit, because systemd may never answer it if it comes too early. */
+/** The command has a timeout, because systemd may never answer it if it comes too early. */
 const IS_UP = 'timeout 2 systemctl is-system-running';
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
@@ -101,7 +101,7 @@ function runInside(init: number, script: string) {
   const clean = ['env', '-i', `PATH=${PATH}`, 'HOME=/root', 'DEBIAN_FRONTEND=noninteractive'];
   const words = ['-t', String(init), '-m', '-u', '-i', '-n', '-p', '-C', '-r', ...clean, 'bash', '-c'];
   const login = `cd && set -e\n${script}`;
-  const child = spawn('nsenter', [...words, login], { stdio: ['ignore', 'pipe', 'pipe'], timeout: RUN_LIMIT_MS });
+  const child = spawn('nsenter', [...words, login], { stdio: ['ignore', 'pipe', 'pipe'], timeout: RUN_TIMEOUT_MS });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (bytes: Buffer) => (output += String(bytes)));
   return new Promise<{ readonly code: number | null; readonly output: string }>((resolve) => {

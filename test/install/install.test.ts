@@ -6,7 +6,7 @@ import { requireLab } from '../kit/lab/hosts/permission.js';
 import type { Write } from '../kit/lab/writes/write-history.js';
 import { InstallSite } from './site.js';
 
-const HOOK_LIMIT_MS = 900_000;
+const HOOK_TIMEOUT_MS = 900_000;
 /** Writes are watched for at least this time after a fault. */
 const WATCH_MS = 2000;
 const PASSWORD = '--no-auth-warning -a $(cat /etc/quorate/redis-password)';
@@ -17,7 +17,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
 
   before(async function () {
     requireLab(this);
-    this.timeout(HOOK_LIMIT_MS);
+    this.timeout(HOOK_TIMEOUT_MS);
     site = await InstallSite.open();
     await site.follow('README.md');
   });
@@ -35,7 +35,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     return longestGap(writes());
   }
 
-  it('have a master after the quick start of the README, and lose no write in its planned move', async () => {
+  it('have a master after the quick start of the README, and lose no write in its switchover', async () => {
     expect((await site.master()).address).to.equal('10.0.0.6');
     const writes = await site.write();
     await site.host('10.0.0.7').run('ts add server 10.0.0.5 10.0.0.6 10.0.0.7');
@@ -127,7 +127,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     const master = await site.master();
     expect(await gapAfter('kill -STOP $(pidof redis-server)')).to.be.within(4000, 7000);
     const log = await master.run('journalctl -u quorated -o cat');
-    expect(log).to.match(/"rung":"stop","result":"done","detail":"process \d+ was killed"/);
+    expect(log).to.match(/"method":"stop","result":"done","detail":"process \d+ was killed"/);
   });
 
   it('let the user of the monitor cut off its own server, and no other port', async () => {

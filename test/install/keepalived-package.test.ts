@@ -17,7 +17,7 @@ import { fencedBlocks } from '../kit/source/markdown.js';
 import { ROOT } from '../kit/source/source-tree.js';
 
 const PACKAGE = 'packages/keepalived-conf';
-const LIMIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 const CONF = `! a comment
 vrrp_instance telemetry {
   interface eth0
@@ -33,7 +33,7 @@ describe('the package keepalived-conf, as npm packs it from a fresh clone', () =
   let dir: string;
   let unpacked: string;
   const run = (program: string, args: readonly string[], cwd: string) =>
-    execFileSync(program, args, { cwd, encoding: 'utf8', timeout: LIMIT_MS, stdio: ['ignore', 'pipe', 'pipe'] });
+    execFileSync(program, args, { cwd, encoding: 'utf8', timeout: TIMEOUT_MS, stdio: ['ignore', 'pipe', 'pipe'] });
 
   before(() => {
     dir = mkdtempSync(join(tmpdir(), 'quorate-package-'));

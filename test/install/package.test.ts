@@ -9,10 +9,10 @@ import { freshHost } from '../kit/servers/loopback.js';
 import { startRedis, stopAllRedis } from '../kit/servers/redis-server.js';
 import { waitFor } from '../kit/wait-for.js';
 
-const INSTALL_LIMIT_MS = 300_000;
+const INSTALL_TIMEOUT_MS = 300_000;
 
 describe('the archive of npm pack, installed by npm in an empty folder', function () {
-  this.timeout(INSTALL_LIMIT_MS);
+  this.timeout(INSTALL_TIMEOUT_MS);
   let dir = '';
   let folder = '';
   const run = (program: string, ...args: string[]) => runCommand(join(folder, 'node_modules/.bin', program), args);
@@ -21,12 +21,12 @@ describe('the archive of npm pack, installed by npm in an empty folder', functio
     dir = mkdtempSync(join(tmpdir(), 'quorate package '));
     folder = join(dir, 'empty');
     mkdirSync(folder);
-    const packed = await runCommand('npm', ['pack', '--json', '--pack-destination', dir], INSTALL_LIMIT_MS);
+    const packed = await runCommand('npm', ['pack', '--json', '--pack-destination', dir], INSTALL_TIMEOUT_MS);
     const archive = join(dir, /"filename": "(.+)"/.exec(packed)?.[1] ?? '');
     // With an empty cache and no registry npm can only take what the archive brings: also keepalived-conf, a name that
     // anybody may register.
     const alone = ['--offline', '--cache', join(dir, 'cache'), '--prefix', folder];
-    await runCommand('npm', ['install', ...alone, archive], INSTALL_LIMIT_MS);
+    await runCommand('npm', ['install', ...alone, archive], INSTALL_TIMEOUT_MS);
   });
   after(async () => {
     await stopAllRedis();

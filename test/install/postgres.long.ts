@@ -5,8 +5,8 @@ import { waitFor } from '../kit/wait-for.js';
 import { requireLab } from '../kit/lab/hosts/permission.js';
 
 const GUIDE = 'docs/guides/postgresql.md';
-const HOOK_LIMIT_MS = 900_000;
-const SETTLE_LIMIT_MS = 90_000;
+const HOOK_TIMEOUT_MS = 900_000;
+const SETTLE_TIMEOUT_MS = 90_000;
 const DATA = '/var/lib/postgresql/15/main';
 const TABLESPACE = '/srv/fast';
 const PID = `$(head -1 ${DATA}/postmaster.pid)`;
@@ -43,14 +43,14 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
 
   before(async function () {
     requireLab(this);
-    this.timeout(HOOK_LIMIT_MS);
+    this.timeout(HOOK_TIMEOUT_MS);
     site = await InstallSite.open(['postgresql', 'pgbouncer', 'nftables']);
     plan = await site.follow(`${GUIDE}#Install`);
   });
   after(() => site?.close());
   afterEach(() => (isSupervised ? settle() : undefined));
 
-  const settle = () => site.settle(SETTLE_LIMIT_MS);
+  const settle = () => site.settle(SETTLE_TIMEOUT_MS);
   const sql = async (to: string, statement: string): Promise<string> =>
     (await site.host('10.0.0.7').run(`psql -qAt '${to} user=app connect_timeout=5' -c "${statement}"`)).trim();
   const master = async (): Promise<DebianHost> => site.host(await sql(ANY_MASTER, 'select host(inet_server_addr())'));
@@ -78,7 +78,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
   });
 
   it('move the master as planned', async () => {
-    await site.follow(`${GUIDE}#A planned move`);
+    await site.follow(`${GUIDE}#A switchover`);
     expect((await master()).address).to.equal('10.0.0.6');
   });
 

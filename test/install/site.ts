@@ -18,7 +18,7 @@ const ADDRESSES = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 /** The number of one more host, for the clients. */
 const CLIENT_HOST = ADDRESSES.length + 1;
 const HOME = 'root';
-const BUILD_LIMIT_MS = 120_000;
+const BUILD_TIMEOUT_MS = 120_000;
 
 /** Three stock hosts that are installed by the guides, and clients that write all the time. */
 export class InstallSite {
@@ -69,7 +69,7 @@ export class InstallSite {
   }
 
   /** Waits until `ts show server` finds nothing wrong, on every host. */
-  async settle(limitMs = 30_000): Promise<void> {
+  async settle(timeoutMs = 30_000): Promise<void> {
     for (const host of this.hosts) {
       let last = '';
       const isWell = async (): Promise<boolean> => {
@@ -77,7 +77,7 @@ export class InstallSite {
         last = output;
         return code === 0;
       };
-      await waitFor('a table without a fault', isWell, limitMs).catch((cause: unknown) => {
+      await waitFor('a table without a fault', isWell, timeoutMs).catch((cause: unknown) => {
         throw new Error(`on ${host.address}:\n${last}`, { cause });
       });
     }
@@ -118,7 +118,7 @@ export class InstallSite {
 
   /** Makes the archive, and copies it to the first host. */
   async #pack(script: string): Promise<void> {
-    await runCommand('sh', ['-c', `cd '${ROOT}' && ${script}`], BUILD_LIMIT_MS);
+    await runCommand('sh', ['-c', `cd '${ROOT}' && ${script}`], BUILD_TIMEOUT_MS);
     for (const name of readdirSync(ROOT).filter((each) => each.endsWith('.tgz'))) {
       copyFileSync(join(ROOT, name), join(this.host('10.0.0.5').files(), HOME, name));
       rmSync(join(ROOT, name));

@@ -12,7 +12,7 @@ const PACKAGES = 'systemd,systemd-sysv,dbus,iproute2,openssh-server,openssh-clie
  * Hosts have no access to the internet. So the packages that the guides install are downloaded here, but not installed.
  */
 const DOWNLOADED = ['redis-server', 'nftables'];
-const BUILD_LIMIT_MS = 600_000;
+const BUILD_TIMEOUT_MS = 600_000;
 
 const finishFor = (downloaded: readonly string[]): string => `set -e
 apt-get -qq update
@@ -33,9 +33,9 @@ export async function stockDebian(downloaded: readonly string[] = DOWNLOADED): P
   mkdirSync(CACHE, { recursive: true });
   try {
     const words = ['--variant=minbase', `--include=${PACKAGES}`, 'bookworm', unfinished, MIRROR];
-    await runCommand('debootstrap', words, BUILD_LIMIT_MS);
+    await runCommand('debootstrap', words, BUILD_TIMEOUT_MS);
     writeFileSync(join(unfinished, 'root/finish'), finish);
-    await runCommand('chroot', [unfinished, 'sh', '/root/finish'], BUILD_LIMIT_MS);
+    await runCommand('chroot', [unfinished, 'sh', '/root/finish'], BUILD_TIMEOUT_MS);
     renameSync(unfinished, base);
   } finally {
     rmSync(unfinished, { recursive: true, force: true });

@@ -5,7 +5,7 @@ import { systemTimers as timers } from '../../src/platform/timers.js';
 export async function waitFor(
   what: string,
   condition: () => Promise<boolean> | boolean,
-  limitMs = 30_000,
+  timeoutMs = 30_000,
 ): Promise<void> {
   const missing = async () => {
     try {
@@ -14,5 +14,5 @@ export async function waitFor(
       return String(error);
     }
   };
-  await waitUntil({ what, limitMs, timers, missing, everyMs: 10 });
+  await waitUntil({ what, timeoutMs, timers, missing, everyMs: 10 });
 }

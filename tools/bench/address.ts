@@ -22,7 +22,7 @@ import { measureVrrp } from './address/address-vrrp.js';
 import { readAddressOptions, ADDRESS_USAGE } from './address/address-options.js';
 
 /** The hosts are watched for at most this time after a fault. */
-const LIMIT_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 /** A fault lasts at least this time, so that an address that wrongly comes back is seen. */
 const HOLD_MS = 2000;
 
@@ -91,10 +91,10 @@ interface Play {
 
 async function playWith(clients: readonly IdleClient[], { lab, fault, watch, old }: Play): Promise<Shown> {
   const atMs = await fault.happen(lab, old);
-  const answers = fault.moves ? await watch.allAnsweredElsewhere(old, atMs, LIMIT_MS) : [];
+  const answers = fault.moves ? await watch.allAnsweredElsewhere(old, atMs, TIMEOUT_MS) : [];
   if (!fault.moves) await watch.waitFor(null);
   await pause(HOLD_MS);
-  await lab.mend();
+  await lab.repair();
   await lab.settle();
   await masterWithAddress(lab, watch);
   const silent = await Promise.all(clients.map((client) => silentShown(client, watch, { old, atMs })));
@@ -139,11 +139,11 @@ async function measureKeepalived(): Promise<readonly Shown[]> {
 
 async function playKeepalived(site: KeepalivedSite, title: string, happen: () => void): Promise<Shown> {
   const watch = await AddressWatch.start({ ...site, hosts: [1, 2], clientHost: 3 });
-  await watch.waitFor(1, LIMIT_MS);
+  await watch.waitFor(1, TIMEOUT_MS);
   await watch.waitForAnswers(1);
   const atMs = sharedNowMs();
   happen();
-  const answers = await watch.allAnsweredElsewhere(1, atMs, LIMIT_MS);
+  const answers = await watch.allAnsweredElsewhere(1, atMs, TIMEOUT_MS);
   await pause(HOLD_MS);
   const shown = end(`keepalived: ${title}`, watch, { atMs, old: 1, answers, silent: [] });
   site.network.cut([]);

@@ -22,7 +22,7 @@ import type { BenchStage, Sample, Scenario } from './scenario.js';
 const GROUP = 'bench';
 const ADDRESSES = ['127.0.0.15', '127.0.0.16', '127.0.0.17'];
 const DOWN_AFTER_MS = 1000;
-const SETTLE_LIMIT_MS = 30_000;
+const SETTLE_TIMEOUT_MS = 30_000;
 const PASSWORD = 'of the operator';
 
 interface Contestant {
@@ -156,7 +156,7 @@ async function measureOnce(scenario: Scenario, contestant: Contestant, dir: stri
     onStart: (handles) => directory.record(handles.map((handle) => ({ name: handle.name, pid: handle.pid() }))),
   });
   try {
-    await cluster.settle(SETTLE_LIMIT_MS);
+    await cluster.settle(SETTLE_TIMEOUT_MS);
     const stage: BenchStage = {
       cluster,
       kind,

@@ -18,29 +18,29 @@ import { LASTING_FAULT_SCENARIOS } from './split/lasting-fault-scenarios.js';
 interface Contestant {
   readonly name: string;
   readonly program: () => MonitorProgram;
-  readonly mostRunsOf: (scenario: SplitScenario) => number;
+  readonly maxRunsOf: (scenario: SplitScenario) => number;
   /** How long an old master is watched if it does not stop taking writes. */
-  readonly mostHoldMs: number;
+  readonly maxHoldMs: number;
 }
 
 const CONTESTANTS: readonly Contestant[] = [
   {
     name: 'quorate',
     program: () => quoratedProgram(),
-    mostRunsOf: ({ mostRuns }) => mostRuns,
-    mostHoldMs: 20_000,
+    maxRunsOf: ({ maxRuns }) => maxRuns,
+    maxHoldMs: 20_000,
   },
   {
     name: 'sentinel-advised',
     program: () => redisSentinelProgram({ isAdvised: true }),
-    mostRunsOf: ({ yardstickRuns }) => yardstickRuns,
-    mostHoldMs: 20_000,
+    maxRunsOf: ({ yardstickRuns }) => yardstickRuns,
+    maxHoldMs: 20_000,
   },
   {
     name: 'sentinel',
     program: () => redisSentinelProgram({ isAdvised: false }),
-    mostRunsOf: ({ yardstickRuns }) => yardstickRuns,
-    mostHoldMs: 10_000,
+    maxRunsOf: ({ yardstickRuns }) => yardstickRuns,
+    maxHoldMs: 10_000,
   },
 ];
 
@@ -92,13 +92,13 @@ interface Measuring {
 }
 
 async function measureAll({ scenario, contestant, options, series, failedRuns }: Measuring): Promise<void> {
-  const runs = Math.min(contestant.mostRunsOf(scenario), options.runs);
+  const runs = Math.min(contestant.maxRunsOf(scenario), options.runs);
   const monitor = contestant.name;
   for (let run = 1; run <= runs; run++) {
     process.stderr.write(`${scenario.name}, ${monitor}: run ${run} of ${runs}\n`);
     const lab = await openLab({ program: contestant.program() });
     try {
-      const samples = await measureSplit(lab, scenario, contestant.mostHoldMs);
+      const samples = await measureSplit(lab, scenario, contestant.maxHoldMs);
       process.stderr.write(
         `  ${samples.map(({ metric, unit, value }) => `${metric} ${value.toFixed(1)} ${unit}`).join(', ')}\n`,
       );

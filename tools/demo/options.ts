@@ -20,7 +20,7 @@ Starts three servers and a monitor beside each, all on this machine, and shows w
 Ctrl-C stops everything and leaves nothing behind.
 
   --engine NAME  redis (default), or postgres: then the port of the servers is 5432
-  --tour         goes through a failover, a return and a planned move by itself, and ends
+  --tour         goes through a failover, a return and a switchover by itself, and ends
   --json         with --tour: one JSON document on standard output, and nothing else
   --hosts A,B,C  addresses to use (default 127.0.0.5,127.0.0.6,127.0.0.7); the ports are 6379, 26379 and 8379
   --dir FOLDER   where the servers keep their files while they run (default: quorate-demo in the temporary folder)

@@ -1,13 +1,13 @@
 import { AppError } from '../../src/platform/errors.js';
 import type { Timers } from '../../src/platform/timers.js';
-import { agreedTable } from '../local-hosts/agreement.js';
+import { agreedGroupState } from '../local-hosts/agreement.js';
 import type { Cluster, Host, ServerHandle } from '../local-hosts/cluster.js';
 import { invitation, KEYS_TEXT } from './console-text.js';
 import type { KeyCommand } from './keyboard.js';
 import { DEMO_GROUP } from './stage.js';
 import type { TsCommand } from '../local-hosts/ts-command.js';
 import type { DemoEngine } from './engines.js';
-import { START_LIMIT_MS } from './tour-acts.js';
+import { START_TIMEOUT_MS } from './tour-acts.js';
 
 /** The demo for a person at a keyboard. */
 export interface Show {
@@ -42,7 +42,7 @@ export function newShow(parts: ShowParts): Show {
   };
   return {
     begin: async () => {
-      await cluster.settle(START_LIMIT_MS);
+      await cluster.settle(START_TIMEOUT_MS);
       await showTable(parts);
       say(
         invitation({
@@ -95,7 +95,7 @@ async function restart({ cluster, say }: ShowParts): Promise<void> {
 
 async function masterHost({ hosts }: Cluster): Promise<Host> {
   const running = hosts.filter(({ monitor }) => monitor.isAlive());
-  const table = await agreedTable(running.map(({ plan }) => plan));
+  const table = await agreedGroupState(running.map(({ plan }) => plan));
   if (typeof table === 'string') throw new AppError('E_NO_MASTER', table);
   const host = hosts.find(({ address }) => address === table.master);
   if (host === undefined) throw new AppError('E_NO_MASTER', 'There is no master at this moment.');

@@ -1,6 +1,6 @@
 import { AppError } from '../../src/platform/errors.js';
 import { pause, type Timers } from '../../src/platform/timers.js';
-import { agreedTable, type ToldTable } from '../local-hosts/agreement.js';
+import { agreedGroupState, type ToldGroupState } from '../local-hosts/agreement.js';
 import type { Cluster, Host } from '../local-hosts/cluster.js';
 import { waitUntil } from '../local-hosts/deadline.js';
 import type { TsCommand } from '../local-hosts/ts-command.js';
@@ -28,9 +28,9 @@ export interface TourAct {
 export type Figures = Readonly<Record<string, number | string | Readonly<Record<string, number>>>>;
 
 /** No act may take longer. */
-export const ACT_LIMIT_MS = 30_000;
+export const ACT_TIMEOUT_MS = 30_000;
 /** The start includes the first copies, which PostgreSQL flushes file by file. */
-export const START_LIMIT_MS = 120_000;
+export const START_TIMEOUT_MS = 120_000;
 /** How long the writer runs undisturbed before and after, so that a gap has two ends. */
 export const QUIET_MS = 500;
 
@@ -60,7 +60,7 @@ async function startAgain(tour: Tour): Promise<Figures> {
   const [dead] = tour.hosts;
   if (dead === undefined) throw new AppError('E_NO_REPLICA', 'there is no server');
   await tour.cluster.restartDead();
-  await tour.cluster.settle(ACT_LIMIT_MS);
+  await tour.cluster.settle(ACT_TIMEOUT_MS);
   const master = await masterHost(tour);
   const { address } = dead;
   const obstacle = await tour.engine.roleObstacle({ address, master: master.address });
@@ -83,7 +83,7 @@ async function restoreOrder(tour: Tour): Promise<Figures> {
   return { master: first.address, ...longest, lostWrites, redirects };
 }
 
-/** A planned move may redirect a client, and nothing else. */
+/** A switchover may redirect a client, and nothing else. */
 function requireNothingLost(lostWrites: number, redirects: Readonly<Record<string, number>>): void {
   const others = Object.keys(redirects).filter((kind) => kind !== 'READONLY' && kind !== 'closed');
   if (others.length > 0) throw new AppError('E_BAD_ANSWER', `clients saw ${others.join(', ')}`);
@@ -91,7 +91,7 @@ function requireNothingLost(lostWrites: number, redirects: Readonly<Record<strin
 }
 
 async function settled(cluster: Cluster): Promise<Figures> {
-  await cluster.settle(ACT_LIMIT_MS);
+  await cluster.settle(ACT_TIMEOUT_MS);
   return {};
 }
 
@@ -101,15 +101,15 @@ export function masterHost(tour: Tour): Promise<Host> {
 }
 
 /** The host whose server all monitors name as master, as soon as that satisfies `isWanted`. */
-async function waitForMaster({ hosts, timers }: Tour, isWanted: (table: ToldTable) => boolean): Promise<Host> {
+async function waitForMaster({ hosts, timers }: Tour, isWanted: (table: ToldGroupState) => boolean): Promise<Host> {
   let found: Host | undefined;
   const missing = async () => {
-    const table = await agreedTable(hosts.map(({ plan }) => plan));
+    const table = await agreedGroupState(hosts.map(({ plan }) => plan));
     if (typeof table === 'string') return table;
     if (isWanted(table)) found = hosts.find(({ address }) => address === table.master);
     return found === undefined ? `they name ${table.master ?? 'none'}` : null;
   };
-  await waitUntil({ what: 'the monitors to name the master', limitMs: ACT_LIMIT_MS, timers, missing });
+  await waitUntil({ what: 'the monitors to name the master', timeoutMs: ACT_TIMEOUT_MS, timers, missing });
   if (found === undefined) throw new AppError('E_NO_MASTER', 'the master is on none of the hosts');
   return found;
 }
@@ -124,7 +124,7 @@ export async function waitForWrites(
     const last = writer.log.acknowledged.at(-1);
     return last !== undefined && isWanted(last.server) ? null : `the last one was by ${last?.server ?? 'none'}`;
   };
-  await waitUntil({ what: `a write acknowledged by ${what}`, limitMs: ACT_LIMIT_MS, timers, missing, everyMs: 5 });
+  await waitUntil({ what: `a write acknowledged by ${what}`, timeoutMs: ACT_TIMEOUT_MS, timers, missing, everyMs: 5 });
 }
 
 function redirectsIn({ writer }: Tour, span: Span): Readonly<Record<string, number>> {

@@ -2,10 +2,10 @@ import { AppError } from '../../src/platform/errors.js';
 import { pause, type Timers } from '../../src/platform/timers.js';
 import type { Cluster } from '../local-hosts/cluster.js';
 import {
-  ACT_LIMIT_MS,
+  ACT_TIMEOUT_MS,
   ACTS,
   QUIET_MS,
-  START_LIMIT_MS,
+  START_TIMEOUT_MS,
   masterHost,
   type Figures,
   type Tour,
@@ -41,7 +41,7 @@ export async function runTour(parts: TourParts): Promise<void> {
   const { cluster, engine, group, timers } = parts;
   const writer = engine.write({ addresses: cluster.hosts.map(({ address }) => address), group, timers });
   try {
-    await cluster.settle(START_LIMIT_MS);
+    await cluster.settle(START_TIMEOUT_MS);
     const first = await masterHost({ ...parts, writer, hosts: cluster.hosts });
     const tour = { ...parts, writer, hosts: [first, ...cluster.hosts.filter((host) => host !== first)] };
     await waitForWrites(tour, 'any server', () => true);
@@ -53,10 +53,10 @@ export async function runTour(parts: TourParts): Promise<void> {
 }
 
 async function limited(act: TourAct, tour: Tour): Promise<TourStep> {
-  const tooLong = new AppError('E_TIMEOUT', `it took longer than ${ACT_LIMIT_MS / 1000} s`);
+  const tooLong = new AppError('E_TIMEOUT', `it took longer than ${ACT_TIMEOUT_MS / 1000} s`);
   let cancel = () => {};
   const limit = new Promise<never>((_resolve, reject) => {
-    cancel = tour.timers.after(ACT_LIMIT_MS, () => reject(tooLong));
+    cancel = tour.timers.after(ACT_TIMEOUT_MS, () => reject(tooLong));
   });
   try {
     return await Promise.race([perform(act, tour), limit]);

@@ -38,7 +38,7 @@ export async function runFuzz({ pid, onProgress, ...plan }: FuzzPlan): Promise<F
   try {
     while (sender.exitCode === null && sender.signalCode === null) {
       const askedMs = timers.nowMs();
-      await askRedis({ address: plan.address, port: plan.ports.RESP, command: ['PING'], limitMs: 10_000 });
+      await askRedis({ address: plan.address, port: plan.ports.RESP, command: ['PING'], timeoutMs: 10_000 });
       pingsMs.push(timers.nowMs() - askedMs);
       largestMb = Math.max(largestMb, residentMb(pid));
       await pause(timers, 20);

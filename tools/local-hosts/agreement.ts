@@ -3,7 +3,7 @@ import { PORTS } from './free-ports.js';
 import type { MonitorPlan } from './monitor-process.js';
 
 /** What a monitor tells about a group by HTTP. Only the fields that are used here. */
-export interface ToldTable {
+export interface ToldGroupState {
   /** `ok`, or a word for the problem. */
   readonly state: string;
   /** The master's name for people: the address alone if that is unique. Null while there is no master. */
@@ -18,18 +18,18 @@ type Told = Pick<FactDocument, 'kind' | 'text'>;
 
 /** Why the monitors do not yet agree that all is well; null when they do. */
 export async function missingAgreement(plans: readonly MonitorPlan[]): Promise<string | null> {
-  const table = await agreedTable(plans);
+  const table = await agreedGroupState(plans);
   if (typeof table === 'string') return table;
   return table.state === 'ok' ? null : [`the monitors say "${table.state}"`, ...reasonsIn(table)].join('; ');
 }
 
-function reasonsIn({ servers = [], notes = [] }: ToldTable): string[] {
+function reasonsIn({ servers = [], notes = [] }: ToldGroupState): string[] {
   const unwell = servers.filter(({ status }) => status.kind !== 'ok');
   return [...unwell.map(({ server, status }) => `${server} is "${status.text}"`), ...notes.map(({ text }) => text)];
 }
 
 /** The table that all these monitors show. If there is none, the reason in words. */
-export async function agreedTable(plans: readonly MonitorPlan[]): Promise<ToldTable | string> {
+export async function agreedGroupState(plans: readonly MonitorPlan[]): Promise<ToldGroupState | string> {
   const told = await Promise.all(plans.map(tableOf));
   const [first = 'there is no monitor'] = told;
   if (typeof first === 'string') return first;
@@ -41,27 +41,27 @@ export async function agreedTable(plans: readonly MonitorPlan[]): Promise<ToldTa
   return first;
 }
 
-function isSame(a: ToldTable, b: ToldTable): boolean {
+function isSame(a: ToldGroupState, b: ToldGroupState): boolean {
   return a.master === b.master && a.epoch === b.epoch && a.state === b.state;
 }
 
-function inWords({ master, epoch, state }: ToldTable): string {
+function inWords({ master, epoch, state }: ToldGroupState): string {
   return `"${state}" with master ${master ?? 'none'} in epoch ${epoch}`;
 }
 
 /** The table that one monitor shows. If there is none, the reason in words. */
-async function tableOf({ address, group }: MonitorPlan): Promise<ToldTable | string> {
+async function tableOf({ address, group }: MonitorPlan): Promise<ToldGroupState | string> {
   const url = `http://${address}:${PORTS.http}/api/v1/groups/${encodeURIComponent(group)}`;
   try {
     const response = await fetch(url, { signal: AbortSignal.timeout(1000) });
     const body: unknown = await response.json();
-    return isToldTable(body) ? body : `${url} answers ${response.status} without a table`;
+    return isToldGroupState(body) ? body : `${url} answers ${response.status} without a table`;
   } catch (error) {
     return `${url}: ${reasonOf(error)}`;
   }
 }
 
-function isToldTable(body: unknown): body is ToldTable {
+function isToldGroupState(body: unknown): body is ToldGroupState {
   if (typeof body !== 'object' || body === null) return false;
   const { state, master, epoch } = body as Record<string, unknown>;
   return typeof state === 'string' && (typeof master === 'string' || master === null) && typeof epoch === 'number';

@@ -41,7 +41,7 @@ export interface Host {
 export interface Cluster {
   readonly hosts: readonly Host[];
   /** Waits until all running monitors find all servers healthy and name the same master. */
-  settle(limitMs: number): Promise<void>;
+  settle(timeoutMs: number): Promise<void>;
   /** Starts every process that is down; returns their names. */
   restartDead(): Promise<readonly string[]>;
   /** Ends everything that was started. */
@@ -107,14 +107,14 @@ async function waitForReplication(plan: ClusterPlan, servers: readonly ProcessHa
     const info = askRedis({ address, port: PORTS.redis, command: ['INFO', 'replication'] });
     return await replicationObstacle(info, addresses.length - 1);
   };
-  await waitUntil({ what: 'replication between the servers', limitMs: 30_000, timers, missing });
+  await waitUntil({ what: 'replication between the servers', timeoutMs: 30_000, timers, missing });
 }
 
 /** The cluster of these hosts. It ends `processes`, and starts them again. */
 export function clusterOf(plan: ClusterPlan, processes: readonly ProcessHandle[], hosts: readonly Host[]): Cluster {
   return {
     hosts,
-    settle: (limitMs) => settle(plan, hosts, limitMs),
+    settle: (timeoutMs) => settle(plan, hosts, timeoutMs),
     restartDead: async () => {
       const dead = processes.filter((handle) => !handle.isAlive());
       for (const handle of dead) await handle.restart();
@@ -125,13 +125,13 @@ export function clusterOf(plan: ClusterPlan, processes: readonly ProcessHandle[]
   };
 }
 
-async function settle({ monitor, timers }: ClusterPlan, hosts: readonly Host[], limitMs: number): Promise<void> {
+async function settle({ monitor, timers }: ClusterPlan, hosts: readonly Host[], timeoutMs: number): Promise<void> {
   const running = hosts.filter((host) => host.monitor.isAlive());
   const missing = async () => {
     requireAlive(running.map((host) => host.monitor));
     return monitor.missing(running.map(({ plan }) => plan));
   };
-  await waitUntil({ what: `${running.length} monitors to agree that all is well`, limitMs, timers, missing });
+  await waitUntil({ what: `${running.length} monitors to agree that all is well`, timeoutMs, timers, missing });
 }
 
 function requireAlive(processes: readonly ProcessHandle[]): void {

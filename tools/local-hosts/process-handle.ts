@@ -23,8 +23,8 @@ export interface ProcessHandle {
   ended(): Promise<number | null>;
   /** Starts the process again in the same way; does nothing while it runs. */
   restart(): Promise<void>;
-  /** Ends the process by SIGTERM, and after `limitMs` by SIGKILL. Never rejects. */
-  stop(limitMs: number): Promise<void>;
+  /** Ends the process by SIGTERM, and after `timeoutMs` by SIGKILL. Never rejects. */
+  stop(timeoutMs: number): Promise<void>;
   /** The last lines of its log, to explain why it ended. */
   lastWords(): string;
 }
@@ -49,11 +49,11 @@ export async function startProcess({ launch, timers }: { launch: Launch; timers:
     restart: async () => {
       if (!isAlive()) child = await spawnLogged(launch);
     },
-    stop: async (limitMs) => {
+    stop: async (timeoutMs) => {
       kill('SIGTERM');
       // A stopped process handles SIGTERM only after it continues.
       kill('SIGCONT');
-      await Promise.race([ended(), pause(timers, limitMs)]);
+      await Promise.race([ended(), pause(timers, timeoutMs)]);
       kill('SIGKILL');
       await ended();
     },

@@ -6,23 +6,23 @@ type RedisPlace = Endpoint | { readonly path: string };
 
 /** Connects once. It never connects again by itself: the caller decides that. */
 export function newRedisClient({
-  connectLimitMs = 500,
-  commandLimitMs,
+  connectTimeoutMs = 500,
+  commandTimeoutMs,
   password,
   ...place
 }: RedisPlace & {
   password?: string | undefined;
-  connectLimitMs?: number;
+  connectTimeoutMs?: number;
   /** Without it, a command waits until the connection ends. */
-  commandLimitMs?: number;
+  commandTimeoutMs?: number;
 }): Redis {
   const client = new Redis({
     ...('path' in place ? place : { host: place.address, port: place.port }),
     ...(password === undefined ? {} : { password }),
     lazyConnect: true,
     protocol: 2,
-    connectTimeout: connectLimitMs,
-    commandTimeout: commandLimitMs,
+    connectTimeout: connectTimeoutMs,
+    commandTimeout: commandTimeoutMs,
     retryStrategy: () => null,
     maxRetriesPerRequest: 0,
     autoResendUnfulfilledCommands: false,
@@ -36,17 +36,17 @@ export function newRedisClient({
   return client;
 }
 
-/** Connects, sends one command, and disconnects. Rejects when this takes longer than `limitMs`. */
+/** Connects, sends one command, and disconnects. Rejects when this takes longer than `timeoutMs`. */
 export async function askRedis({
   command,
-  limitMs = 1000,
+  timeoutMs = 1000,
   ...server
 }: RedisPlace & {
   password?: string | undefined;
   command: readonly [string, ...string[]];
-  limitMs?: number;
+  timeoutMs?: number;
 }): Promise<unknown> {
-  const client = newRedisClient({ ...server, connectLimitMs: limitMs, commandLimitMs: limitMs });
+  const client = newRedisClient({ ...server, connectTimeoutMs: timeoutMs, commandTimeoutMs: timeoutMs });
   const [name, ...args] = command;
   try {
     await client.connect();

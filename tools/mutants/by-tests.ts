@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 
 /**
  * The title of the first unit test of the core that fails in a copy of the project; null if all pass. The tests near the
- * changed file run first. They have no time limits, because a test that is only slow on a busy machine must not count.
+ * changed file run first. They have no timeouts, because a test that is only slow on a busy machine must not count.
  */
 export function failedTest(tree: string, changedFile = ''): string | null {
   const files = [`${dirname(changedFile)}/*`, '*', '**/*'].map((pattern) =>

@@ -10,7 +10,7 @@ import { readSoakOptions, SOAK_USAGE, type SoakOptions } from './options.js';
 import { soakPostgres } from './postgres.js';
 
 /** The group must be well within this time after all faults have ended. */
-const SETTLE_LIMIT_MS = 60_000;
+const SETTLE_TIMEOUT_MS = 60_000;
 
 /**
  * After this time the writes are compared with the data, and new clients begin: an hour of writes would be too many.
@@ -123,15 +123,15 @@ async function oneRound({ lab, random, beganMs }: Round): Promise<string | null>
     // The same fault twice on one host could not be ended twice.
     await strike(SOAK_FAULTS.filter((fault) => fault.isCombined && fault !== first));
   }
-  const mendedMs = timers.nowMs();
+  const repairedMs = timers.nowMs();
   try {
-    await lab.mend();
-    await lab.settle(SETTLE_LIMIT_MS);
+    await lab.repair();
+    await lab.settle(SETTLE_TIMEOUT_MS);
     await waitForReplicas(lab);
   } catch (error) {
     return `after ${names.join(', then ')}: ${String(error)}`;
   }
-  const [atS, tookS] = [(mendedMs - beganMs) / 1000, (timers.nowMs() - mendedMs) / 1000];
+  const [atS, tookS] = [(repairedMs - beganMs) / 1000, (timers.nowMs() - repairedMs) / 1000];
   say(`${atS.toFixed(1).padStart(7)} s  ${names.join(', then ')}; well after ${tookS.toFixed(1)} s`);
   await pause(timers, 300 + random.roll(700));
   return null;
@@ -150,7 +150,7 @@ async function waitForReplicas(lab: Lab): Promise<void> {
     const offsets = await Promise.all(lab.hosts.map(offsetOf));
     return Math.min(...offsets) >= wanted ? null : `they are at ${offsets.join(', ')}`;
   };
-  await lab.waitFor('the replicas to catch up', () => missing().catch(String), SETTLE_LIMIT_MS);
+  await lab.waitFor('the replicas to catch up', () => missing().catch(String), SETTLE_TIMEOUT_MS);
 }
 
 function say(text: string): void {

@@ -32,7 +32,7 @@ const COMBINED: Readonly<Record<string, Befall>> = {
   'server hung': (_, { server }) => server.signal('SIGSTOP'),
   'postmaster hung': (_, host) => signalOne(host, 'SIGSTOP'),
   'port closed': closePort,
-  'planned move': (_, host) => void tsOn(host, 'failover'),
+  switchover: (_, host) => void tsOn(host, 'failover'),
   'agent killed': (_, { agent }) => agent.kill('SIGKILL'),
   'agent hung': (_, { agent }) => agent.kill('SIGSTOP'),
   'monitor killed': (_, { monitor }) => monitor.kill('SIGKILL'),
@@ -49,7 +49,7 @@ const ALONE: Readonly<Record<string, Befall>> = {
 
 const CHAPTER_MS = 3 * 60_000;
 /** A master without its monitor is replaced only after some seconds. Half of these faults last that long. */
-const UNGUARDED_MS = 9000;
+const UNFENCEABLE_MS = 9000;
 
 /** Random faults, by default half of the time with asynchronous replication. @returns the exit code */
 export async function soakPostgres({ minutes, seed, isSync }: SoakOptions): Promise<number> {
@@ -132,13 +132,13 @@ async function oneRound(lab: PostgresLab, random: Random): Promise<void> {
   const first = await strike({ ...COMBINED, ...ALONE });
   if (first in COMBINED && random.roll(3) === 0)
     await strike(Object.fromEntries(Object.entries(COMBINED).filter(([name]) => name !== first)));
-  if (names.some((name) => name.startsWith('monitor')) && random.roll(2) === 0) await pause(timers, UNGUARDED_MS);
+  if (names.some((name) => name.startsWith('monitor')) && random.roll(2) === 0) await pause(timers, UNFENCEABLE_MS);
   process.stderr.write(`${new Date().toISOString().slice(11, 23)} ${names.join(', then ')}`);
-  const mendedMs = timers.nowMs();
-  await lab.mend();
+  const repairedMs = timers.nowMs();
+  await lab.repair();
   await lab.settle();
   await lab.writers.acknowledged('following', ({ sentMs }) => sentMs > sharedNowMs() - 1000);
   lab.endLapses();
-  process.stderr.write(`; well after ${((timers.nowMs() - mendedMs) / 1000).toFixed(1)} s\n`);
+  process.stderr.write(`; well after ${((timers.nowMs() - repairedMs) / 1000).toFixed(1)} s\n`);
   await pause(timers, 300 + random.roll(700));
 }

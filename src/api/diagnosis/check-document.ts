@@ -1,4 +1,4 @@
-import type { MonitorId, ServerPicture } from '../../../sentinel/index.js';
+import type { MonitorId, ServerSnapshot } from '../../../sentinel/index.js';
 import type { LinkState } from '../../net/peers/peer.js';
 import { toSeconds } from '../../platform/values/times.js';
 import type { FindingDocument } from './host-findings.js';
@@ -53,7 +53,7 @@ export function linkDocument(monitor: MonitorId, { isCaller, linkedForMs, failur
 }
 
 /** Whether the monitor `self` reaches the server, by its own view; pure. */
-export function reachDocument({ server, views }: ServerPicture, self: MonitorId): ReachDocument {
+export function reachDocument({ server, views }: ServerSnapshot, self: MonitorId): ReachDocument {
   const view = views.find(({ monitor }) => monitor === self)?.view;
   const fault = view?.faultDetail ?? view?.fault ?? null;
   if (fault !== null) return { server, problem: fault, hint: null };

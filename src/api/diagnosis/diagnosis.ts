@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
 import type { MonitorConfig } from '../../config/config.js';
 import type { PeerLinks } from '../../net/peers/links.js';
@@ -15,7 +15,7 @@ import { shownConfig } from './shown-config.js';
 /** What a monitor knows of itself, its host and its ways to the others. */
 export interface Diagnosis {
   /** For `ts check cluster`, which compares the answers of all monitors. */
-  check(picture: GroupPicture): Promise<CheckDocument>;
+  check(snapshot: GroupSnapshot): Promise<CheckDocument>;
   /** For `ts report`. */
   describe(): DiagnosisDocument;
 }
@@ -45,7 +45,7 @@ export interface DiagnosisOptions {
 }
 
 /** A server that hangs delays the answer. People who check a cluster wait this long for a host, in ms. */
-const HOST_LIMIT_MS = 6000;
+const HOST_TIMEOUT_MS = 6000;
 
 /** Looks at nothing before the first question. */
 export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
@@ -58,12 +58,12 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
       nowUnixMs: nowUnixMs(),
     });
   const findings = createSharedAnswers({
-    make: () => within({ timers, limitMs: HOST_LIMIT_MS, work: inspect(), onLimit: () => null }),
+    make: () => within({ timers, timeoutMs: HOST_TIMEOUT_MS, work: inspect(), onLimit: () => null }),
     nowMs: () => timers.nowMs(),
   });
   return {
-    check: async (picture) => {
-      const { group, self, monitors, servers } = picture;
+    check: async (snapshot) => {
+      const { group, self, monitors, servers } = snapshot;
       const asked_at = isoTime(nowUnixMs());
       const settings = config.groups.find(({ name }) => name === group);
       const found = await findings.get('');
@@ -92,14 +92,14 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
   };
 }
 
-/** Without groups that have no table yet, or whose members change at this moment. */
+/** Without groups that have no group state yet, or whose members change at this moment. */
 function recordsOf(supervisor: Supervisor) {
-  const pictures = supervisor.groupNames().flatMap((name) => supervisor.picture(name) ?? []);
-  const settled = pictures.filter(({ version, nextVoters }) => version > 0 && nextVoters === null);
+  const snapshots = supervisor.groupNames().flatMap((name) => supervisor.snapshot(name) ?? []);
+  const settled = snapshots.filter(({ version, nextVoters }) => version > 0 && nextVoters === null);
   return new Map(
     settled.map(({ group, order, monitors }) => [
       group,
-      { table: { order, voters: monitors.map(({ monitor }) => monitor) } },
+      { groupState: { order, voters: monitors.map(({ monitor }) => monitor) } },
     ]),
   );
 }

@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import { isoTime } from '../../platform/values/times.js';
 
 /** A host that was removed from a group. */
@@ -9,7 +9,7 @@ export interface FormerDocument {
 }
 
 /** Makes the public list of removed hosts, the latest last; pure. */
-export function formerDocuments({ former }: GroupPicture): readonly FormerDocument[] {
+export function formerDocuments({ former }: GroupSnapshot): readonly FormerDocument[] {
   return former.map(({ monitor, server, atUnixMs }) => ({
     monitor,
     server,

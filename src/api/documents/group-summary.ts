@@ -1,5 +1,5 @@
 import type { GroupDocument } from './group.js';
-import type { GroupState } from './group-state.js';
+import type { GroupStatus } from './group-status.js';
 
 /** All groups of a monitor, in short. */
 export interface GroupsDocument {
@@ -10,7 +10,7 @@ export interface GroupsDocument {
 export interface GroupSummary {
   readonly group: string;
   readonly engine: string;
-  readonly state: GroupState;
+  readonly state: GroupStatus;
   readonly master: string | null;
   readonly epoch: number;
   readonly last_changed_seconds: number | null;

@@ -1,8 +1,8 @@
-import type { GroupPicture, ServerProspect } from '../../../sentinel/index.js';
+import type { GroupSnapshot, ServerProspect } from '../../../sentinel/index.js';
 import { compareAddresses } from '../../platform/endpoint/address-order.js';
 import { factDocument, type FactDocument } from './fact.js';
 import { formerDocuments, type FormerDocument } from './former.js';
-import { groupState, isServing, type GroupState } from './group-state.js';
+import { groupStatus, isServing, type GroupStatus } from './group-status.js';
 import { monitorDocument, type MonitorDocument } from './monitor.js';
 import { leaseDocument, type LeaseDocument } from './lease.js';
 import { isoTime } from '../../platform/values/times.js';
@@ -18,7 +18,7 @@ import type { Labels } from '../../texts/status-text.js';
 export interface GroupDocument {
   readonly group: string;
   readonly engine: string;
-  readonly state: GroupState;
+  readonly state: GroupStatus;
   readonly phase: string;
   readonly epoch: number;
   readonly version: number;
@@ -55,7 +55,7 @@ export interface AskedDocument {
 
 /** What the document of a group is made of. */
 export interface GroupDocumentSource {
-  readonly picture: GroupPicture;
+  readonly snapshot: GroupSnapshot;
   readonly engine: string;
   readonly labels?: Labels | undefined;
   /** Whether the summary counts the members that are ready. */
@@ -67,51 +67,52 @@ export interface GroupDocumentSource {
 
 /** Makes the public document of one group; pure. */
 export function groupDocument(source: GroupDocumentSource): GroupDocument {
-  const { picture, engine, prospects, labels, nowUnixMs } = source;
+  const { snapshot, engine, prospects, labels, nowUnixMs } = source;
   const summary = summaryOf(source);
-  const shown = shownAddresses(picture.servers.map(({ server }) => server));
+  const shown = shownAddresses(snapshot.servers.map(({ server }) => server));
   const shownOrNull = (server: string | null) => (server === null ? null : shown(server));
-  const lastChangedSeconds = secondsSince(picture.sinceUnixMs, nowUnixMs);
+  const lastChangedSeconds = secondsSince(snapshot.sinceUnixMs, nowUnixMs);
   return {
-    group: picture.group,
+    group: snapshot.group,
     engine,
-    state: groupState(picture),
-    phase: picture.phase,
-    epoch: picture.epoch,
-    version: picture.version,
-    master: shownOrNull(picture.master),
-    target: shownOrNull(picture.target),
-    order: picture.order.map(shown),
-    last_changed_at: picture.sinceUnixMs === null ? null : isoTime(picture.sinceUnixMs),
+    state: groupStatus(snapshot),
+    phase: snapshot.phase,
+    epoch: snapshot.epoch,
+    version: snapshot.version,
+    master: shownOrNull(snapshot.master),
+    target: shownOrNull(snapshot.target),
+    order: snapshot.order.map(shown),
+    last_changed_at: snapshot.sinceUnixMs === null ? null : isoTime(snapshot.sinceUnixMs),
     last_changed_seconds: lastChangedSeconds,
-    quorum: picture.quorum,
-    majority: picture.majority,
-    has_quorum: picture.hasQuorum,
-    notes: picture.notes.map((note) => factDocument(note, noteText(note, prospects))),
+    quorum: snapshot.quorum,
+    majority: snapshot.majority,
+    has_quorum: snapshot.hasQuorum,
+    notes: snapshot.notes.map((note) => factDocument(note, noteText(note, prospects))),
     ...(summary === null ? {} : { summary }),
-    servers: picture.servers
+    servers: snapshot.servers
       .toSorted((a, b) => compareAddresses(a.server, b.server))
       .map((server) => {
-        const seconds = secondsSince(server.sinceUnixMs ?? picture.sinceUnixMs, nowUnixMs);
-        return serverDocument({ server, picture, shown, labels, lastChangedSeconds: seconds });
+        const seconds = secondsSince(server.sinceUnixMs ?? snapshot.sinceUnixMs, nowUnixMs);
+        return serverDocument({ server, snapshot, shown, labels, lastChangedSeconds: seconds });
       }),
-    next_voters: picture.nextVoters,
-    former: formerDocuments(picture),
-    lease: leaseDocument(picture),
-    monitors: picture.monitors.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(monitorDocument),
-    asked: { monitor: picture.self, leadership: picture.leadership, leader: picture.leader },
+    next_voters: snapshot.nextVoters,
+    former: formerDocuments(snapshot),
+    lease: leaseDocument(snapshot),
+    monitors: snapshot.monitors.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(monitorDocument),
+    asked: { monitor: snapshot.self, leadership: snapshot.leadership, leader: snapshot.leader },
   };
 }
 
-function summaryOf({ picture, countsMembers }: GroupDocumentSource): string | null {
-  const { workers, servers, monitors } = picture;
+function summaryOf({ snapshot, countsMembers }: GroupDocumentSource): string | null {
+  const { workers, servers, monitors } = snapshot;
   if (workers !== undefined) {
     const spare = workers.working - workers.needed;
     const margin = spare < 0 ? `${workers.needed} must work` : `${spare === 0 ? 'No' : spare} more may fail`;
     return `Members working: ${workers.working}/${servers.length}. ${margin}.`;
   }
   if (countsMembers !== true) return null;
-  const isReady = (monitor: string): boolean => servers.every((each) => each.keeper !== monitor || isServing(each));
+  const isReady = (monitor: string): boolean =>
+    servers.every((each) => each.localMonitor !== monitor || isServing(each));
   return `Members ready: ${monitors.filter(({ monitor, isLive }) => isLive && isReady(monitor)).length}/${monitors.length}.`;
 }
 

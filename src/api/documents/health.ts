@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import { muteText } from '../../texts/vote-refusal-text.js';
 
 /** The answer of `/healthz`. */
@@ -12,8 +12,8 @@ export interface HealthDocument {
  * Whether this monitor does its part. Any answer shows that the event loop runs, because both share one thread. So only
  * the right to vote is checked.
  */
-export function healthDocument(pictures: readonly GroupPicture[]): HealthDocument {
-  const reasons = pictures.flatMap(({ group, monitors }) => {
+export function healthDocument(snapshots: readonly GroupSnapshot[]): HealthDocument {
+  const reasons = snapshots.flatMap(({ group, monitors }) => {
     const muted = monitors.find(({ isSelf }) => isSelf)?.muted ?? null;
     return muted === null ? [] : [`${group}: ${muteText(muted)}`];
   });

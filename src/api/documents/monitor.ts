@@ -1,4 +1,4 @@
-import type { MonitorPicture } from '../../../sentinel/index.js';
+import type { MonitorSnapshot } from '../../../sentinel/index.js';
 import { muteText } from '../../texts/vote-refusal-text.js';
 import { factDocument, type FactDocument } from './fact.js';
 import { toSeconds } from '../../platform/values/times.js';
@@ -17,7 +17,7 @@ export interface MonitorDocument {
 }
 
 /** Makes the public document of one monitor; pure. */
-export function monitorDocument(monitor: MonitorPicture): MonitorDocument {
+export function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
   return {
     monitor: monitor.monitor,
     is_live: monitor.isLive,

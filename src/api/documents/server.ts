@@ -1,4 +1,4 @@
-import type { GroupPicture, ServerPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot, ServerSnapshot } from '../../../sentinel/index.js';
 import { compareAddresses } from '../../platform/endpoint/address-order.js';
 import { evidenceDocument, type EvidenceDocument } from './evidence.js';
 import { factDocument, type FactDocument } from './fact.js';
@@ -21,9 +21,9 @@ export interface ServerDocument {
   readonly last_changed_seconds: number | null;
   readonly host: string;
   readonly port: number;
-  readonly keeper: string | null;
+  readonly local_monitor: string | null;
   readonly priority: number | null;
-  readonly position: { readonly history: string; readonly offset: number } | null;
+  readonly position: { readonly lineage: string; readonly offset: number } | null;
   readonly lag_bytes: number | null;
   /** State of a replica's link to its master; null on a master. */
   readonly link: 'up' | 'down' | null;
@@ -39,8 +39,8 @@ export interface ServerDocument {
 
 /** What the document of a server is made of; `shown` names servers as people know them. */
 export interface ServerDocumentSource {
-  readonly server: ServerPicture;
-  readonly picture: GroupPicture;
+  readonly server: ServerSnapshot;
+  readonly snapshot: GroupSnapshot;
   readonly shown: (server: string) => string;
   readonly lastChangedSeconds: number | null;
   readonly labels?: Labels | undefined;
@@ -48,25 +48,25 @@ export interface ServerDocumentSource {
 
 /** Makes the public document of one server; pure. */
 export function serverDocument(source: ServerDocumentSource): ServerDocument {
-  const { server, picture, shown, lastChangedSeconds, labels = {} } = source;
-  const isActive = picture.workers?.isActiveActive === true;
+  const { server, snapshot, shown, lastChangedSeconds, labels = {} } = source;
+  const isActive = snapshot.workers?.isActiveActive === true;
   const roleLabel = server.role === null ? undefined : (labels[server.role] ?? (isActive ? 'active' : undefined));
   return {
     server: shown(server.server),
     role: server.role,
     ...(roleLabel === undefined ? {} : { role_label: roleLabel }),
-    master: picture.master === null ? null : shown(picture.master),
-    replicas: server.role === 'master' && !isActive ? replicasOf(server, picture).map(shown) : [],
+    master: snapshot.master === null ? null : shown(snapshot.master),
+    replicas: server.role === 'master' && !isActive ? replicasOf(server, snapshot).map(shown) : [],
     status: statusDocument(server, labels),
     is_ok: server.status.kind === 'ok',
     last_changed_seconds: lastChangedSeconds,
     ...splitAddress(server.server),
-    keeper: server.keeper,
+    local_monitor: server.localMonitor,
     priority: server.priority,
-    position: server.position && { history: server.position.history, offset: server.position.offset },
+    position: server.position && { lineage: server.position.lineage, offset: server.position.offset },
     lag_bytes: server.lagBytes,
     link: linkOf(server),
-    epoch: picture.epoch,
+    epoch: snapshot.epoch,
     is_odown: server.isOdown,
     instance: server.instance,
     ...(server.details === undefined ? {} : { details: server.details }),
@@ -75,17 +75,17 @@ export function serverDocument(source: ServerDocumentSource): ServerDocument {
   };
 }
 
-function statusDocument({ status }: ServerPicture, labels: Labels): FactDocument {
+function statusDocument({ status }: ServerSnapshot, labels: Labels): FactDocument {
   const label = labelFor(status);
   const word = label === null ? undefined : labels[label];
   return word === undefined ? factDocument(status, statusText(status)) : { ...factDocument(status, word), label };
 }
 
-function replicasOf(master: ServerPicture, { order }: GroupPicture): string[] {
+function replicasOf(master: ServerSnapshot, { order }: GroupSnapshot): string[] {
   return order.filter((server) => server !== master.server);
 }
 
-function linkOf({ role, isLinked }: ServerPicture): 'up' | 'down' | null {
+function linkOf({ role, isLinked }: ServerSnapshot): 'up' | 'down' | null {
   if (role !== 'replica') return null;
   return isLinked ? 'up' : 'down';
 }

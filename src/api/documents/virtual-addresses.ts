@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import type { VirtualAddressReport } from '../../host/virtual-address/mover.js';
 
 /** The virtual addresses of a group as they stand on the host of the answering monitor. */
@@ -6,7 +6,7 @@ export interface VirtualAddressesDocument {
   readonly group: string;
   readonly monitor: string;
   /** The monitor whose host should have the addresses; null before the first table. */
-  readonly keeper: string | null;
+  readonly local_monitor: string | null;
   /** In the order of the configuration. */
   readonly addresses: readonly VirtualAddressDocument[];
 }
@@ -24,7 +24,7 @@ export interface VirtualAddressDocument {
 
 /** Makes the public document; pure. */
 export function virtualAddressesDocument(
-  { group, self, lease }: GroupPicture,
+  { group, self, lease }: GroupSnapshot,
   reports: readonly VirtualAddressReport[],
 ): VirtualAddressesDocument {
   const addresses = reports.map(
@@ -38,5 +38,5 @@ export function virtualAddressesDocument(
       problem: report.problem,
     }),
   );
-  return { group, monitor: self, keeper: lease.keeper, addresses };
+  return { group, monitor: self, local_monitor: lease.localMonitor, addresses };
 }

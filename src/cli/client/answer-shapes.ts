@@ -5,7 +5,7 @@ import type { EvidenceDocument } from '../../api/documents/evidence.js';
 import type { AskedDocument, GroupDocument } from '../../api/documents/group.js';
 import type { FactDocument } from '../../api/documents/fact.js';
 import type { FormerDocument } from '../../api/documents/former.js';
-import type { GroupState } from '../../api/documents/group-state.js';
+import type { GroupStatus } from '../../api/documents/group-status.js';
 import type { GroupsDocument, GroupSummary } from '../../api/documents/group-summary.js';
 import type { BudgetDocument } from '../../api/documents/forecast/budget.js';
 import type { HostForecast, ServerForecast, WhyDocument } from '../../api/documents/forecast/why.js';
@@ -24,11 +24,11 @@ import type {
 } from '../../api/documents/events/notifications.js';
 import type { EventsDocument, HistoryDocument, TimelineEntry } from '../../api/documents/events/timeline.js';
 import { facts, fields, flag, list, nullable, number, oneOf, openFields, optional, text, type Read } from './shape.js';
-import type { LostTable } from '../../engines/contract/history-copy.js';
+import type { LostTable } from '../../engines/contract/diverged-writes.js';
 
 const role = nullable(oneOf(['master', 'replica']));
 const link = nullable(oneOf(['up', 'down']));
-const state: Read<GroupState> = oneOf(['ok', 'degraded', 'no-writes', 'no-quorum', 'no-master']);
+const state: Read<GroupStatus> = oneOf(['ok', 'degraded', 'no-writes', 'no-quorum', 'no-master']);
 
 /** Its other fields depend on its kind. */
 export const fact: Read<FactDocument> = openFields({ kind: text, text });
@@ -56,9 +56,9 @@ const server = fields<ServerDocument>({
   last_changed_seconds: nullable(number),
   host: text,
   port: number,
-  keeper: nullable(text),
+  local_monitor: nullable(text),
   priority: nullable(number),
-  position: nullable(fields<{ history: string; offset: number }>({ history: text, offset: number })),
+  position: nullable(fields<{ lineage: string; offset: number }>({ lineage: text, offset: number })),
   lag_bytes: nullable(number),
   link,
   epoch: number,
@@ -103,10 +103,10 @@ export const groupAnswer = fields<GroupDocument>({
   former: list(fields<FormerDocument>({ monitor: nullable(text), server: nullable(text), removed_at: text })),
   lease: fields<LeaseDocument>({
     is_on: flag,
-    keeper: nullable(text),
+    local_monitor: nullable(text),
     held_ms: nullable(number),
     needed: number,
-    promises: list(fields<LeaseDocument['promises'][number]>({ monitor: text, keeper: text, left_ms: number })),
+    promises: list(fields<LeaseDocument['promises'][number]>({ monitor: text, local_monitor: text, left_ms: number })),
   }),
   asked: fields<AskedDocument>({ monitor: text, leadership: text, leader: nullable(text) }),
 });
@@ -131,9 +131,9 @@ export const groupsAnswer = fields<GroupsDocument>({
 
 const position = nullable(
   fields<ManifestPosition>({
-    history: text,
+    lineage: text,
     offset: number,
-    parent: nullable(fields<{ history: string; fork_offset: number }>({ history: text, fork_offset: number })),
+    parent: nullable(fields<{ lineage: string; fork_offset: number }>({ lineage: text, fork_offset: number })),
   }),
 );
 
@@ -152,7 +152,7 @@ export const lostAnswer = fields<LostDocument>({
       expires_at: text,
       position,
       master: fields<Manifest['master']>({ server: text, position }),
-      fork: nullable(fields<{ history: string; offset: number }>({ history: text, offset: number })),
+      fork: nullable(fields<{ lineage: string; offset: number }>({ lineage: text, offset: number })),
       lost: fields<Manifest['lost']>({ bytes: nullable(number), writes: nullable(number), seconds: nullable(number) }),
       files: list(fields<Manifest['files'][number]>({ name: text, bytes: number, sha256: text })),
       remarks: list(text),
@@ -167,7 +167,7 @@ export const lostAnswer = fields<LostDocument>({
 export const addressesAnswer = fields<VirtualAddressesDocument>({
   group: text,
   monitor: text,
-  keeper: nullable(text),
+  local_monitor: nullable(text),
   addresses: list(
     fields<VirtualAddressDocument>({
       address: text,
@@ -201,7 +201,7 @@ export const whyAnswer = fields<WhyDocument>({
   budget: list(
     fields<BudgetDocument>({
       part: oneOf(['notice', 'fence', 'vote', 'promote', 'address']),
-      most_ms: nullable(number),
+      max_ms: nullable(number),
       last_ms: nullable(number),
     }),
   ),
@@ -218,7 +218,7 @@ export const eventsAnswer = fields<EventsDocument>({
       event: text,
       at: text,
       text,
-      told_by: text,
+      reported_by: text,
       epoch: number,
       version: number,
       master: nullable(text),

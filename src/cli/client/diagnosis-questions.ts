@@ -35,11 +35,11 @@ const diagnosisAnswer = fields<DiagnosisDocument>({
 });
 
 /** Longer than a monitor waits for its host, in ms. */
-const CHECK_LIMIT_MS = 10_000;
+const CHECK_TIMEOUT_MS = 10_000;
 
 /** What the monitor finds out about itself, its host and its ways to the others. */
 export function askCheck(client: MonitorClient, group: string): Promise<CheckDocument> {
-  return client.get(`${groupPath(group)}/check`, checkAnswer, { limitMs: CHECK_LIMIT_MS });
+  return client.get(`${groupPath(group)}/check`, checkAnswer, { timeoutMs: CHECK_TIMEOUT_MS });
 }
 
 /** The configuration of the monitor without secrets, and the end of its log. Only for those who may make changes. */

@@ -12,7 +12,7 @@ export interface Exchange {
   /** Null for a request that changes nothing. */
   readonly payload: string | null;
   /** How long the answer may take once the monitor is reached, in ms; without it 2 s for both. */
-  readonly limitMs: number | null;
+  readonly timeoutMs: number | null;
   /** `ca`: the authority that signs the monitors' certificates, null for those of the system. Null: no TLS. */
   readonly tls: { readonly ca: string | null } | null;
   readonly agent: Agent;
@@ -28,7 +28,7 @@ export interface Answer {
 }
 
 /** Limit for a connection, and for the answer to a request that changes nothing. */
-const ANSWER_LIMIT_MS = 2000;
+const ANSWER_TIMEOUT_MS = 2000;
 const BODY_LIMIT_BYTES = 16 * 1024 * 1024;
 
 /** One connection for many questions. TLS is loaded only if it is used, because that takes time at each start. */
@@ -44,7 +44,7 @@ export async function createAgent(tls: Exchange['tls']): Promise<Agent> {
  * E_TIMEOUT when a change was sent but its result is not known.
  */
 export function exchange(question: Exchange): Promise<Answer> {
-  const { monitor, method, path, headers, payload, limitMs, tls, agent, timers } = question;
+  const { monitor, method, path, headers, payload, timeoutMs, tls, agent, timers } = question;
   const isChange = payload !== null;
   let isSent = false;
   return new Promise<Answer>((resolve, reject) => {
@@ -52,12 +52,12 @@ export function exchange(question: Exchange): Promise<Answer> {
     const request = startRequest({ ...monitor, protocol, agent, method, path, headers });
     const endAfter = (ms: number) =>
       timers.after(ms, () => request.destroy(new Error(`no answer within ${ms / 1000}s`)));
-    let cancel = endAfter(ANSWER_LIMIT_MS);
+    let cancel = endAfter(ANSWER_TIMEOUT_MS);
     onConnected(request, tls === null ? 'connect' : 'secureConnect', () => {
       isSent = true;
-      if (limitMs === null) return;
+      if (timeoutMs === null) return;
       cancel();
-      cancel = endAfter(limitMs);
+      cancel = endAfter(timeoutMs);
     });
     const fail = (error: Error) => {
       cancel();

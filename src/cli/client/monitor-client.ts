@@ -27,7 +27,7 @@ export interface HowToGet {
   /** The answer is only for those who may make changes. */
   readonly isSigned?: boolean;
   /** How long the answer may take, in ms, if 2 s are not enough. */
-  readonly limitMs?: number;
+  readonly timeoutMs?: number;
 }
 
 export interface MonitorClientOptions {
@@ -37,16 +37,16 @@ export interface MonitorClientOptions {
   readonly timers: Timers;
 }
 
-/** A change may have to wait for a handover. */
-const CHANGE_LIMIT_MS = 60_000;
+/** A change may have to wait for a switchover. */
+const CHANGE_TIMEOUT_MS = 60_000;
 
 /** Connects at the first question, not before. */
 export function createMonitorClient({ monitor, operator, timers }: MonitorClientOptions): MonitorClient {
   const agent = createAgent(operator.tls);
   const send = async (question: Omit<Exchange, 'monitor' | 'tls' | 'agent' | 'timers'>): Promise<Answer> =>
     await exchange({ monitor, tls: operator.tls, agent: await agent, timers, ...question });
-  const ask = (path: string, headers = {}, limitMs: number | null = null): Promise<Answer> =>
-    send({ method: 'GET', path, headers, payload: null, limitMs });
+  const ask = (path: string, headers = {}, timeoutMs: number | null = null): Promise<Answer> =>
+    send({ method: 'GET', path, headers, payload: null, timeoutMs });
   /**
    * Signs one request with a nonce of the monitor. If another program answers there, it learns nothing that it could
    * use later.
@@ -60,16 +60,16 @@ export function createMonitorClient({ monitor, operator, timers }: MonitorClient
   };
   return {
     monitor,
-    get: async (path, read, { isSigned = false, limitMs } = {}) => {
+    get: async (path, read, { isSigned = false, timeoutMs } = {}) => {
       const access = isSigned ? await authorize('GET', path, '') : {};
-      return understand(await ask(path, access, limitMs), read);
+      return understand(await ask(path, access, timeoutMs), read);
     },
     change: async (method, path, { body, read }) => {
       const payload = JSON.stringify(body);
       const length = String(Buffer.byteLength(payload));
       const access = await authorize(method, path, payload);
       const headers = { ...access, 'Content-Type': 'application/json', 'Content-Length': length };
-      return understand(await send({ method, path, headers, payload, limitMs: CHANGE_LIMIT_MS }), read);
+      return understand(await send({ method, path, headers, payload, timeoutMs: CHANGE_TIMEOUT_MS }), read);
     },
     close: () => void agent.then((made) => made.destroy()),
   };

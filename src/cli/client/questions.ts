@@ -87,10 +87,11 @@ export function askFailoverPreview(client: MonitorClient, group: string, acceptL
 }
 
 /** The monitor may ask the servers first. */
-const PREVIEW_LIMIT_MS = 5000;
+const PREVIEW_TIMEOUT_MS = 5000;
 
 async function askPreview(client: MonitorClient, group: string, query: string): Promise<string> {
-  return (await client.get(`${groupPath(group)}/preview?${query}`, changeAnswer, { limitMs: PREVIEW_LIMIT_MS })).text;
+  return (await client.get(`${groupPath(group)}/preview?${query}`, changeAnswer, { timeoutMs: PREVIEW_TIMEOUT_MS }))
+    .text;
 }
 
 /** What happened last to the master of a group, and what would happen next. */

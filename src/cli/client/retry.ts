@@ -7,15 +7,19 @@ import type { Io } from '../terminal/io.js';
 export interface Patience {
   /** The refusals that may pass. */
   readonly codes: readonly ErrorCode[];
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** Between two attempts, in ms. */
   readonly everyMs?: number;
 }
 
 /** Repeats a request that is safe to repeat, and prints each new reason. After the limit it throws the last refusal. */
-export async function retry<T>(io: Io, { codes, limitMs, everyMs = 500 }: Patience, ask: () => Promise<T>): Promise<T> {
+export async function retry<T>(
+  io: Io,
+  { codes, timeoutMs, everyMs = 500 }: Patience,
+  ask: () => Promise<T>,
+): Promise<T> {
   const timers = io.timers ?? systemTimers;
-  const untilMs = timers.nowMs() + limitMs;
+  const untilMs = timers.nowMs() + timeoutMs;
   for (let told = ''; ; await pause(timers, everyMs)) {
     try {
       return await ask();

@@ -9,7 +9,7 @@ import { printable } from '../../platform/values/printable.js';
 /** The server has no column: its address is the end of the id. */
 const HEADS = ['Id', 'On Host', 'Lost Writes', 'Size', 'Expires'];
 
-/** What `ts lost list` prints: one row per history, newest first. */
+/** What `ts lost list` prints: one row per lineage, newest first. */
 export function renderLostTable(
   found: readonly { readonly monitor: string; readonly entry: Manifest }[],
   style?: Style,
@@ -28,7 +28,7 @@ export function renderLostTable(
   );
 }
 
-/** What `ts lost show` prints: all of one history, and its files. */
+/** What `ts lost show` prints: all of one lineage, and its files. */
 export function renderLostDetail(monitor: string, entry: Manifest): string {
   const { position, fork, master } = entry;
   const fields: readonly (readonly [string, string])[] = [
@@ -39,8 +39,8 @@ export function renderLostDetail(monitor: string, entry: Manifest): string {
     ['On host', monitor],
     ['Taken at', localTime(new Date(entry.taken_at))],
     ['Expires at', localTime(new Date(entry.expires_at))],
-    ['Position', position === null ? 'unknown' : `${position.history} ${position.offset}`],
-    ['Fork', fork === null ? 'unknown' : `${fork.history} ${fork.offset}`],
+    ['Position', position === null ? 'unknown' : `${position.lineage} ${position.offset}`],
+    ['Fork', fork === null ? 'unknown' : `${fork.lineage} ${fork.offset}`],
     ['Lost writes', lossText(entry)],
     ['Directory', `lost-and-found/${encodeURIComponent(entry.group)}/${entry.id}`],
     ...entry.files.map(({ name, bytes, sha256 }) => ['File', `${name}, ${bytes} bytes, sha256 ${sha256}`] as const),

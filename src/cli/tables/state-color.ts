@@ -1,13 +1,13 @@
 import type { ServerDocument } from '../../api/documents/server.js';
-import type { GroupState } from '../../api/documents/group-state.js';
+import type { GroupStatus } from '../../api/documents/group-status.js';
 import type { Color } from '../terminal/style.js';
 
 /** The colour of a group's state. */
-export function stateColor(state: GroupState): Color {
+export function stateColor(state: GroupStatus): Color {
   return STATE_COLORS[state];
 }
 
-const STATE_COLORS: Readonly<Record<GroupState, Color>> = {
+const STATE_COLORS: Readonly<Record<GroupStatus, Color>> = {
   ok: 'green',
   degraded: 'yellow',
   'no-writes': 'red',
@@ -27,7 +27,7 @@ const FAILURES: ReadonlySet<string> = new Set([
   'faulty',
   'writes-refused',
   'no-quorum',
-  'history-not-kept',
+  'diverged-writes-not-saved',
   'failed',
   'takeover',
 ]);

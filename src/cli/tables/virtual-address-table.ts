@@ -81,8 +81,8 @@ function viewOf(address: string, answers: readonly VirtualAddressesDocument[]): 
   const words = answers.flatMap(({ monitor, addresses }): readonly Word[] =>
     addresses.filter((each) => each.address === address).map((said) => ({ host: splitAddress(monitor).host, said })),
   );
-  const keeper = answers.map((answer) => answer.keeper).find((each) => each !== null) ?? null;
-  const shouldBeAt = keeper === null ? null : splitAddress(keeper).host;
+  const localMonitor = answers.map((answer) => answer.local_monitor).find((each) => each !== null) ?? null;
+  const shouldBeAt = localMonitor === null ? null : splitAddress(localMonitor).host;
   const holders = words.filter(({ said }) => said.is_here);
   const [holder] = holders;
   const isAt = holders.map(({ host }) => host);

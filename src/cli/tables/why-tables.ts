@@ -40,10 +40,10 @@ function renderBudget(budget: WhyDocument['budget']): readonly (readonly string[
   const sum = (times: readonly (number | null)[]): number => times.reduce<number>((total, ms) => total + (ms ?? 0), 0);
   // The lease runs out while the monitors notice the loss.
   const waits = budget.filter(({ part }) => part === 'notice' || part === 'fence');
-  const totalMs = sum(budget.map((each) => each.most_ms)) - Math.min(...waits.map((each) => each.most_ms ?? 0));
+  const totalMs = sum(budget.map((each) => each.max_ms)) - Math.min(...waits.map((each) => each.max_ms ?? 0));
   const lastMs = waits.some((each) => each.last_ms === null) ? null : sum(budget.map((each) => each.last_ms));
   return [
-    ...budget.map((each) => [each.part, shown(each.most_ms), shown(each.last_ms)]),
+    ...budget.map((each) => [each.part, shown(each.max_ms), shown(each.last_ms)]),
     ['total', shown(totalMs), shown(lastMs)],
   ];
 }

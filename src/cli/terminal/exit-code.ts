@@ -1,12 +1,12 @@
 import { EXIT, type ErrorCode } from '../../platform/errors.js';
-import type { GroupState } from '../../api/documents/group-state.js';
+import type { GroupStatus } from '../../api/documents/group-status.js';
 
 /** The exit code for the states of groups: the worst state counts. */
-export function exitCodeOf(states: readonly GroupState[]): number {
+export function exitCodeOf(states: readonly GroupStatus[]): number {
   return Math.max(EXIT.ok, ...states.map((state) => STATE_CODES[state]));
 }
 
-const STATE_CODES: Readonly<Record<GroupState, number>> = {
+const STATE_CODES: Readonly<Record<GroupStatus, number>> = {
   ok: EXIT.ok,
   degraded: EXIT.degraded,
   'no-writes': EXIT.noQuorum,

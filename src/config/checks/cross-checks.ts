@@ -166,7 +166,7 @@ function neverPromoteIssues(data: unknown, group: Path): Issue[] {
 }
 
 /** A device counts whole seconds. With a shorter lease it could reset the host between two renewals. */
-const LEAST_DEVICE_LEASE_MS = 3000;
+const MIN_DEVICE_LEASE_MS = 3000;
 
 function watchdogDeviceIssues(data: unknown, groups: readonly Entry[]): Issue[] {
   const path = ['monitor', 'watchdog_device'];
@@ -178,9 +178,9 @@ function watchdogDeviceIssues(data: unknown, groups: readonly Entry[]): Issue[] 
   return groups.flatMap(({ path: group }) => {
     if (isWatched(data, group) || valueAt(data, [...group, 'watchdog']) === false) return [];
     const key = [...group, valueAt(data, [...group, 'lease']) === undefined ? 'down_after' : 'lease'];
-    const leaseMs = valueOf(duration('100ms', '10m'), valueAt(data, key)) ?? LEAST_DEVICE_LEASE_MS;
+    const leaseMs = valueOf(duration('100ms', '10m'), valueAt(data, key)) ?? MIN_DEVICE_LEASE_MS;
     const issue = { path: key, problem: 'is too short for monitor.watchdog_device', hint: 'set lease to 3s or more' };
-    return leaseMs < LEAST_DEVICE_LEASE_MS ? [issue] : [];
+    return leaseMs < MIN_DEVICE_LEASE_MS ? [issue] : [];
   });
 }
 

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import { MOST_MEMBERS } from '../../../sentinel/index.js';
+import { MAX_MEMBERS } from '../../../sentinel/index.js';
 import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/default-ports.js';
 import { DEFAULT_ENGINE, ENGINE_KEYS, ENGINE_NAMES, ENGINES } from '../../engines/registry.js';
 import { endpoint, hostAddress, interfaceName, portNumber, prefixedAddress } from '../../platform/values/address.js';
@@ -69,7 +69,7 @@ const monitor = z.strictObject({
   peers: optionalList(
     endpoint,
     'The other monitors. This one may be in the list, too, so that all hosts can have the same file. Together they are the voters. Default port: the `resp_port` of this monitor.',
-    MOST_MEMBERS,
+    MAX_MEMBERS,
   ),
   secret_file: optional(
     path,
@@ -149,7 +149,7 @@ const group = z.strictObject({
   servers: requiredList(
     endpoint,
     `The servers in order: the first is the preferred master. Without a port: ${defaultPorts.join(', ')}. The same on every monitor.`,
-    MOST_MEMBERS,
+    MAX_MEMBERS,
   ),
   quorum: optional(
     wholeNumber(1, 1001),
@@ -188,12 +188,12 @@ const group = z.strictObject({
     '1MB',
     'How many bytes of the replication stream a new master may lack. If every replica lacks more, a failover needs your confirmation.',
   ),
-  handover_limit: withDefault(
+  switchover_timeout: withDefault(
     duration('100ms', '60s'),
     '2s',
-    'How long a planned move may hold back writes. If it takes longer, it is cancelled.',
+    'How long a switchover may hold back writes. If it takes longer, it is cancelled.',
   ),
-  action_limit: optional(
+  action_timeout: optional(
     duration('100ms', '60s'),
     '`1s`; `5s` for postgres, app and command',
     'How long one action on a server (promote, follow) may take until it counts as failed.',
@@ -234,7 +234,7 @@ const group = z.strictObject({
   never_promote: optionalList(
     endpoint,
     'Servers that never become the master, written as in `servers`; for example a replica for reports, or at a remote site. The same on every monitor.',
-    MOST_MEMBERS,
+    MAX_MEMBERS,
   ),
   depends_on: optional(
     plainName,

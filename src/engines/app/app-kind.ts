@@ -37,10 +37,10 @@ export const appKind: LedKind<'app', typeof KEYS> = {
   heldWrites: 'wait',
   keys: KEYS,
   sharedTexts: ['app.protocol'],
-  actionLimitMs: 5000,
+  actionTimeoutMs: 5000,
   ownProbes: 1,
   // Clocks may run at rates that differ by a tenth. The lease of a program ends before that of its monitor.
-  unguardedMs: ({ app }) => (app?.protocol === 'role' ? 1.1 * UNASKED_MS : 0),
+  unfenceableMs: ({ app }) => (app?.protocol === 'role' ? 1.1 * UNASKED_MS : 0),
   open: (settings, caller) => {
     if (settings.engineKeys.app?.protocol !== 'role') {
       const complete = compareMembers(caller.home);

@@ -4,18 +4,18 @@ import type { Cancel } from '../../platform/timers.js';
 import type { GroupNote, LeaseNote, PromoteOptions, UnfenceOptions } from '../contract/engine.js';
 import { doneAt, type Actions, type MemberPlace, type OwnMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
-import { identityFields, wordShape, type MemberState } from '../member/member-state.js';
+import { identityFields, wordSchema, type MemberState } from '../member/member-state.js';
 import { conflictOf } from './identities.js';
 
-const statementShape = z.object({
-  instance: wordShape,
+const statementSchema = z.object({
+  instance: wordSchema,
   token: z.nullable(z.int()),
   ready: z.optional(z.boolean()),
   process_group: z.optional(z.int().check(z.gt(1), z.lt(2 ** 31))),
   ...identityFields,
 });
 
-type Statement = z.output<typeof statementShape>;
+type Statement = z.output<typeof statementSchema>;
 
 /** The lease of a program ends earlier by this part of the whole, so that it has time to stop. */
 const STOP_PART = 0.05;
@@ -46,19 +46,19 @@ export class LeasedProgram implements OwnMember {
     isUnblockable: true,
     promote: (options) => this.#promote(options),
     unfence: (options) => Promise.resolve(this.#open(options)),
-    fence: async ({ limitMs }) => {
-      const result = await this.#fence(limitMs);
+    fence: async ({ timeoutMs }) => {
+      const result = await this.#fence(timeoutMs);
       return result.isDone ? { ...result, doubt: null } : { ...result, server: 'silent' };
     },
-    stop: (limitMs) => this.#fence(limitMs),
-    follow: (master, { limitMs }) => {
+    stop: (timeoutMs) => this.#fence(timeoutMs),
+    follow: (master, { timeoutMs }) => {
       this.#follows = master;
-      return this.#fence(limitMs);
+      return this.#fence(timeoutMs);
     },
-    hold: (forMs, limitMs) => {
+    hold: (forMs, timeoutMs) => {
       this.#cancelHold?.();
       this.#cancelHold = this.#place.timers.after(forMs, () => this.#endHold());
-      return this.#awaitStop(limitMs);
+      return this.#awaitStop(timeoutMs);
     },
     resume: () => Promise.resolve((this.#endHold(), DONE)),
   };
@@ -69,7 +69,7 @@ export class LeasedProgram implements OwnMember {
     this.#socket = new MemberSocket({
       ...place,
       path: memberSocketOf(place.home.directory, place.home.group),
-      shape: statementShape,
+      shape: statementSchema,
       admit: (statement) => this.#admit(statement),
       onStatement: () => {
         if (this.#isToldToStop) this.#grantedUntilMs = 0;
@@ -101,8 +101,8 @@ export class LeasedProgram implements OwnMember {
     if (isLonger && this.#token !== null) this.#socket.tell();
   }
 
-  async look(limitMs: number): Promise<MemberState> {
-    if (!(await this.#socket.isHeard(limitMs))) return { kind: 'silent' };
+  async look(timeoutMs: number): Promise<MemberState> {
+    if (!(await this.#socket.isHeard(timeoutMs))) return { kind: 'silent' };
     if (this.#mayFormerWork()) return { kind: 'loading' };
     const { statement } = this.#socket;
     if (statement === null) return { kind: 'refused' };
@@ -149,10 +149,10 @@ export class LeasedProgram implements OwnMember {
     return { role: 'leader', token: this.#token, valid_ms: Math.max(0, Math.floor(validMs)) };
   }
 
-  async #promote({ limitMs, isReturn }: PromoteOptions): Promise<ActionResult> {
+  async #promote({ timeoutMs, isReturn }: PromoteOptions): Promise<ActionResult> {
     if (isReturn === true && this.#follows === null) return DONE;
-    const isThere = (await this.#socket.isHeard(limitMs)) && this.#socket.statement !== null;
-    if (!isThere) return this.#failed(`has no program that answers within ${Math.round(limitMs)} ms`);
+    const isThere = (await this.#socket.isHeard(timeoutMs)) && this.#socket.statement !== null;
+    if (!isThere) return this.#failed(`has no program that answers within ${Math.round(timeoutMs)} ms`);
     this.#follows = null;
     return DONE;
   }
@@ -168,19 +168,19 @@ export class LeasedProgram implements OwnMember {
     return DONE;
   }
 
-  #fence(limitMs: number): Promise<ActionResult> {
+  #fence(timeoutMs: number): Promise<ActionResult> {
     this.#token = null;
     this.#cancelHold?.();
     this.#cancelHold = null;
-    return this.#awaitStop(limitMs);
+    return this.#awaitStop(timeoutMs);
   }
 
-  async #awaitStop(limitMs: number): Promise<ActionResult> {
+  async #awaitStop(timeoutMs: number): Promise<ActionResult> {
     this.#socket.tell();
     const hasStopped = (): boolean => this.#place.timers.nowMs() >= this.#grantedUntilMs && !this.#mayFormerWork();
-    return (await this.#socket.until(hasStopped, limitMs))
+    return (await this.#socket.until(hasStopped, timeoutMs))
       ? { ...DONE, text: 'it has stopped its work, or its lease is over' }
-      : this.#failed(`has not stopped its work within ${Math.round(limitMs)} ms`);
+      : this.#failed(`has not stopped its work within ${Math.round(timeoutMs)} ms`);
   }
 
   #endHold(): void {

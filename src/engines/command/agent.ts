@@ -8,9 +8,9 @@ import { pause, type Timers } from '../../platform/timers.js';
 import { parseJson } from '../http/read-text.js';
 import type { CommandSettings } from './keys.js';
 import {
-  agentAnswerShape,
-  checkShape,
-  positionShape,
+  agentAnswerSchema,
+  checkSchema,
+  positionSchema,
   type AgentStatement,
   type Check,
   type Order,
@@ -85,7 +85,7 @@ export class CommandAgent {
     const sentAtMs = timers.nowMs();
     try {
       const statement = { instance: this.#instance, sight: this.#sight, done: this.#done };
-      const { valid_ms, order } = agentAnswerShape.parse(await connection.ask(statement));
+      const { valid_ms, order } = agentAnswerSchema.parse(await connection.ask(statement));
       this.#untilMs = Math.max(this.#untilMs, sentAtMs + valid_ms);
       if (order !== null && order.id !== this.#orderId) void this.#obey(order);
     } catch (error) {
@@ -150,11 +150,11 @@ export class CommandAgent {
 
   async #look(): Promise<void> {
     const { check: command, position } = this.#options.settings;
-    const check = await this.#read('check', command, checkShape);
+    const check = await this.#read('check', command, checkSchema);
     const place =
       'kind' in check || position.length === 0
         ? { offset: null }
-        : await this.#read('position', position, positionShape);
+        : await this.#read('position', position, positionSchema);
     // A check that was cancelled for a fence says nothing about the server.
     if (this.#running.signal.aborted) return;
     // Without a position nothing shows whether a server has come back with its data.
@@ -204,7 +204,7 @@ export class CommandAgent {
     const signal = this.#isFencing ? undefined : this.#running.signal;
     return runToEnd({
       command,
-      limitMs: settings.limit,
+      timeoutMs: settings.limit,
       timers,
       signal,
       env: { ...env, QUORATE_MASTER: master },

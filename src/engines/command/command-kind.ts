@@ -13,9 +13,9 @@ export const commandKind: LedKind<'command', typeof COMMAND_KEYS> = {
   heldWrites: 'fail',
   keys: COMMAND_KEYS,
   neededKeys: ['command'],
-  actionLimitMs: 5000,
+  actionTimeoutMs: 5000,
   ownProbes: 2,
   // Without its monitor the agent begins to fence when the lease ends.
-  unguardedMs: ({ command }) => command?.limit ?? 0,
+  unfenceableMs: ({ command }) => command?.limit ?? 0,
   open: (settings, caller) => createMemberEngine({ settings, caller, createOwn: (place) => new ScriptedServer(place) }),
 };

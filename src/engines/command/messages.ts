@@ -1,31 +1,31 @@
 import * as z from 'zod/mini';
-import { addressShape, wordShape } from '../member/member-state.js';
+import { addressSchema, wordSchema } from '../member/member-state.js';
 
 const count = z.int().check(z.gte(0));
 const reason = z.string().check(z.maxLength(500));
 
 /** What the program `check` prints. */
-export const checkShape = z.union([
+export const checkSchema = z.union([
   z.object({ role: z.literal('master'), writable: z.boolean() }),
   z.object({
     role: z.literal('replica'),
     writable: z.boolean(),
-    follows: addressShape,
+    follows: addressSchema,
     linked: z.boolean(),
     down_seconds: z.optional(z.number().check(z.gte(0), z.lte(1e9))),
   }),
 ]);
 
-export type Check = z.output<typeof checkShape>;
+export type Check = z.output<typeof checkSchema>;
 
 /** What the program `position` prints. */
-export const positionShape = z.object({ offset: count });
+export const positionSchema = z.object({ offset: count });
 
-const sightShape = z.union([
+const sightSchema = z.union([
   /** `offset`: null without the program `position`. `downMs`: null unless it is known to have been linked. */
   z.object({
     kind: z.literal('seen'),
-    check: checkShape,
+    check: checkSchema,
     offset: z.nullable(count),
     downMs: z.nullable(count),
     /** Which program of a failover cannot be run. */
@@ -36,25 +36,25 @@ const sightShape = z.union([
 ]);
 
 /** What the agent has found last. */
-export type Sight = z.output<typeof sightShape>;
+export type Sight = z.output<typeof sightSchema>;
 
 /** A request of the agent. `done`: the last order that it has finished; `sight` is from after that. */
-export const agentStatementShape = z.object({
-  instance: wordShape,
-  sight: sightShape,
-  done: z.nullable(z.object({ id: wordShape, problem: z.nullable(reason) })),
+export const agentStatementSchema = z.object({
+  instance: wordSchema,
+  sight: sightSchema,
+  done: z.nullable(z.object({ id: wordSchema, problem: z.nullable(reason) })),
 });
 
-export type AgentStatement = z.output<typeof agentStatementShape>;
+export type AgentStatement = z.output<typeof agentStatementSchema>;
 
-const orderShape = z.object({
-  id: wordShape,
+const orderSchema = z.object({
+  id: wordSchema,
   kind: z.enum(['promote', 'follow', 'fence', 'unfence']),
-  master: z.optional(addressShape),
+  master: z.optional(addressSchema),
 });
 
 /** A program that the agent is to run. */
-export type Order = z.output<typeof orderShape>;
+export type Order = z.output<typeof orderSchema>;
 
 /** The answer of the monitor. `valid_ms`: how long the server may take writes, from the time of the request. */
-export const agentAnswerShape = z.object({ valid_ms: z.number(), order: z.nullable(orderShape) });
+export const agentAnswerSchema = z.object({ valid_ms: z.number(), order: z.nullable(orderSchema) });

@@ -5,7 +5,7 @@ import type { GroupNote, LeaseNote } from '../contract/engine.js';
 import { doneAt, type Actions, type MemberPlace, type OwnMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
 import type { MemberState } from '../member/member-state.js';
-import { agentStatementShape, type AgentStatement, type Order, type Sight } from './messages.js';
+import { agentStatementSchema, type AgentStatement, type Order, type Sight } from './messages.js';
 
 /** While an order is carried out the agent is asked this often for its result, in ms. */
 const BUSY_PERIOD_MS = 5;
@@ -33,28 +33,28 @@ export class ScriptedServer implements OwnMember {
   #hold: { readonly cancel: Cancel; readonly wasOpen: boolean } | null = null;
 
   readonly actions: Actions = {
-    promote: ({ limitMs, isReturn }) =>
+    promote: ({ timeoutMs, isReturn }) =>
       isReturn === true && this.#seen()?.check.role === 'master'
         ? Promise.resolve(doneAt(this.#seen()?.offset ?? null))
-        : this.#run({ kind: 'promote' }, limitMs),
-    follow: (master, { limitMs }) => (this.#forgetHold(), this.#run({ kind: 'follow', master }, limitMs)),
-    fence: async ({ limitMs }) => {
-      const result = await this.#fence(limitMs);
+        : this.#run({ kind: 'promote' }, timeoutMs),
+    follow: (master, { timeoutMs }) => (this.#forgetHold(), this.#run({ kind: 'follow', master }, timeoutMs)),
+    fence: async ({ timeoutMs }) => {
+      const result = await this.#fence(timeoutMs);
       return result.isDone ? { ...result, doubt: null } : { ...result, server: 'silent' };
     },
-    stop: (limitMs) => this.#fence(limitMs),
-    unfence: ({ limitMs, isWanted }) => {
+    stop: (timeoutMs) => this.#fence(timeoutMs),
+    unfence: ({ timeoutMs, isWanted }) => {
       if (isWanted?.() === false) return Promise.resolve(this.#failed('stays fenced: opening it is no longer wanted'));
-      if (this.#hold === null) return this.#run({ kind: 'unfence' }, limitMs);
+      if (this.#hold === null) return this.#run({ kind: 'unfence' }, timeoutMs);
       this.#hold = { ...this.#hold, wasOpen: true };
       return Promise.resolve(doneAt(this.#seen()?.offset ?? null));
     },
-    hold: (forMs, limitMs) => {
+    hold: (forMs, timeoutMs) => {
       const wasOpen = this.#forgetHold() || this.#seen()?.check.writable === true;
-      this.#hold = { wasOpen, cancel: this.#place.timers.after(forMs, () => void this.#resume(limitMs)) };
-      return this.#run({ kind: 'fence' }, limitMs);
+      this.#hold = { wasOpen, cancel: this.#place.timers.after(forMs, () => void this.#resume(timeoutMs)) };
+      return this.#run({ kind: 'fence' }, timeoutMs);
     },
-    resume: ({ limitMs }) => this.#resume(limitMs),
+    resume: ({ timeoutMs }) => this.#resume(timeoutMs),
   };
 
   constructor(place: MemberPlace) {
@@ -63,7 +63,7 @@ export class ScriptedServer implements OwnMember {
     this.#socket = new MemberSocket({
       ...place,
       path: memberSocketOf(home.directory, home.group),
-      shape: agentStatementShape,
+      shape: agentStatementSchema,
       admit: () => (timers.after(0, onChange), null),
       onStatement: (statement) => {
         if (this.#job !== null && statement.done?.id === this.#job.order.id)
@@ -74,7 +74,7 @@ export class ScriptedServer implements OwnMember {
       answer: (askedAtMs) => ({
         // Before the first table nobody can have replaced the server.
         valid_ms:
-          this.#lease?.hasTable === false ? place.leaseMs : Math.max(0, (this.#lease?.untilMs ?? 0) - askedAtMs),
+          this.#lease?.hasGroupState === false ? place.leaseMs : Math.max(0, (this.#lease?.untilMs ?? 0) - askedAtMs),
         order: this.#wanted(),
       }),
     });
@@ -99,9 +99,9 @@ export class ScriptedServer implements OwnMember {
     if (isLonger) this.#socket.tell();
   }
 
-  async look(limitMs: number): Promise<MemberState> {
+  async look(timeoutMs: number): Promise<MemberState> {
     this.#socket.tell();
-    const isHeard = await this.#socket.isHeard(limitMs / 2);
+    const isHeard = await this.#socket.isHeard(timeoutMs / 2);
     const { statement } = this.#socket;
     if (!isHeard || statement === null) return { kind: 'faulty', fault: 'no-agent', detail: `it ${this.#noAgent()}` };
     const { sight, instance } = statement;
@@ -119,14 +119,14 @@ export class ScriptedServer implements OwnMember {
     return { kind: 'answered', instance, upstream, isFenced, offset, ...unpromotable };
   }
 
-  #fence(limitMs: number): Promise<ActionResult> {
+  #fence(timeoutMs: number): Promise<ActionResult> {
     this.#forgetHold();
-    return this.#run({ kind: 'fence' }, limitMs);
+    return this.#run({ kind: 'fence' }, timeoutMs);
   }
 
-  #resume(limitMs: number): Promise<ActionResult> {
+  #resume(timeoutMs: number): Promise<ActionResult> {
     return this.#forgetHold()
-      ? this.#run({ kind: 'unfence' }, limitMs)
+      ? this.#run({ kind: 'unfence' }, timeoutMs)
       : Promise.resolve(doneAt(this.#seen()?.offset ?? null));
   }
 
@@ -139,13 +139,13 @@ export class ScriptedServer implements OwnMember {
   }
 
   /** Only a fence overtakes another order. An equal one that is under way is not given again: it would never end. */
-  async #run(wanted: Omit<Order, 'id'>, limitMs: number): Promise<ActionResult> {
+  async #run(wanted: Omit<Order, 'id'>, timeoutMs: number): Promise<ActionResult> {
     const { timers } = this.#place;
-    const [untilMs, fences] = [timers.nowMs() + limitMs, (this.#fences += Number(wanted.kind === 'fence'))];
+    const [untilMs, fences] = [timers.nowMs() + timeoutMs, (this.#fences += Number(wanted.kind === 'fence'))];
     const isEqual = (): boolean => this.#job?.order.kind === wanted.kind && this.#job.order.master === wanted.master;
     const hasTurn = await this.#socket.until(
       () => wanted.kind === 'fence' || isEqual() || this.#wanted() === null,
-      limitMs,
+      timeoutMs,
     );
     if (!hasTurn || (wanted.kind === 'unfence' && fences !== this.#fences))
       return this.#failed(`is too busy to ${wanted.kind}`);

@@ -26,7 +26,7 @@ export interface WatchedKind<Name extends string = string, Keys extends EngineKe
   /** Whether all servers work at the same time, and none is the master. */
   readonly isActiveActive: boolean;
   /** How many of so many servers must work. */
-  leastWorking(values: ValuesOf<Keys>, servers: number): number;
+  minWorking(values: ValuesOf<Keys>, servers: number): number;
   /** Makes the engine of one group. Throws an AppError `E_CONFIG` when a certificate or key cannot be read. */
   open(settings: EngineSettings<Keys>, caller: Caller): WatchedEngine;
 }
@@ -42,15 +42,15 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   /** What happens to writes at a master that `hold` has stopped: they wait until `resume`, or fail at once. */
   readonly heldWrites: 'wait' | 'fail';
   /** How long a master that nobody can fence goes on taking writes when its host is cut off, in ms. */
-  unguardedMs(values: ValuesOf<Keys>): number;
+  unfenceableMs(values: ValuesOf<Keys>): number;
   /** How many replicas must have a write before it is acknowledged. Absent: replication is asynchronous. */
   acknowledgements?(values: ValuesOf<Keys>): number;
   /** Whether any server that answers may become the first master. Absent: an operator chooses among several. */
   readonly picksFirstMaster?: true;
   /** Whether each opening of the master carries a fencing token. Absent: none does. */
   hasTokens?(values: ValuesOf<Keys>): boolean;
-  /** The default of `action_limit` in ms, where actions may take longer than a second. */
-  readonly actionLimitMs?: number;
+  /** The default of `action_timeout` in ms, where actions may take longer than a second. */
+  readonly actionTimeoutMs?: number;
   /** How many times as often as the others the server on the own host is probed, where probes are costly. */
   readonly ownProbes?: number;
   /** Proves with a marker that writes reach each replica, and that replicas refuse them. Absent where it cannot. */
@@ -136,7 +136,7 @@ export interface Home {
 /** Passes questions about a server to the monitor on its host, over the link between the monitors. */
 export interface Relay {
   /** The answer of that monitor; null if none comes in time. */
-  ask(server: ServerId, limitMs: number): Promise<unknown>;
+  ask(server: ServerId, timeoutMs: number): Promise<unknown>;
   /** Sets how this monitor answers. */
   serve(answer: () => Promise<unknown>): void;
 }

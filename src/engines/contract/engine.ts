@@ -1,5 +1,5 @@
 import type { ActionResult, Detachment, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
-import type { CopyOrder, CopyResult } from './history-copy.js';
+import type { CopyOrder, CopyResult } from './diverged-writes.js';
 
 /** What a group that is only watched needs of its engine. The rules for the methods are those of `Engine`. */
 export interface WatchedEngine {
@@ -28,17 +28,17 @@ export interface Steering {
 /** One server of a group that elects its master itself. */
 export interface WatchedServer {
   /**
-   * Asks the server for its role, position and priority, and why it is not well, within `limitMs`. `refused` only when
+   * Asks the server for its role, position and priority, and why it is not well, within `timeoutMs`. `refused` only when
    * the host itself said that nothing listens there.
    */
-  probe(limitMs: number): Promise<ProbeResult>;
+  probe(timeoutMs: number): Promise<ProbeResult>;
   /**
    * Calls back when the connection that the probes use is closed by the other side: the earliest sign that a process
    * has ended.
    */
   onConnectionLost(listener: () => void): void;
   /** Problems in the setup of the server, for people who prepare a host. Absent where an engine has no such checks. */
-  advise?(limitMs: number): Promise<readonly Advice[]>;
+  advise?(timeoutMs: number): Promise<readonly Advice[]>;
   /** Ends all connections; calls under way end with a failure. */
   close(): Promise<void>;
 }
@@ -54,7 +54,7 @@ export interface Engine extends WatchedEngine {
    * The limits under which a master takes writes when the group asks for so many healthy replicas. They are never weaker
    * than the operator's `own`.
    */
-  limitsWith(leastReplicas: number, own: WriteLimits | null): WriteLimits;
+  limitsWith(minReplicas: number, own: WriteLimits | null): WriteLimits;
   /** Called at the start, and whenever the table changes. Absent where the servers need not know their group. */
   noteGroup?(group: GroupNote): void;
   /** Called after each step of the core. For servers that stop by themselves when it ends. */
@@ -85,7 +85,7 @@ export interface LeaseNote {
   /** Until when the server on this host may take writes, by the monitor's clock; 0 without a lease. */
   readonly untilMs: number;
   /** False until the group has its first master. */
-  readonly hasTable: boolean;
+  readonly hasGroupState: boolean;
   /** Whether an earlier run of this monitor may have opened the server. Only for engines with fencing tokens. */
   readonly mayHaveOpened: boolean;
 }
@@ -111,17 +111,17 @@ export interface EngineServer extends WatchedServer {
    * Checks only whether the server still answers. `alive`: it is the same process as in the last report. In all other
    * cases this is a full probe.
    */
-  pulse(limitMs: number): Promise<ProbeResult>;
+  pulse(timeoutMs: number): Promise<ProbeResult>;
   /** Makes the server a master, and confirms it by its role. If it is one already, only its limits may change. */
   promote(options: PromoteOptions): Promise<ActionResult>;
   /** Makes the server refuse writes, and proves it by its settings and, on a master, by a trial write. Reads go on. */
   fence(options: FenceOptions): Promise<FenceResult>;
   /** Ends work that keeps the server from being fenced, if that loses nothing. True if it has ended some. */
-  interrupt?(limitMs: number): Promise<boolean>;
+  interrupt?(timeoutMs: number): Promise<boolean>;
   /** Makes a removed server stop following the master; it stays fenced. Absent where the master would not count it. */
-  leave?(limitMs: number): Promise<ActionResult>;
+  leave?(timeoutMs: number): Promise<ActionResult>;
   /** Disconnects the server's clients, including blocked ones; replicas stay. */
-  dismiss(limitMs: number): Promise<ActionResult>;
+  dismiss(timeoutMs: number): Promise<ActionResult>;
   /** Sets limits under which the server takes writes, and confirms them. */
   unfence(options: UnfenceOptions): Promise<ActionResult>;
   /** Makes it a replica of `master`; done at once when it is one already. */
@@ -130,18 +130,18 @@ export interface EngineServer extends WatchedServer {
    * Copies the server's data to this host, before the server follows a master that does not have all of them. No time
    * limit while bytes arrive. Throws errors of the order's files. Absent where the engine itself keeps such data.
    */
-  copyHistory?(order: CopyOrder): Promise<CopyResult>;
+  copyDivergedWrites?(order: CopyOrder): Promise<CopyResult>;
   /**
    * Stops writes for at most `forMs`: they wait or fail, as the engine's kind says. The result has the position after
    * which no write comes.
    */
-  hold(forMs: number, limitMs: number): Promise<ActionResult>;
+  hold(forMs: number, timeoutMs: number): Promise<ActionResult>;
   /** Lets writes go on, and answers those that wait; then, if asked, disconnects the clients. */
   resume(options: ResumeOptions): Promise<ActionResult>;
   /** Calls back with the server's PID on its own host, each time that a connection is made. */
   onProcess(listener: (processId: number) => void): void;
   /** Kills all processes of the server. Absent where it has only one: then its PID is enough. */
-  stop?(limitMs: number): Promise<ActionResult>;
+  stop?(timeoutMs: number): Promise<ActionResult>;
   /** It works without clients, too, so a blocked port is no fence. */
   readonly isUnblockable?: true;
 }
@@ -160,12 +160,12 @@ export interface FollowOptions {
   readonly mayDiscard?: boolean;
   /** It is about to be promoted, and fetches the writes of a witness first: nothing may hold up its replay. */
   readonly isSuccessor?: true;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
 }
 
 export interface ResumeOptions {
   readonly dismissesClients: boolean;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
 }
 
 /**
@@ -178,7 +178,7 @@ export type WriteLimits = Readonly<Record<string, number>>;
 export type KeepLimits = (limits: WriteLimits) => Promise<void>;
 
 export interface PromoteOptions {
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** False: the server is fenced in the same instant, and takes no write until it is unfenced. */
   readonly opens: boolean;
   /** The limits after the server opens; null leaves them as they are, for groups without fences. */
@@ -189,7 +189,7 @@ export interface PromoteOptions {
 }
 
 export interface FenceOptions {
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   readonly keepLimits?: KeepLimits;
 }
 
@@ -207,7 +207,7 @@ export type FenceResult =
 export interface UnfenceOptions {
   /** The fencing token for a server that is not open yet, where the engine's kind has them. */
   readonly token?: number | undefined;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   readonly limits: WriteLimits;
   /** Called if the server is open already: gets its limits, and returns those to set instead. Never rejects. */
   readonly limitsOver?: (found: WriteLimits) => Promise<WriteLimits>;

@@ -2,7 +2,7 @@ import { faulty } from './faulty.js';
 
 /** Why TLS with a server has failed, and what to change; null for any other error. Drivers wrap it as a `cause`. */
 export function tlsFault(error: unknown, depth = 0): ReturnType<typeof faulty> | null {
-  if (!(error instanceof Error) || depth > MOST_CAUSES) return null;
+  if (!(error instanceof Error) || depth > MAX_CAUSES) return null;
   const code = 'code' in error ? String(error.code) : '';
   const [, problem, advice] = FAILURES.find(([codes]) => codes.test(code)) ?? [];
   return problem === undefined
@@ -10,7 +10,7 @@ export function tlsFault(error: unknown, depth = 0): ReturnType<typeof faulty> |
     : faulty('tls-error', `${problem} (${code}): ${advice}`);
 }
 
-const MOST_CAUSES = 5;
+const MAX_CAUSES = 5;
 
 /** By the codes of Node and OpenSSL; the first row that matches counts. Their messages differ from call to call. */
 const FAILURES: readonly (readonly [codes: RegExp, problem: string, advice: string])[] = [

@@ -41,21 +41,21 @@ export const httpKind: WatchedKind<'http', typeof KEYS> = {
   isActiveActive: true,
   keys: KEYS,
   sharedTexts: ['http.path'],
-  leastWorking: ({ http }) => http?.min_working ?? 1,
+  minWorking: ({ http }) => http?.min_working ?? 1,
   open: (settings, { clientName, timers }) => {
-    const options = { auth: settings.auth, tls: prepareTls(settings.tls, 'http'), clientName, timers, mostBytes: 1e6 };
+    const options = { auth: settings.auth, tls: prepareTls(settings.tls, 'http'), clientName, timers, maxBytes: 1e6 };
     const path = settings.engineKeys.http?.path ?? '/';
     return {
       attach: (server) => {
         const client = createWebClient({ ...options, address: splitAddress(server) });
         let connectedAtMs = timers.nowMs();
         return {
-          probe: async (limitMs) => {
+          probe: async (timeoutMs) => {
             if (timers.nowMs() - connectedAtMs >= CONNECTION_MS) {
               client.close();
               connectedAtMs = timers.nowMs();
             }
-            return resultOf(await client.ask(path, limitMs), path);
+            return resultOf(await client.ask(path, timeoutMs), path);
           },
           onConnectionLost: () => undefined,
           close: () => Promise.resolve(client.close()),

@@ -3,7 +3,7 @@ import type { Address } from '../../platform/endpoint/host-port.js';
 import type { Timers } from '../../platform/timers.js';
 
 /** Whether something listens at the address. The connection is closed at once. */
-export function portState(address: Address, limitMs: number, timers: Timers): Promise<'open' | 'refused' | 'silent'> {
+export function portState(address: Address, timeoutMs: number, timers: Timers): Promise<'open' | 'refused' | 'silent'> {
   return new Promise((resolve) => {
     const end = (state: 'open' | 'refused' | 'silent'): void => {
       cancel();
@@ -11,7 +11,7 @@ export function portState(address: Address, limitMs: number, timers: Timers): Pr
       resolve(state);
     };
     const socket = connect(address, () => end('open'));
-    const cancel = timers.after(limitMs, () => end('silent'));
+    const cancel = timers.after(timeoutMs, () => end('silent'));
     socket.on('error', (error) => end('code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'silent'));
   });
 }

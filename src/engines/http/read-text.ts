@@ -1,13 +1,13 @@
 /** The body of a request or an answer. A longer one is cut, so it is no valid JSON. */
-export async function readText(body: AsyncIterable<Buffer>, mostBytes: number): Promise<string> {
+export async function readText(body: AsyncIterable<Buffer>, maxBytes: number): Promise<string> {
   const parts: Buffer[] = [];
   let bytes = 0;
   for await (const part of body) {
     parts.push(part);
     bytes += part.length;
-    if (bytes > mostBytes) break;
+    if (bytes > maxBytes) break;
   }
-  return Buffer.concat(parts).toString('utf8', 0, mostBytes);
+  return Buffer.concat(parts).toString('utf8', 0, maxBytes);
 }
 
 /** Null for a text that is no JSON. */

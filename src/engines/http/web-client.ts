@@ -18,7 +18,7 @@ export type WebAnswer = { readonly kind: 'page'; readonly status: number; readon
 /** Asks one web server, over connections that stay open. */
 export interface WebClient {
   /** Never rejects. */
-  ask(path: string, limitMs: number, method?: 'GET' | 'POST'): Promise<WebAnswer>;
+  ask(path: string, timeoutMs: number, method?: 'GET' | 'POST'): Promise<WebAnswer>;
   /** Ends its connections. A later question opens a new one. */
   close(): void;
 }
@@ -30,11 +30,11 @@ export interface WebClientOptions {
   readonly clientName: string;
   readonly timers: Timers;
   /** A longer answer is cut. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
 }
 
 /** Opens no connection before the first question. */
-export function createWebClient({ address, auth, tls, clientName, timers, mostBytes }: WebClientOptions): WebClient {
+export function createWebClient({ address, auth, tls, clientName, timers, maxBytes }: WebClientOptions): WebClient {
   // A resumed TLS session would hide a certificate that new clients refuse.
   const agent =
     tls === null
@@ -46,16 +46,16 @@ export function createWebClient({ address, auth, tls, clientName, timers, mostBy
     headers: { 'user-agent': clientName },
     ...(auth === null ? {} : { auth: `${auth.user ?? ''}:${auth.password ?? ''}` }),
   };
-  const askOnce = async (path: string, limitMs: number, method: string): Promise<WebAnswer | Error> => {
+  const askOnce = async (path: string, timeoutMs: number, method: string): Promise<WebAnswer | Error> => {
     const sent = (tls === null ? requestPlain : requestTls)({ ...target, path, method });
-    const cancel = timers.after(limitMs, () => sent.destroy(new Error('late')));
+    const cancel = timers.after(timeoutMs, () => sent.destroy(new Error('late')));
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         // After an answer that changes the protocol there is only `close`.
         sent.on('close', () => reject(new Error('closed')));
         sent.on('response', resolve).on('error', reject).end();
       });
-      return { kind: 'page', status: response.statusCode ?? 0, text: await readText(response, mostBytes) };
+      return { kind: 'page', status: response.statusCode ?? 0, text: await readText(response, maxBytes) };
     } catch (error) {
       return error instanceof Error ? error : new Error(String(error));
     } finally {
@@ -63,9 +63,9 @@ export function createWebClient({ address, auth, tls, clientName, timers, mostBy
     }
   };
   return {
-    ask: async (path, limitMs, method = 'GET') => {
-      const untilMs = timers.nowMs() + limitMs;
-      let answer = await askOnce(path, limitMs, method);
+    ask: async (path, timeoutMs, method = 'GET') => {
+      const untilMs = timers.nowMs() + timeoutMs;
+      let answer = await askOnce(path, timeoutMs, method);
       // The server may have closed an idle connection just now.
       if (answer instanceof Error && codeOf(answer) === 'ECONNRESET' && timers.nowMs() < untilMs)
         answer = await askOnce(path, untilMs - timers.nowMs(), method);

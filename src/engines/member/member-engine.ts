@@ -2,7 +2,7 @@ import { hostOf, type ActionResult, type ProbeResult, type ServerId } from '../.
 import { pause, type Timers } from '../../platform/timers.js';
 import type { Caller, EngineSettings, Home } from '../contract/engine-kind.js';
 import type { Engine, EngineServer, GroupNote, LeaseNote } from '../contract/engine.js';
-import { memberStateShape, positionAt, resultOf, type MemberState } from './member-state.js';
+import { memberStateSchema, positionAt, resultOf, type MemberState } from './member-state.js';
 
 /** Everything that changes a server. */
 export type Actions = Pick<
@@ -13,7 +13,7 @@ export type Actions = Pick<
 /** The server on the monitor's own host, behind a program that asks the monitor. */
 export interface OwnMember {
   readonly actions: Actions;
-  look(limitMs: number): Promise<MemberState>;
+  look(timeoutMs: number): Promise<MemberState>;
   noteGroup?(group: GroupNote): void;
   noteLease(lease: LeaseNote): void;
   start(): Promise<void>;
@@ -42,7 +42,7 @@ export interface MemberEngineOptions {
   readonly complete?: (server: ServerId, state: MemberState, result: ProbeResult) => ProbeResult;
 }
 
-const RELAYED_LIMIT_MS = 1000;
+const RELAYED_TIMEOUT_MS = 1000;
 const GAP_MS = 4;
 
 /** An engine whose servers only the monitor on their own host can ask. The other monitors ask that monitor. */
@@ -55,18 +55,18 @@ export function createMemberEngine({ settings, caller, createOwn, complete }: Me
   const times = { timers, leaseMs: lease?.lengthMs ?? downAfterMs, periodMs: Math.min(1000, downAfterMs / 4) };
   const joinsAsStandby = settings.rejoin !== 'manual';
   const own = home && ownServer && createOwn({ server: ownServer, home, onChange, joinsAsStandby, ...times });
-  if (own !== undefined) home?.relay?.serve(() => own.look(RELAYED_LIMIT_MS));
-  const lookAt = async (server: ServerId, limitMs: number): Promise<MemberState> => {
-    if (server === ownServer && own !== undefined) return own.look(limitMs);
-    return memberStateShape.safeParse(await home?.relay?.ask(server, limitMs)).data ?? { kind: 'silent' };
+  if (own !== undefined) home?.relay?.serve(() => own.look(RELAYED_TIMEOUT_MS));
+  const lookAt = async (server: ServerId, timeoutMs: number): Promise<MemberState> => {
+    if (server === ownServer && own !== undefined) return own.look(timeoutMs);
+    return memberStateSchema.safeParse(await home?.relay?.ask(server, timeoutMs)).data ?? { kind: 'silent' };
   };
   return {
     attach: (server) => {
       let answeredAtMs = Number.NEGATIVE_INFINITY;
-      const probe = async (limitMs: number): Promise<ProbeResult> => {
+      const probe = async (timeoutMs: number): Promise<ProbeResult> => {
         // The answer may need no I/O. Probes that follow each other at once would then keep all messages waiting.
         if (timers.nowMs() - answeredAtMs < GAP_MS) await pause(timers, GAP_MS);
-        const state = await lookAt(server, limitMs);
+        const state = await lookAt(server, timeoutMs);
         answeredAtMs = timers.nowMs();
         const result = resultOf(state);
         return complete?.(server, state, result) ?? result;

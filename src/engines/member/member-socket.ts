@@ -40,10 +40,10 @@ interface Session<Statement> {
   isDue: boolean;
 }
 
-const MOST_BYTES = 10_000;
-const MOST_CONNECTIONS = 16;
+const MAX_BYTES = 10_000;
+const MAX_CONNECTIONS = 16;
 /** Linux cuts a longer path of a socket without an error. */
-const MOST_PATH_BYTES = 107;
+const MAX_PATH_BYTES = 107;
 
 /**
  * HTTP on a socket file, for the one program of a group on this host. The program keeps one connection, and one request
@@ -58,7 +58,7 @@ export class MemberSocket<Statement> {
 
   constructor(options: MemberSocketOptions<Statement>) {
     this.#options = options;
-    this.#server.maxConnections = MOST_CONNECTIONS;
+    this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
   /** What the program has said last; null without a program. */
@@ -70,7 +70,7 @@ export class MemberSocket<Statement> {
   async listen(): Promise<void> {
     const { path } = this.#options;
     try {
-      if (Buffer.byteLength(path) > MOST_PATH_BYTES) throw new Error('the path is too long');
+      if (Buffer.byteLength(path) > MAX_PATH_BYTES) throw new Error('the path is too long');
       await mkdir(dirname(path), { recursive: true });
       await rm(path, { force: true });
       await once(this.#server.listen(path), 'listening');
@@ -95,18 +95,18 @@ export class MemberSocket<Statement> {
   }
 
   /** Whether the program has sent its next request, or has ended, within the limit. */
-  isHeard(limitMs: number): Promise<boolean> {
-    return this.until(() => this.#session?.waiting !== null, limitMs);
+  isHeard(timeoutMs: number): Promise<boolean> {
+    return this.until(() => this.#session?.waiting !== null, timeoutMs);
   }
 
   /** Whether the condition has come true within the limit. */
-  async until(isSo: () => boolean, limitMs: number): Promise<boolean> {
+  async until(isSo: () => boolean, timeoutMs: number): Promise<boolean> {
     const { timers } = this.#options;
     const beganAtMs = timers.nowMs();
     while (!isSo()) {
       const waitedMs = timers.nowMs() - beganAtMs;
-      if (waitedMs >= limitMs || !this.#server.listening) return false;
-      await pause(timers, Math.min(limitMs - waitedMs, 1 + waitedMs / 20));
+      if (waitedMs >= timeoutMs || !this.#server.listening) return false;
+      await pause(timers, Math.min(timeoutMs - waitedMs, 1 + waitedMs / 20));
     }
     return true;
   }
@@ -122,7 +122,7 @@ export class MemberSocket<Statement> {
   async #take(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { timers, shape, periodMs, onStatement } = this.#options;
     const sinceMs = timers.nowMs();
-    const read = shape.safeParse(parseJson(await readText(request, MOST_BYTES)));
+    const read = shape.safeParse(parseJson(await readText(request, MAX_BYTES)));
     if (request.method !== 'POST' || request.url !== '/lease')
       return refuse(response, 404, 'there is only POST /lease');
     if (!read.success) {

@@ -3,10 +3,10 @@ import { healthyReport, serverId, type Position, type ProbeResult } from '../../
 import { readAddress } from '../../platform/endpoint/host-port.js';
 
 /** A short text that a program may give as its name. */
-export const wordShape = z.string().check(z.regex(/^[\w.:,/@+=-]{1,100}$/));
+export const wordSchema = z.string().check(z.regex(/^[\w.:,/@+=-]{1,100}$/));
 
 /** `host:port` of a server. */
-export const addressShape = z.string().check(z.refine((text) => readAddress(text) !== null));
+export const addressSchema = z.string().check(z.refine((text) => readAddress(text) !== null));
 
 const count = z.int().check(z.gte(0));
 
@@ -15,13 +15,13 @@ export const NOT_READY = { word: 'not ready', text: null, stopsWrites: true } as
 
 /** What a program may say of itself. */
 export const identityFields = {
-  name: z.optional(wordShape),
-  role: z.optional(wordShape),
-  fingerprint: z.optional(wordShape),
+  name: z.optional(wordSchema),
+  role: z.optional(wordSchema),
+  fingerprint: z.optional(wordSchema),
 };
 
 /** The state of a server as the monitor on its host knows it, and tells it to the others. */
-export const memberStateShape = z.union([
+export const memberStateSchema = z.union([
   z.object({ kind: z.enum(['refused', 'silent', 'loading']) }),
   z.object({
     kind: z.literal('faulty'),
@@ -30,9 +30,9 @@ export const memberStateShape = z.union([
   }),
   z.object({
     kind: z.literal('answered'),
-    instance: wordShape,
+    instance: wordSchema,
     /** Null on a master. `downMs`: null unless the link is known to have been up. */
-    upstream: z.nullable(z.object({ follows: addressShape, isLinked: z.boolean(), downMs: z.nullable(count) })),
+    upstream: z.nullable(z.object({ follows: addressSchema, isLinked: z.boolean(), downMs: z.nullable(count) })),
     isFenced: z.boolean(),
     /** Null where it is unknown. */
     offset: z.nullable(count),
@@ -45,7 +45,7 @@ export const memberStateShape = z.union([
   }),
 ]);
 
-export type MemberState = z.output<typeof memberStateShape>;
+export type MemberState = z.output<typeof memberStateSchema>;
 
 /** The same for the core. */
 export function resultOf(state: MemberState): ProbeResult {
@@ -71,7 +71,7 @@ export function resultOf(state: MemberState): ProbeResult {
   };
 }
 
-/** All servers count in one history. */
+/** All servers count in one lineage. */
 export function positionAt(offset: number | null): Position | null {
-  return offset === null ? null : { history: 'one', offset, ancestors: [] };
+  return offset === null ? null : { lineage: 'one', offset, ancestors: [] };
 }

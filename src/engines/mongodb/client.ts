@@ -27,7 +27,7 @@ export class Unanswered extends Error {
   }
 }
 
-const CONNECT_LIMIT_MS = 2000;
+const CONNECT_TIMEOUT_MS = 2000;
 
 /** The official driver, connected to exactly one member. */
 export class DirectClient {
@@ -41,12 +41,12 @@ export class DirectClient {
   }
 
   /** Rejects with `Unanswered`, or with the error of the server. */
-  async run(command: Document, limitMs: number, database = 'admin'): Promise<unknown> {
+  async run(command: Document, timeoutMs: number, database = 'admin'): Promise<unknown> {
     const opening = (this.#client ??= this.#open());
     const work = opening.then((client) => client.db(database).command(command, { readPreference: 'primaryPreferred' }));
     const onLimit = () => Promise.reject(new Unanswered({ kind: 'silent' }));
     try {
-      return await within({ timers: this.#access.timers, limitMs, work, onLimit });
+      return await within({ timers: this.#access.timers, timeoutMs, work, onLimit });
     } catch (error) {
       const failure = failureOf(error);
       // The driver would wait for the member to come back. A new client finds out at once why it does not answer.
@@ -63,7 +63,7 @@ export class DirectClient {
 
   async #open(): Promise<MongoClient> {
     const { auth, tls, settings, clientName, timers, localAddress } = this.#access;
-    const port = await portState(splitAddress(this.#server), CONNECT_LIMIT_MS, timers);
+    const port = await portState(splitAddress(this.#server), CONNECT_TIMEOUT_MS, timers);
     if (port !== 'open') throw new Unanswered({ kind: port });
     const driver = await import('mongodb');
     return new driver.MongoClient(`mongodb://${this.#server}`, {
@@ -72,7 +72,7 @@ export class DirectClient {
       serverMonitoringMode: 'poll',
       heartbeatFrequencyMS: 60_000,
       serverSelectionTimeoutMS: PATIENCE_MS,
-      connectTimeoutMS: CONNECT_LIMIT_MS,
+      connectTimeoutMS: CONNECT_TIMEOUT_MS,
       ...(localAddress === undefined ? {} : { localAddress }),
       ...(tls === null ? {} : { tls: true, ...tls }),
       ...(auth === null

@@ -2,7 +2,7 @@ import * as z from 'zod/mini';
 
 const name = z.string().check(z.maxLength(300));
 
-const memberShape = z.object({
+const memberSchema = z.object({
   name,
   stateStr: z.string().check(z.maxLength(40)),
   self: z.optional(z.boolean()),
@@ -11,7 +11,7 @@ const memberShape = z.object({
 });
 
 /** The answer to `replSetGetStatus`. */
-export const statusShape = z.object({
+export const statusSchema = z.object({
   set: name,
   term: z.optional(z.number()),
   /** The clock of the member that answers. */
@@ -19,13 +19,13 @@ export const statusShape = z.object({
   optimes: z.optional(
     z.object({ lastAppliedWallTime: z.optional(z.date()), lastCommittedWallTime: z.optional(z.date()) }),
   ),
-  members: z.array(memberShape),
+  members: z.array(memberSchema),
 });
 
-export type SetStatus = z.output<typeof statusShape>;
+export type SetStatus = z.output<typeof statusSchema>;
 
 /** The answer to `replSetGetConfig`. Unknown fields stay, because the document is sent back. */
-export const configShape = z.object({
+export const configSchema = z.object({
   config: z.looseObject({
     version: z.number(),
     members: z.array(
@@ -40,10 +40,10 @@ export const configShape = z.object({
   }),
 });
 
-export type SetConfig = z.output<typeof configShape>['config'];
+export type SetConfig = z.output<typeof configSchema>['config'];
 
 /** The answer to a search for one entry of the oplog. */
-export const oplogShape = z.object({ cursor: z.object({ firstBatch: z.array(z.object({ wall: z.date() })) }) });
+export const oplogSchema = z.object({ cursor: z.object({ firstBatch: z.array(z.object({ wall: z.date() })) }) });
 
 /** What one member has said last. */
 export interface MemberView {
@@ -61,20 +61,20 @@ export function lagSecondsOf({ members }: SetStatus, member: string): number | n
 }
 
 /** The answer of an arbiter to `hello`. It has no users, so with access control it answers nothing else. */
-export const arbiterShape = z.object({
+export const arbiterSchema = z.object({
   arbiterOnly: z.literal(true),
   me: name,
   setName: name,
   primary: z.optional(name),
 });
 
-export type ArbiterHello = z.output<typeof arbiterShape>;
+export type ArbiterHello = z.output<typeof arbiterSchema>;
 
-const helloShape = z.object({ secondary: z.boolean(), primary: z.optional(name), setVersion: z.number() });
+const helloSchema = z.object({ secondary: z.boolean(), primary: z.optional(name), setVersion: z.number() });
 
 /** Whether the answer to `hello` shows the same state, primary and configuration as the view. */
 export function isAsBefore(answer: unknown, { own, status, config }: MemberView): boolean {
-  const { data: hello } = helloShape.safeParse(answer);
+  const { data: hello } = helloSchema.safeParse(answer);
   const primary = status.members.find(({ stateStr }) => stateStr === 'PRIMARY')?.name;
   return (
     hello?.secondary === (own.stateStr === 'SECONDARY') &&

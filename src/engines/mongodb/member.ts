@@ -11,12 +11,12 @@ import type { WatchedServer } from '../contract/engine.js';
 import { faulty } from '../contract/faulty.js';
 import { DirectClient, Unanswered, type Access } from './client.js';
 import {
-  arbiterShape,
-  configShape,
+  arbiterSchema,
+  configSchema,
   isAsBefore,
   lagSecondsOf,
-  oplogShape,
-  statusShape,
+  oplogSchema,
+  statusSchema,
   type ArbiterHello,
   type MemberView,
   type SetConfig,
@@ -34,7 +34,7 @@ const REPORT_MS = 10_000;
 const SECONDARY_FACTOR = 6;
 const OPLOG_PERIOD_MS = 60_000;
 /** The priorities of MongoDB go up to this, and the higher one is preferred. In Quorate the lower one is. */
-const MOST_PRIORITY = 1000;
+const MAX_PRIORITY = 1000;
 const USUAL_STATES = new Set(['PRIMARY', 'SECONDARY']);
 
 /** One mongod. */
@@ -58,29 +58,29 @@ export class MongoMember implements WatchedServer {
   }
 
   /** While `hello` says the same, the last report is good for some seconds. */
-  async probe(limitMs: number): Promise<ProbeResult> {
+  async probe(timeoutMs: number): Promise<ProbeResult> {
     const { timers } = this.#set;
     const [view, report] = [this.view, this.#report];
-    if (view === null || report === null || timers.nowMs() >= report.untilMs) return this.look(limitMs);
-    const hello = await this.client.run({ hello: 1 }, limitMs).catch((error: unknown) => error);
+    if (view === null || report === null || timers.nowMs() >= report.untilMs) return this.look(timeoutMs);
+    const hello = await this.client.run({ hello: 1 }, timeoutMs).catch((error: unknown) => error);
     if (hello instanceof Unanswered) return ((this.view = null), hello.result);
-    return isAsBefore(hello, view) ? report.result : this.look(limitMs);
+    return isAsBefore(hello, view) ? report.result : this.look(timeoutMs);
   }
 
   /** Reads the whole state now. */
-  async look(limitMs: number): Promise<ProbeResult> {
+  async look(timeoutMs: number): Promise<ProbeResult> {
     const { timers, settings } = this.#set;
     const reportMs = Math.min(REPORT_MS, settings.stuck_after);
     try {
-      const { data: arbiter } = arbiterShape.safeParse(await this.client.run({ hello: 1 }, limitMs));
+      const { data: arbiter } = arbiterSchema.safeParse(await this.client.run({ hello: 1 }, timeoutMs));
       if (arbiter !== undefined) return this.#arbiterReport(arbiter);
-      const view = await this.#read(limitMs);
+      const view = await this.#read(timeoutMs);
       [this.view, this.name] = [view, view.own.name];
       if (timers.nowMs() >= this.#oplog.dueAtMs) void this.#readOplog();
       const connectMs = reportMs * (view.own.stateStr === 'PRIMARY' ? 1 : SECONDARY_FACTOR);
-      const isOpen = await this.#acceptsClients(connectMs, limitMs);
+      const isOpen = await this.#acceptsClients(connectMs, timeoutMs);
       // This also finds a member that has just ended.
-      const obstacle = await writeObstacle(this.client, view, limitMs);
+      const obstacle = await writeObstacle(this.client, view, timeoutMs);
       const result = this.#reportOf(view, isOpen ? obstacle : noConnections(view));
       // The first reports of a replica may not know its primary by its address yet.
       const isSettled = result.refusal === null && (result.role === 'master' || result.upstream !== null);
@@ -108,8 +108,8 @@ export class MongoMember implements WatchedServer {
     return this.client.close();
   }
 
-  async #read(limitMs: number): Promise<MemberView> {
-    const { data: status } = statusShape.safeParse(await this.client.run({ replSetGetStatus: 1 }, limitMs));
+  async #read(timeoutMs: number): Promise<MemberView> {
+    const { data: status } = statusSchema.safeParse(await this.client.run({ replSetGetStatus: 1 }, timeoutMs));
     const own = status?.members.find(({ self }) => self === true);
     if (status === undefined || own === undefined)
       throw new Unanswered(faulty('other-engine', 'it does not tell its state'));
@@ -118,7 +118,7 @@ export class MongoMember implements WatchedServer {
     return {
       status,
       own,
-      config: known !== undefined && known.version === own.configVersion ? known : await this.readConfig(limitMs),
+      config: known !== undefined && known.version === own.configVersion ? known : await this.readConfig(timeoutMs),
     };
   }
 
@@ -129,17 +129,17 @@ export class MongoMember implements WatchedServer {
   }
 
   /** A new connection that has worked is believed for `periodMs`. */
-  async #acceptsClients(periodMs: number, limitMs: number): Promise<boolean> {
+  async #acceptsClients(periodMs: number, timeoutMs: number): Promise<boolean> {
     const nowMs = this.#set.timers.nowMs();
     if (nowMs - this.#connectedAtMs < periodMs) return true;
-    const isOpen = await acceptsClients(this.server, this.#set, limitMs);
+    const isOpen = await acceptsClients(this.server, this.#set, timeoutMs);
     if (isOpen) this.#connectedAtMs = nowMs;
     return isOpen;
   }
 
   /** Rejects as `run` of its client. */
-  async readConfig(limitMs: number): Promise<SetConfig> {
-    return configShape.parse(await this.client.run({ replSetGetConfig: 1 }, limitMs)).config;
+  async readConfig(timeoutMs: number): Promise<SetConfig> {
+    return configSchema.parse(await this.client.run({ replSetGetConfig: 1 }, timeoutMs)).config;
   }
 
   /** The user may lack the right to read it. */
@@ -154,7 +154,7 @@ export class MongoMember implements WatchedServer {
         singleBatch: true,
         projection: { wall: 1 },
       };
-      const { cursor } = oplogShape.parse(await this.client.run(search, OPLOG_PERIOD_MS, 'local'));
+      const { cursor } = oplogSchema.parse(await this.client.run(search, OPLOG_PERIOD_MS, 'local'));
       return cursor.firstBatch[0]?.wall.getTime() ?? Number.NaN;
     };
     const seconds = await timeAt(1)
@@ -196,7 +196,7 @@ export class MongoMember implements WatchedServer {
       ...healthyReport(own.name, null),
       role: isPrimary ? 'master' : 'replica',
       upstream: isPrimary || master === undefined ? null : { master, isLinked: true, downMs: 0, isSyncing },
-      priority: priority === 0 ? 0 : Math.max(1, Math.round(MOST_PRIORITY + 1 - priority)),
+      priority: priority === 0 ? 0 : Math.max(1, Math.round(MAX_PRIORITY + 1 - priority)),
       details,
       refusal: isPrimary ? (obstacle?.refusal ?? null) : null,
       concerns: [

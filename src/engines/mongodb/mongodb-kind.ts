@@ -13,7 +13,7 @@ export const mongodbKind: WatchedKind<'mongodb', typeof MONGODB_KEYS> = {
   isActiveActive: false,
   keys: MONGODB_KEYS,
   sharedTexts: ['mongodb.replica_set', 'mongodb.auth_source'],
-  leastWorking: (_values, servers) => majorityOf(servers),
+  minWorking: (_values, servers) => majorityOf(servers),
   open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
     const settings = engineKeys.mongodb ?? mongodbDefaults();
     const set: ReplicaSet = { ...caller, auth, tls: prepareTls(tls, 'mongodb'), settings, servers, members: new Map() };

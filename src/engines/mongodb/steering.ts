@@ -9,13 +9,13 @@ const CATCH_UP_SECONDS = 10;
 const STEP_DOWN_SECONDS = 60;
 /** How long a drained member does not stand for election, unless it is restarted, in seconds. */
 const FREEZE_SECONDS = 3600;
-const COMMAND_LIMIT_MS = 15_000;
-const ELECTION_LIMIT_MS = 35_000;
+const COMMAND_TIMEOUT_MS = 15_000;
+const ELECTION_TIMEOUT_MS = 35_000;
 
 /** Asks the replica set with its own commands. None of them is forced, and no vote is ever changed. */
 export function steerMongodb(set: ReplicaSet): Steering {
   const freeze = (server: ServerId, seconds: number) =>
-    set.members.get(server)?.client.run({ replSetFreeze: seconds }, COMMAND_LIMIT_MS);
+    set.members.get(server)?.client.run({ replSetFreeze: seconds }, COMMAND_TIMEOUT_MS);
   const stateOf = (server: ServerId) => set.members.get(server)?.view?.own.stateStr;
   return {
     whyNeeded: (server) => {
@@ -94,7 +94,7 @@ async function stepDown(set: ReplicaSet): Promise<string> {
   if (successorsIn(view).length === 0) throw new Error(NO_SUCCESSOR);
   await member.client.run(
     { replSetStepDown: STEP_DOWN_SECONDS, secondaryCatchUpPeriodSecs: CATCH_UP_SECONDS },
-    COMMAND_LIMIT_MS,
+    COMMAND_TIMEOUT_MS,
   );
   return `${await awaitPrimary(set, (server) => server !== member.server)} is the primary now.`;
 }
@@ -106,7 +106,7 @@ async function setOrder(set: ReplicaSet, order: readonly ServerId[]): Promise<st
   if (new Set(order).size !== set.servers.length || order.length !== set.servers.length)
     throw new Error(`name each of these servers once: ${set.servers.join(', ')}`);
   if (names.includes(null)) throw new Error(`${order[names.indexOf(null)]} has never answered`);
-  const config = await member.readConfig(COMMAND_LIMIT_MS);
+  const config = await member.readConfig(COMMAND_TIMEOUT_MS);
   if (config.members.some(({ host, priority }) => host === names[0] && priority === 0))
     throw new Error(`${order[0]} has the priority 0, so it may not become primary`);
   const members = config.members.map((each) => ({
@@ -114,13 +114,16 @@ async function setOrder(set: ReplicaSet, order: readonly ServerId[]): Promise<st
     priority: each.priority === 0 ? 0 : names.length - names.indexOf(each.host),
   }));
   if (members.some(({ priority }, place) => priority !== config.members[place]?.priority))
-    await member.client.run({ replSetReconfig: { ...config, members, version: config.version + 1 } }, COMMAND_LIMIT_MS);
+    await member.client.run(
+      { replSetReconfig: { ...config, members, version: config.version + 1 } },
+      COMMAND_TIMEOUT_MS,
+    );
   await awaitPrimary(set, (server) => server === order[0]);
   return `The priorities follow the order ${order.join(', ')}; ${order[0]} is the primary.`;
 }
 
 async function awaitPrimary(set: ReplicaSet, isWanted: (server: ServerId) => boolean): Promise<ServerId> {
-  const untilMs = set.timers.nowMs() + ELECTION_LIMIT_MS;
+  const untilMs = set.timers.nowMs() + ELECTION_TIMEOUT_MS;
   while (set.timers.nowMs() < untilMs) {
     const primary = await freshPrimary(set);
     if (typeof primary !== 'string' && isWanted(primary.member.server)) return primary.member.server;

@@ -32,8 +32,8 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
     });
     const onConnectionLost = (listener: () => void): void => void listeners.add(listener);
     if (home === undefined || isFar) {
-      const advise = async (limitMs: number) =>
-        (await import('./advice/advise.js')).adviseOn({ settings, server, limitMs, timers });
+      const advise = async (timeoutMs: number) =>
+        (await import('./advice/advise.js')).adviseOn({ settings, server, timeoutMs, timers });
       return { ...farServer(server, prober, home !== undefined), onConnectionLost, advise };
     }
     const agent = { socket: agentSocket(home), timers };
@@ -66,8 +66,8 @@ function farServer(server: ServerId, prober: Prober, isLed: boolean): Omit<Engin
   const refuse = (): Promise<ActionResult> => Promise.resolve(failure);
   return {
     server,
-    probe: (limitMs) => prober.probe('report', limitMs).then(doubt),
-    pulse: (limitMs) => prober.probe('pulse', limitMs).then(doubt),
+    probe: (timeoutMs) => prober.probe('report', timeoutMs).then(doubt),
+    pulse: (timeoutMs) => prober.probe('pulse', timeoutMs).then(doubt),
     promote: refuse,
     fence: () => Promise.resolve({ ...failure, server: 'answers' }),
     dismiss: refuse,

@@ -1,5 +1,5 @@
 import {
-  MOST_CONCERNS,
+  MAX_CONCERNS,
   type ActionResult,
   type Concern,
   type ProbeResult,
@@ -15,7 +15,7 @@ import type {
   ResumeOptions,
   UnfenceOptions,
 } from '../contract/engine.js';
-import type { CopyOrder, CopyResult } from '../contract/history-copy.js';
+import type { CopyOrder, CopyResult } from '../contract/diverged-writes.js';
 import { faulty } from '../contract/faulty.js';
 import { AgentLink, askAgent, copyThroughAgent, type AgentPlace, type NoAnswer } from './agent-link/ask-agent.js';
 import type { Answer, Order } from './agent-link/messages.js';
@@ -32,7 +32,7 @@ export interface OwnServerOptions {
 }
 
 /** How long the agent may take to tell its status, in ms. No probe waits for that. */
-const STATUS_LIMIT_MS = 3000;
+const STATUS_TIMEOUT_MS = 3000;
 /** During a change the server is probed every few ms. An agent that has no problem is asked only this often, in ms. */
 const STATUS_GAP_MS = 200;
 
@@ -66,7 +66,7 @@ export class OwnServer implements EngineServer {
     if (this.#isAsking) return;
     this.#isAsking = true;
     this.#askedAtMs = agent.timers.nowMs();
-    void this.#statusLink.ask({ kind: 'status', group: group() }, STATUS_LIMIT_MS).then((answer) => {
+    void this.#statusLink.ask({ kind: 'status', group: group() }, STATUS_TIMEOUT_MS).then((answer) => {
       this.#isAsking = false;
       this.#fault = faultIn(answer);
       this.#concerns = answer.kind === 'status' ? answer.concerns : [];
@@ -74,23 +74,23 @@ export class OwnServer implements EngineServer {
     });
   }
 
-  probe(limitMs: number): Promise<ProbeResult> {
+  probe(timeoutMs: number): Promise<ProbeResult> {
     const isDue = this.#fault !== null || this.#options.agent.timers.nowMs() - this.#askedAtMs >= STATUS_GAP_MS;
     if (isDue && !this.#isAsking) this.tellAgent();
-    return this.#probe('report', limitMs);
+    return this.#probe('report', timeoutMs);
   }
 
-  pulse(limitMs: number): Promise<ProbeResult> {
-    return this.#probe('pulse', limitMs);
+  pulse(timeoutMs: number): Promise<ProbeResult> {
+    return this.#probe('pulse', timeoutMs);
   }
 
-  async promote({ limitMs, opens }: PromoteOptions): Promise<ActionResult> {
-    const promoted = await this.#act({ kind: 'promote' }, limitMs);
-    return this.#withPosition(promoted.isDone && opens ? await this.#open(limitMs) : promoted, limitMs);
+  async promote({ timeoutMs, opens }: PromoteOptions): Promise<ActionResult> {
+    const promoted = await this.#act({ kind: 'promote' }, timeoutMs);
+    return this.#withPosition(promoted.isDone && opens ? await this.#open(timeoutMs) : promoted, timeoutMs);
   }
 
-  async fence({ limitMs }: FenceOptions): Promise<FenceResult> {
-    const answer = await askAgent(this.#options.agent, { kind: 'fence' }, limitMs);
+  async fence({ timeoutMs }: FenceOptions): Promise<FenceResult> {
+    const answer = await askAgent(this.#options.agent, { kind: 'fence' }, timeoutMs);
     if (answer.kind === 'status') return { isDone: false, reason: `${this.server} does not run`, server: 'gone' };
     const result = this.#resultOf(answer);
     return result.isDone
@@ -98,39 +98,39 @@ export class OwnServer implements EngineServer {
       : { ...result, server: answer.kind === 'late' ? 'silent' : 'answers' };
   }
 
-  dismiss(limitMs: number): Promise<ActionResult> {
-    return this.#act({ kind: 'dismiss' }, limitMs);
+  dismiss(timeoutMs: number): Promise<ActionResult> {
+    return this.#act({ kind: 'dismiss' }, timeoutMs);
   }
 
-  async unfence({ limitMs, isWanted }: UnfenceOptions): Promise<ActionResult> {
+  async unfence({ timeoutMs, isWanted }: UnfenceOptions): Promise<ActionResult> {
     if (isWanted?.() === false)
       return { isDone: false, reason: `${this.server} stays fenced: opening it is no longer wanted` };
-    return this.#open(limitMs);
+    return this.#open(timeoutMs);
   }
 
-  #open(limitMs: number): Promise<ActionResult> {
-    return this.#act({ kind: 'unfence', highestTimeline: this.#options.group()?.highestTimeline }, limitMs);
+  #open(timeoutMs: number): Promise<ActionResult> {
+    return this.#act({ kind: 'unfence', highestTimeline: this.#options.group()?.highestTimeline }, timeoutMs);
   }
 
-  follow(master: ServerId, { limitMs, mayDiscard = false, isSuccessor }: FollowOptions): Promise<ActionResult> {
-    return this.#act({ kind: 'follow', master, mayDiscard, ...(isSuccessor && { isSuccessor }) }, limitMs);
+  follow(master: ServerId, { timeoutMs, mayDiscard = false, isSuccessor }: FollowOptions): Promise<ActionResult> {
+    return this.#act({ kind: 'follow', master, mayDiscard, ...(isSuccessor && { isSuccessor }) }, timeoutMs);
   }
 
-  copyHistory(order: CopyOrder): Promise<CopyResult> {
+  copyDivergedWrites(order: CopyOrder): Promise<CopyResult> {
     return copyThroughAgent(this.#options.agent, order);
   }
 
-  async hold(forMs: number, limitMs: number): Promise<ActionResult> {
-    return this.#withPosition(await this.#act({ kind: 'hold', forMs }, limitMs), limitMs);
+  async hold(forMs: number, timeoutMs: number): Promise<ActionResult> {
+    return this.#withPosition(await this.#act({ kind: 'hold', forMs }, timeoutMs), timeoutMs);
   }
 
   /** No client is left to disconnect: the hold has ended all sessions. */
-  resume({ limitMs }: ResumeOptions): Promise<ActionResult> {
-    return this.#act({ kind: 'resume' }, limitMs);
+  resume({ timeoutMs }: ResumeOptions): Promise<ActionResult> {
+    return this.#act({ kind: 'resume' }, timeoutMs);
   }
 
-  stop(limitMs: number): Promise<ActionResult> {
-    return this.#act({ kind: 'stop' }, limitMs);
+  stop(timeoutMs: number): Promise<ActionResult> {
+    return this.#act({ kind: 'stop' }, timeoutMs);
   }
 
   /** One PID is of no use: the agent finds all processes. */
@@ -141,12 +141,12 @@ export class OwnServer implements EngineServer {
     return Promise.resolve(this.#options.prober.close());
   }
 
-  async #probe(depth: 'pulse' | 'report', limitMs: number): Promise<ProbeResult> {
+  async #probe(depth: 'pulse' | 'report', timeoutMs: number): Promise<ProbeResult> {
     const { agent, prober } = this.#options;
-    const untilMs = agent.timers.nowMs() + limitMs;
+    const untilMs = agent.timers.nowMs() + timeoutMs;
     const problem = this.#fault?.kind === 'faulty' && this.#fault.fault !== 'no-agent' ? this.#fault : null;
     // Silence would count against a server that is not prepared yet, and could get it killed.
-    const result = this.#withConcerns(await prober.probe(depth, problem === null ? limitMs : limitMs / 2));
+    const result = this.#withConcerns(await prober.probe(depth, problem === null ? timeoutMs : timeoutMs / 2));
     this.#hasAnswered ||= result.kind === 'answered';
     if (result.kind === 'answered' && result.isNeverOpened === true && problem?.fault !== 'other-cluster')
       return result;
@@ -163,12 +163,12 @@ export class OwnServer implements EngineServer {
     if (result.kind !== 'alive') clientCheck.note(result.kind === 'answered' && result.isFenced === false);
     if (result.kind !== 'answered') return result;
     const ofClients = clientCheck.concern === null ? [] : [clientCheck.concern];
-    const concerns = [...ofClients, ...(result.concerns ?? []), ...this.#concerns].slice(0, MOST_CONCERNS);
+    const concerns = [...ofClients, ...(result.concerns ?? []), ...this.#concerns].slice(0, MAX_CONCERNS);
     return concerns.length === 0 ? result : { ...result, concerns };
   }
 
-  async #proveEnd(limitMs: number): Promise<ProbeResult> {
-    const answer = await askAgent(this.#options.agent, { kind: 'ended' }, limitMs);
+  async #proveEnd(timeoutMs: number): Promise<ProbeResult> {
+    const answer = await askAgent(this.#options.agent, { kind: 'ended' }, timeoutMs);
     // Without the agent there is no proof. A server that has never answered may only not be prepared yet.
     if (answer.kind !== 'status') return (this.#hasAnswered ? null : faultIn(answer)) ?? { kind: 'silent' };
     if (answer.process === 'none') return faultIn(answer) ?? { kind: 'refused' };
@@ -181,14 +181,14 @@ export class OwnServer implements EngineServer {
     return master !== this.server && isFenced === true && details?.['flushed'] !== undefined && this.#fault === null;
   }
 
-  async #act(order: Order, limitMs: number): Promise<ActionResult> {
-    return this.#resultOf(await askAgent(this.#options.agent, order, limitMs));
+  async #act(order: Order, timeoutMs: number): Promise<ActionResult> {
+    return this.#resultOf(await askAgent(this.#options.agent, order, timeoutMs));
   }
 
   /** Confirms the role of a master as clients see it. */
-  async #withPosition(result: ActionResult, limitMs: number): Promise<ActionResult> {
+  async #withPosition(result: ActionResult, timeoutMs: number): Promise<ActionResult> {
     if (!result.isDone) return result;
-    const seen = await this.#options.prober.probe('report', limitMs);
+    const seen = await this.#options.prober.probe('report', timeoutMs);
     if (seen.kind === 'answered' && seen.role === 'master') return { isDone: true, position: seen.position };
     return { isDone: false, reason: `${this.server} does not report that it is master` };
   }

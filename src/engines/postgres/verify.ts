@@ -8,7 +8,7 @@ import { using } from './host/local-session.js';
 import { codeOf, firstValue, loginOf, openSession, reasonOf, type Session } from './sql/session.js';
 
 /** How long one step may take, in ms. */
-const LIMIT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 const READ_ONLY = '25006';
 
 /** Creates a table on the master, looks for it on each standby, tries to create one there, and drops the first again. */
@@ -28,7 +28,7 @@ export async function verify(
     return {
       server,
       claim,
-      problem: await using(session, () => within({ timers, limitMs: LIMIT_MS, work, onLimit: () => late })),
+      problem: await using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work, onLimit: () => late })),
     };
   };
   const run = (sql: string) => (session: Session) => session.query(sql).then(() => null);
@@ -44,7 +44,7 @@ export async function verify(
       server,
       'has that write',
       arrives,
-      `it did not arrive within ${LIMIT_MS / 1000} s: see ts show server ${server}`,
+      `it did not arrive within ${TIMEOUT_MS / 1000} s: see ts show server ${server}`,
     ),
     await step(server, 'refuses writes', (session) => refuses(session, `${table}_on_standby`)),
   ]);

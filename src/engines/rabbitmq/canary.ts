@@ -27,8 +27,8 @@ export class Canary {
   }
 
   /** Why the message has not come through; null if it has. Never rejects. */
-  send(limitMs: number): Promise<string | null> {
-    return (this.#sending ??= this.#send(limitMs).finally(() => void (this.#sending = null)));
+  send(timeoutMs: number): Promise<string | null> {
+    return (this.#sending ??= this.#send(timeoutMs).finally(() => void (this.#sending = null)));
   }
 
   close(): void {
@@ -36,9 +36,9 @@ export class Canary {
     this.#end = new AbortController();
   }
 
-  async #send(limitMs: number): Promise<string | null> {
+  async #send(timeoutMs: number): Promise<string | null> {
     const work = this.#travel().catch((error: unknown) => (error instanceof Error ? error.message : String(error)));
-    const problem = await within({ timers: this.#options.timers, limitMs, work, onLimit: () => LATE });
+    const problem = await within({ timers: this.#options.timers, timeoutMs, work, onLimit: () => LATE });
     this.close();
     return problem?.slice(0, 200) ?? null;
   }

@@ -104,9 +104,9 @@ function queueProblems(queues: readonly Copies[]): readonly string[] {
   });
 }
 
-const MOST_NAMES = 7;
+const MAX_NAMES = 7;
 
 function listOf(names: readonly string[]): string {
-  const more = names.length > MOST_NAMES ? ' and more' : '';
-  return `${names.toSorted().slice(0, MOST_NAMES).join(', ')}${more}`;
+  const more = names.length > MAX_NAMES ? ' and more' : '';
+  return `${names.toSorted().slice(0, MAX_NAMES).join(', ')}${more}`;
 }

@@ -9,8 +9,8 @@ const name = z.string().check(z.maxLength(300));
 const names = orElse(z.array(name), []);
 const flag = orElse(z.boolean(), false);
 
-const overviewShape = z.object({ node: name, cluster_name: name, rabbitmq_version: name });
-const nodeShape = z.object({
+const overviewSchema = z.object({ node: name, cluster_name: name, rabbitmq_version: name });
+const nodeSchema = z.object({
   name,
   running: flag,
   partitions: names,
@@ -18,7 +18,7 @@ const nodeShape = z.object({
   disk_free_alarm: flag,
   config_files: names,
 });
-const queueShape = z.object({
+const queueSchema = z.object({
   name,
   vhost: name,
   type: orElse(name, 'classic'),
@@ -35,29 +35,29 @@ const queueShape = z.object({
 /** What one node says of the cluster. */
 export interface ClusterView {
   readonly kind: 'view';
-  readonly overview: z.output<typeof overviewShape>;
-  readonly nodes: readonly z.output<typeof nodeShape>[];
+  readonly overview: z.output<typeof overviewSchema>;
+  readonly nodes: readonly z.output<typeof nodeSchema>[];
   readonly queues: readonly Queue[];
 }
 
-export type Queue = z.output<typeof queueShape>;
+export type Queue = z.output<typeof queueSchema>;
 
 /** Asks one node. Never rejects. */
-export async function readView(web: WebClient, limitMs: number): Promise<ClusterView | NoReport> {
+export async function readView(web: WebClient, timeoutMs: number): Promise<ClusterView | NoReport> {
   const read = <T>(path: string, shape: z.ZodMiniType<T>, fields: object) =>
-    readDocument(web, `${path}?columns=${Object.keys(fields).join(',')}`, shape, limitMs);
-  const overview = await read('/api/overview', overviewShape, overviewShape.shape);
+    readDocument(web, `${path}?columns=${Object.keys(fields).join(',')}`, shape, timeoutMs);
+  const overview = await read('/api/overview', overviewSchema, overviewSchema.shape);
   if (overview.kind !== 'document') return overview;
-  const nodes = await read('/api/nodes', z.array(nodeShape), nodeShape.shape);
+  const nodes = await read('/api/nodes', z.array(nodeSchema), nodeSchema.shape);
   if (nodes.kind !== 'document') return nodes;
-  const queues = await read('/api/queues', z.array(queueShape), queueShape.shape);
+  const queues = await read('/api/queues', z.array(queueSchema), queueSchema.shape);
   if (queues.kind !== 'document') return queues;
   return { kind: 'view', overview: overview.value, nodes: nodes.value, queues: queues.value };
 }
 
 /** Asks for something that the node knows without the others. Null if it has answered. */
-export async function ping(web: WebClient, limitMs: number): Promise<NoReport | null> {
-  const answer = await readDocument(web, '/api/whoami', z.object({ name }), limitMs);
+export async function ping(web: WebClient, timeoutMs: number): Promise<NoReport | null> {
+  const answer = await readDocument(web, '/api/whoami', z.object({ name }), timeoutMs);
   return answer.kind === 'document' ? null : answer;
 }
 
@@ -65,9 +65,9 @@ async function readDocument<T>(
   web: WebClient,
   path: string,
   shape: z.ZodMiniType<T>,
-  limitMs: number,
+  timeoutMs: number,
 ): Promise<{ readonly kind: 'document'; readonly value: T } | NoReport> {
-  const answer = await web.ask(path, limitMs);
+  const answer = await web.ask(path, timeoutMs);
   if (answer.kind !== 'page') return answer;
   if (answer.status === 401 && /Not (?:management|monitor|admin)/.test(answer.text))
     return faulty('no-permission', 'the user lacks a tag: run rabbitmqctl set_user_tags USER monitoring');

@@ -23,7 +23,7 @@ export interface Cluster extends Caller {
 }
 
 /** A node that waits for a lost one answers such questions late, in ms. */
-const LOOK_LIMIT_MS = 5000;
+const LOOK_TIMEOUT_MS = 5000;
 
 const MAINTENANCE = faulty('maintenance', 'it takes no clients: it is drained, or is just starting or stopping');
 
@@ -51,7 +51,7 @@ export class RabbitNode implements WatchedServer {
     this.#cluster = cluster;
     const { management_port: port, vhost } = cluster.settings;
     const address = splitAddress(server);
-    this.web = createWebClient({ ...cluster, address: { ...address, port }, mostBytes: 20e6 });
+    this.web = createWebClient({ ...cluster, address: { ...address, port }, maxBytes: 20e6 });
     this.#canary = new Canary({ ...cluster, address, vhost });
   }
 
@@ -60,22 +60,22 @@ export class RabbitNode implements WatchedServer {
     return this.#failure === null ? this.view : null;
   }
 
-  async probe(limitMs: number): Promise<ProbeResult> {
-    const result = await this.#probe(limitMs);
+  async probe(timeoutMs: number): Promise<ProbeResult> {
+    const result = await this.#probe(timeoutMs);
     this.isAway =
       result.kind === 'refused' || (result.kind === 'faulty' && ['maintenance', 'paused'].includes(result.fault));
     return result;
   }
 
-  async #probe(limitMs: number): Promise<ProbeResult> {
+  async #probe(timeoutMs: number): Promise<ProbeResult> {
     const { timers } = this.#cluster;
-    const silence = await ping(this.web, limitMs);
+    const silence = await ping(this.web, timeoutMs);
     if (silence !== null) {
       [this.view, this.#lookAtMs] = [null, 0];
-      return silence.kind === 'refused' ? this.#whyRefused(limitMs / 4) : silence;
+      return silence.kind === 'refused' ? this.#whyRefused(timeoutMs / 4) : silence;
     }
     const looking = timers.nowMs() >= this.#lookAtMs ? this.look() : Promise.resolve();
-    if (this.view === null) await within({ timers, limitMs: limitMs / 4, work: looking, onLimit: () => undefined });
+    if (this.view === null) await within({ timers, timeoutMs: timeoutMs / 4, work: looking, onLimit: () => undefined });
     if (this.#failure?.kind === 'faulty') return this.#failure;
     return this.view === null ? { kind: 'loading' } : this.#reportOf(this.view);
   }
@@ -101,7 +101,7 @@ export class RabbitNode implements WatchedServer {
 
   async #look(): Promise<void> {
     const { timers, settings, address } = this.#cluster;
-    const found = await readView(this.web, LOOK_LIMIT_MS);
+    const found = await readView(this.web, LOOK_TIMEOUT_MS);
     this.#lookAtMs = timers.nowMs() + settings.look_every;
     this.#failure = found.kind === 'view' ? (this.#otherName(found) ?? (await this.#whyClosed(found))) : found;
     if (this.#failure?.kind === 'faulty')
@@ -110,7 +110,7 @@ export class RabbitNode implements WatchedServer {
     this.view = found;
     if (address === splitAddress(this.#server).host) this.#settingProblem = await settingProblem(found);
     void this.#canary
-      .send(Math.min(LOOK_LIMIT_MS, 0.9 * settings.look_every))
+      .send(Math.min(LOOK_TIMEOUT_MS, 0.9 * settings.look_every))
       .then((problem) => void (this.#canaryProblem = problem));
   }
 
@@ -150,12 +150,12 @@ export class RabbitNode implements WatchedServer {
   }
 
   /** A node that has stopped serving on purpose still has the port on which it hears the others. */
-  async #whyRefused(limitMs: number): Promise<NoReport> {
+  async #whyRefused(timeoutMs: number): Promise<NoReport> {
     const { timers, settings, nodes } = this.#cluster;
     const { host, port } = splitAddress(this.#server);
-    if ((await portState({ host, port: settings.distribution_port }, limitMs, timers)) !== 'open')
+    if ((await portState({ host, port: settings.distribution_port }, timeoutMs, timers)) !== 'open')
       return { kind: 'refused' };
-    if ((await portState({ host, port }, limitMs, timers)) === 'open')
+    if ((await portState({ host, port }, timeoutMs, timers)) === 'open')
       return faulty('not-ready', 'its management port is closed: run rabbitmq-plugins enable rabbitmq_management');
     const isSeenRunning = [...nodes.values()].some(({ view }) =>
       view?.nodes.some(({ name, running }) => name === this.name && running),

@@ -14,7 +14,7 @@ export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
   keys: RABBITMQ_KEYS,
   neededKeys: ['auth'],
   sharedTexts: ['rabbitmq.cluster_name', 'rabbitmq.vhost', 'rabbitmq.queues'],
-  leastWorking: (_values, servers) => majorityOf(servers),
+  minWorking: (_values, servers) => majorityOf(servers),
   open: ({ auth, tls, engineKeys, servers = [] }, caller) => {
     const settings = engineKeys.rabbitmq ?? rabbitmqDefaults();
     const cluster: Cluster = { ...caller, auth, tls: prepareTls(tls, 'rabbitmq'), settings, servers, nodes: new Map() };

@@ -6,7 +6,7 @@ import type { ClusterView } from './management.js';
 import type { Cluster, RabbitNode } from './node.js';
 
 const UPGRADE = ['/usr/lib/rabbitmq/bin/rabbitmq-upgrade'];
-const LIMIT_MS = 45_000;
+const TIMEOUT_MS = 45_000;
 
 /** Drains a node by RabbitMQ's own maintenance mode, and lets the cluster spread its leaders. */
 export function steerRabbitmq(cluster: Cluster): Steering {
@@ -37,7 +37,7 @@ export function steerRabbitmq(cluster: Cluster): Steering {
       return `${nameOf(server) || server} takes clients. To give it queue leaders: ts rebalance.`;
     },
     rebalance: async () => {
-      const answer = await demandWitness(cluster).node.web.ask('/api/rebalance/queues', LIMIT_MS, 'POST');
+      const answer = await demandWitness(cluster).node.web.ask('/api/rebalance/queues', TIMEOUT_MS, 'POST');
       if (answer.kind !== 'page') throw new Error('RabbitMQ does not answer');
       if (answer.status === 401) throw new Error('the user needs the tag administrator for that');
       if (answer.status >= 300) throw new Error(`RabbitMQ answers with the status ${answer.status}`);
@@ -71,7 +71,7 @@ function demandWitness(cluster: Cluster): Witness {
 async function upgrade({ settings, timers }: Cluster, verb: 'drain' | 'revive', name: string): Promise<void> {
   const program = settings.upgrade_command.length > 0 ? settings.upgrade_command : UPGRADE;
   const node = name === '' ? [] : ['--node', name, ...(name.includes('.') ? ['--longnames'] : [])];
-  const { problem } = await runToEnd({ command: [...program, verb, ...node], limitMs: LIMIT_MS, timers });
+  const { problem } = await runToEnd({ command: [...program, verb, ...node], timeoutMs: TIMEOUT_MS, timers });
   if (problem !== null)
     throw new Error(`${problem}. The monitor needs the Erlang cookie for this: see docs/guides/rabbitmq.md`);
 }

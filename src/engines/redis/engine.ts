@@ -43,8 +43,8 @@ export function createRedisEngine(options: RedisEngineOptions): Engine {
         isAudited: options.isAudited === true,
         hasLeases: options.hasLeases === true,
       }),
-    limitsWith: (leastReplicas, own) =>
-      stricter(own, { min_replicas_to_write: leastReplicas, min_replicas_max_lag: options.replicaTimeoutSeconds }),
+    limitsWith: (minReplicas, own) =>
+      stricter(own, { min_replicas_to_write: minReplicas, min_replicas_max_lag: options.replicaTimeoutSeconds }),
   };
 }
 

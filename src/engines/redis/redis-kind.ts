@@ -23,7 +23,7 @@ export const redisKind: LedKind<'redis', typeof keys> = {
   hasData: true,
   heldWrites: 'wait',
   keys,
-  unguardedMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
+  unfenceableMs: ({ replica_timeout }) => replica_timeout + COUNT_PERIOD_MS,
   open: ({ auth, tls, engineKeys, lease = null }, caller) =>
     createRedisEngine({
       auth: auth ?? { user: null, password: null },

@@ -7,12 +7,12 @@ import { endScript } from './actions/end-script.js';
 import { audit, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
 import { createAuditor } from './audit/auditor.js';
-import { copyHistory } from './copy/copy-history.js';
+import { copyDivergedWrites } from './copy/copy-diverged-writes.js';
 import { meansOf } from './copy/means.js';
 import { fence, unfence } from './actions/fence.js';
 import { follow } from './actions/follow.js';
 import type { Failure } from './connection/failure.js';
-import { hold, resume } from './actions/handover.js';
+import { hold, resume } from './actions/switchover.js';
 import { probe, pulse } from './session/probe.js';
 import { promote } from './actions/promote.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
@@ -31,35 +31,35 @@ export function createRedisServer({ server, isAudited, ...options }: RedisServer
   const access = { ...options, server, address: { ...splitAddress(server), localAddress: options.localAddress } };
   const session = createSession(access);
   const withFindings = createAuditor({ server, timers: options.timers, audit: (order) => audit(access, order) });
-  const look = async (limitMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
-    const result = await session.run({ kind: 'question', limitMs, task, otherwise: (failure) => failure.result });
+  const look = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
+    const result = await session.run({ kind: 'question', timeoutMs, task, otherwise: (failure) => failure.result });
     return isAudited ? withFindings(result) : result;
   };
-  const act = async (limitMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
-    const result = await session.run({ kind: 'action', limitMs, task, otherwise: ({ why }) => notDone(why) });
+  const act = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
+    const result = await session.run({ kind: 'action', timeoutMs, task, otherwise: ({ why }) => notDone(why) });
     return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
   };
   return {
     server,
-    probe: (limitMs) => look(limitMs, probe),
-    pulse: (limitMs) => look(limitMs, pulse),
-    promote: (order) => act(order.limitMs, (peer) => promote(peer, order)),
+    probe: (timeoutMs) => look(timeoutMs, probe),
+    pulse: (timeoutMs) => look(timeoutMs, pulse),
+    promote: (order) => act(order.timeoutMs, (peer) => promote(peer, order)),
     fence: async (order) => {
       const task = (peer: RedisPeer): Promise<FenceResult> => fence(peer, order);
-      const { limitMs } = order;
-      const result = await session.run({ kind: 'action', limitMs, mayBeLate: true, task, otherwise: notFenced });
+      const { timeoutMs } = order;
+      const result = await session.run({ kind: 'action', timeoutMs, mayBeLate: true, task, otherwise: notFenced });
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
-    interrupt: (limitMs) => endScript(access, limitMs),
-    leave: (limitMs) => act(limitMs, (peer) => promote(peer, { opens: false, limits: null })),
-    dismiss: (limitMs) => act(limitMs, dismiss),
-    unfence: (order) => act(order.limitMs, (peer) => unfence(peer, order)),
-    follow: (master, { keepsClients, limitMs }) =>
-      act(limitMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth })),
-    copyHistory: (order) => copyHistory(meansOf({ session, order, options, server })),
-    advise: (limitMs) => advise(session, access, limitMs),
-    hold: (forMs, limitMs) => act(limitMs, (peer) => hold(peer, forMs)),
-    resume: ({ dismissesClients, limitMs }) => act(limitMs, (peer) => resume(peer, dismissesClients)),
+    interrupt: (timeoutMs) => endScript(access, timeoutMs),
+    leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { opens: false, limits: null })),
+    dismiss: (timeoutMs) => act(timeoutMs, dismiss),
+    unfence: (order) => act(order.timeoutMs, (peer) => unfence(peer, order)),
+    follow: (master, { keepsClients, timeoutMs }) =>
+      act(timeoutMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth })),
+    copyDivergedWrites: (order) => copyDivergedWrites(meansOf({ session, order, options, server })),
+    advise: (timeoutMs) => advise(session, access, timeoutMs),
+    hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
+    resume: ({ dismissesClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, dismissesClients)),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => {
       session.onMet(({ processId }) => {
@@ -73,9 +73,9 @@ export function createRedisServer({ server, isAudited, ...options }: RedisServer
   };
 }
 
-async function advise(session: Session, access: AuditOptions, limitMs: number): Promise<readonly Advice[]> {
+async function advise(session: Session, access: AuditOptions, timeoutMs: number): Promise<readonly Advice[]> {
   const [advice, { setup }] = await Promise.all([
-    session.run({ kind: 'question', limitMs, task: adviseOn, otherwise: adviceFor }),
+    session.run({ kind: 'question', timeoutMs, task: adviseOn, otherwise: adviceFor }),
     audit(access, { triesWrite: false }),
   ]);
   const found = (setup ?? []).map(({ problem, hint, cause }) => ({

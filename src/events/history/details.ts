@@ -14,7 +14,7 @@ const DETAILS: ReadonlySet<string> = new Set([
   'redirection-started',
   'replica-redirected',
   'replica-follows',
-  'table-received',
+  'group-state-received',
   'role-matches',
   'role-differs',
   'replica-corrected',
@@ -37,7 +37,7 @@ const MISTAKES: ReadonlySet<string> = new Set<ErrorCode>([
   'E_UNKNOWN_SERVER',
   'E_DOUBLED_SERVER',
   'E_MISSING_SERVER',
-  'E_NO_HISTORY',
+  'E_NO_DIVERGED_WRITES',
 ]);
 
 /** Whether people want to hear of the event: it is no detail, and no typing mistake. */

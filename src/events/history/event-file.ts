@@ -5,7 +5,7 @@ import type { Log } from '../../platform/log.js';
 import { oneByOne } from '../../platform/one-by-one.js';
 import { createQuietLog } from '../../platform/quiet-log.js';
 import type { Timers } from '../../platform/timers.js';
-import { entryShape, type Entry } from './entry.js';
+import { entrySchema, type Entry } from './entry.js';
 
 /** The events of all groups on disk: one line of JSON each, oldest first. */
 export interface EventFile {
@@ -30,7 +30,7 @@ export interface EventFileOptions {
 /** Largest file that is read, in bytes. */
 const READ_LIMIT_BYTES = 256 * 1024 * 1024;
 /** The file is not written anew before it has so many lines. */
-const LEAST_LINES = 2000;
+const MIN_LINES = 2000;
 
 /**
  * Reads the file. Nothing here is needed to vote, so no failure stops the start. If a line cannot be read, the file is
@@ -46,7 +46,7 @@ export async function openEventFile(options: EventFileOptions): Promise<EventFil
 
   const write = async (added: readonly Entry[], all: readonly Entry[]): Promise<void> => {
     try {
-      if (lines + added.length > Math.max(LEAST_LINES, 2 * all.length)) {
+      if (lines + added.length > Math.max(MIN_LINES, 2 * all.length)) {
         await durable.prepare();
         await durable.replace(textOf(all));
         lines = all.length;
@@ -106,7 +106,7 @@ async function putAside(fs: FileSystem, file: string, log: Pick<Log, 'warn'>, er
 
 function parseEntry(line: string): Entry | null {
   try {
-    const parsed = entryShape.safeParse(JSON.parse(line));
+    const parsed = entrySchema.safeParse(JSON.parse(line));
     return parsed.success ? parsed.data : null;
   } catch {
     return null;

@@ -4,8 +4,8 @@ import type { EventDocument } from '../../api/documents/events/event.js';
 import type { Log } from '../../platform/log.js';
 import { createQuietLog } from '../../platform/quiet-log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import { countShape } from '../../store/core-values.js';
-import { entryShape, type Entry } from './entry.js';
+import { countSchema } from '../../store/core-values.js';
+import { entrySchema, type Entry } from './entry.js';
 import type { EventFile } from './event-file.js';
 import { createEventList, type EventList, type Known } from './event-list.js';
 
@@ -42,7 +42,7 @@ export interface EventHistoryOptions {
 
 /** Begins with the events that are on disk. */
 export function createEventHistory(options: EventHistoryOptions): EventHistory {
-  return new SharedHistory(options);
+  return new SharedLineage(options);
 }
 
 /** What two histories tell each other. */
@@ -55,8 +55,8 @@ export type Message =
   /** In the order of their numbers. */
   | { readonly kind: 'entries'; readonly entries: readonly unknown[] };
 
-const messageShape: z.ZodMiniType<Message> = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('known'), known: z.record(z.string(), countShape) }),
+const messageSchema: z.ZodMiniType<Message> = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('known'), known: z.record(z.string(), countSchema) }),
   z.object({ kind: z.literal('entries'), entries: z.array(z.unknown()) }),
 ]);
 
@@ -68,7 +68,7 @@ const DELAY_MS = 250;
 /** Characters of the entries in one message. More would delay the heartbeats on a slow line. */
 const PART_CHARACTERS = 16_384;
 
-class SharedHistory implements EventHistory {
+class SharedLineage implements EventHistory {
   readonly #options: EventHistoryOptions;
   readonly #lists: ReadonlyMap<string, EventList>;
   readonly #listeners = new Set<(event: EventDocument) => void>();
@@ -106,7 +106,7 @@ class SharedHistory implements EventHistory {
     const list = this.#lists.get(group);
     // The other monitor may have more groups.
     if (list === undefined) return;
-    const message = messageShape.safeParse(body);
+    const message = messageSchema.safeParse(body);
     if (!message.success) return this.#refuse(from);
     if (message.data.kind === 'entries') return this.#receiveEntries(from, group, message.data.entries);
     const { known } = message.data;
@@ -129,7 +129,7 @@ class SharedHistory implements EventHistory {
   #receiveEntries(from: MonitorId, group: string, entries: readonly unknown[]): void {
     let isNew = false;
     for (const each of entries) {
-      const entry = entryShape.safeParse(each);
+      const entry = entrySchema.safeParse(each);
       if (!entry.success || entry.data.event.group !== group) this.#refuse(from);
       else if (this.#take(entry.data)) isNew = true;
     }
@@ -166,7 +166,7 @@ class SharedHistory implements EventHistory {
 
 /** The first entries that the other monitor does not know, as many as one message may have. */
 function partAfter(list: EventList, known: Known): readonly Entry[] {
-  const missing = list.entries().filter(({ number, event }) => number > (known[event.told_by] ?? 0));
+  const missing = list.entries().filter(({ number, event }) => number > (known[event.reported_by] ?? 0));
   let characters = 0;
   const end = missing.findIndex((entry, place) => {
     characters += JSON.stringify(entry).length;

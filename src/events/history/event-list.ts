@@ -17,12 +17,12 @@ export interface EventList {
 }
 
 /** Most events of one group. */
-const MOST_EVENTS = 4000;
+const MAX_EVENTS = 4000;
 /** More monitors than this never report events of one group, not even one after the other. */
-const MOST_MONITORS = 256;
+const MAX_MONITORS = 256;
 
 /** Starts empty. If it is full, details go first. */
-export function createEventList(most = MOST_EVENTS): EventList {
+export function createEventList(most = MAX_EVENTS): EventList {
   const entries: Entry[] = [];
   const latest = new Map<string, number>();
   /** Kept until there is a new event, because the live page asks again and again. */
@@ -36,9 +36,9 @@ export function createEventList(most = MOST_EVENTS): EventList {
   return {
     add: (entry) => {
       const { number, event } = entry;
-      const last = latest.get(event.told_by);
-      if (last === undefined ? latest.size >= MOST_MONITORS : number <= last) return false;
-      latest.set(event.told_by, number);
+      const last = latest.get(event.reported_by);
+      if (last === undefined ? latest.size >= MAX_MONITORS : number <= last) return false;
+      latest.set(event.reported_by, number);
       listed = null;
       entries.splice(entries.findLastIndex((other) => other.number <= number) + 1, 0, entry);
       if (isDetail(event.event)) details += 1;

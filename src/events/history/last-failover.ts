@@ -33,7 +33,7 @@ const LOSS = ['master-down', 'master-up', 'failover-ended'] as const;
 /** The states of a leader before the promotion (docs/internals/failover.md). */
 const VOTE: ReadonlySet<string> = new Set(['election', 'recording']);
 
-const summaryShape = z.object({
+const summarySchema = z.object({
   failover: z.object({
     cause: z.literal('master-down'),
     outcome: z.literal('done'),
@@ -41,18 +41,18 @@ const summaryShape = z.object({
   }),
 });
 
-type Phases = z.output<typeof summaryShape>['failover']['phases'];
+type Phases = z.output<typeof summarySchema>['failover']['phases'];
 
 /** The parts of a complete failover; null for every other event. */
 function phasesOf({ event, data }: EventDocument): Phases | null {
   if (event !== 'failover-ended') return null;
-  const reading = summaryShape.safeParse(data);
+  const reading = summarySchema.safeParse(data);
   return reading.success ? reading.data.failover.phases : null;
 }
 
 /** The clocks of two hosts differ, so only events of one monitor are compared by their time. */
-function isFrom(other: EventDocument, { event, told_by: by }: EventDocument, name: string): boolean {
-  return event === name && by === other.told_by;
+function isFrom(other: EventDocument, { event, reported_by: by }: EventDocument, name: string): boolean {
+  return event === name && by === other.reported_by;
 }
 
 /** The monitor beside the new master opens the server, and then takes the addresses. */

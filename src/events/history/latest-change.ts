@@ -23,7 +23,7 @@ const STEPS: ReadonlySet<string> = new Set([
   'server-promoted',
   'server-opened',
   'master-changed',
-  'handover-undone',
+  'switchover-undone',
   'return-failed',
   'failover-ended',
 ]);
@@ -36,9 +36,9 @@ const CHOICES: ReadonlySet<string> = new Set(['successor-chosen', 'promotion-sta
 const MOVES: ReadonlySet<string> = new Set([...STEPS].filter((event) => event !== 'leader-elected'));
 
 /** Steps of one change follow each other within this time, in ms. */
-const MOST_PAUSE_MS = 30_000;
+const MAX_PAUSE_MS = 30_000;
 
-/** The steps of the latest failover or planned move, oldest first; empty before the first one. Pure. */
+/** The steps of the latest failover or switchover, oldest first; empty before the first one. Pure. */
 export function latestChange(events: readonly EventDocument[]): readonly EventDocument[] {
   const old = oldNews(events);
   const isStep = (each: EventDocument): boolean =>
@@ -56,7 +56,7 @@ export function latestChange(events: readonly EventDocument[]): readonly EventDo
 function belongsTo(step: EventDocument, earlier: EventDocument | undefined): boolean {
   if (earlier === undefined || (BEGINNINGS.has(step.event) && !BEGINNINGS.has(earlier.event))) return false;
   if (CHOICES.has(step.event) && ENDS.has(earlier.event)) return false;
-  return Date.parse(step.at) - Date.parse(earlier.at) <= MOST_PAUSE_MS;
+  return Date.parse(step.at) - Date.parse(earlier.at) <= MAX_PAUSE_MS;
 }
 
 /** Also an election after the loss of the master, of which nothing more is known yet. */

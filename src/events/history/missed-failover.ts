@@ -43,7 +43,7 @@ function reasonIn(events: readonly EventDocument[], pause: EventDocument | undef
   if (events.some(({ event }) => event === 'master-up')) return 'it was up again before a monitor was elected';
   if (isAgreed) return 'no other server has taken its place yet';
   if (isKeptClosed(events)) return 'the monitor on its host had no lease, because it heard too few other monitors';
-  const finders = new Set(events.filter(isLossOfMaster).map((event) => event.told_by));
+  const finders = new Set(events.filter(isLossOfMaster).map((event) => event.reported_by));
   return `only ${[...finders].join(' and ')} found it down, fewer than the quorum`;
 }
 

@@ -10,7 +10,7 @@ export function oldNews(events: readonly EventDocument[]): ReadonlySet<EventDocu
   const lost = new Set<string>();
   let isLackKnown = false;
   for (const each of events) {
-    const pair = `${each.told_by} ${String(each.data['monitor'])}`;
+    const pair = `${each.reported_by} ${String(each.data['monitor'])}`;
     switch (each.event) {
       case 'master-up':
       case 'master-changed':

@@ -39,7 +39,7 @@ const NOTABLE_MS = 1000;
 function waitBefore(ended: EventDocument, events: readonly EventDocument[]): readonly string[] {
   if (causeOf(ended) !== 'master-down') return [];
   const down = events.findLast(
-    (each) => each.event === 'master-down' && each.told_by === ended.told_by && isOlder(each, ended),
+    (each) => each.event === 'master-down' && each.reported_by === ended.reported_by && isOlder(each, ended),
   );
   const downMs = down === undefined ? 0 : msBetween(down, ended);
   return downMs < NOTABLE_MS ? [] : [`the master had been found down ${durationText(downMs)} before`];
@@ -59,9 +59,9 @@ export function withoutRepetitions(
     const times = told.get(reportOf(event)) ?? [];
     told.set(reportOf(event), times);
     // If a monitor reports the same again, it has happened again.
-    const same = times.findLast(({ first, by }) => !by.has(event.told_by) && msBetween(first, event) < SAME_MS);
-    if (same === undefined) times.push({ first: event, by: new Set([event.told_by]) });
-    else same.by.add(event.told_by);
+    const same = times.findLast(({ first, by }) => !by.has(event.reported_by) && msBetween(first, event) < SAME_MS);
+    if (same === undefined) times.push({ first: event, by: new Set([event.reported_by]) });
+    else same.by.add(event.reported_by);
     return same === undefined;
   };
   for (const event of explanations) isNew(event);
@@ -108,16 +108,20 @@ function explanationOf(
   // In a watched group the request may end before the monitors have seen its effect.
   const asked = [...after, ...(change.epoch === 0 ? before : [])].find((each) => isRequestFor(change, each));
   const cause = causeOf(ended);
-  const relief = cause === 'relief' ? before.findLast(({ event }) => event === 'relief-started') : undefined;
-  const isPlanned = cause === 'handover' || cause === 'relief' || (cause !== 'master-down' && asked !== undefined);
+  const autoSwitchover =
+    cause === 'auto-switchover' ? before.findLast(({ event }) => event === 'auto-switchover-started') : undefined;
+  const isPlanned =
+    cause === 'switchover' || cause === 'auto-switchover' || (cause !== 'master-down' && asked !== undefined);
   const losses = ['server', 'master'].map((subject) => {
     const last = (end: string) => before.findLast((each) => each.event === `${subject}-${end}` && isAboutFormer(each));
     return cause !== 'master-down' && isLongOver(last('down'), last('up'), change) ? undefined : last('down');
   });
   const promoted = before.findLast(({ event }) => event === 'promotion-started');
   const cost = promoted?.data['missing_bytes'] === undefined ? undefined : promoted;
-  const lost = after.filter((each) => each.event === 'history-kept' && isAboutFormer(each));
-  return [...(isPlanned ? [] : losses), relief, asked, cost, ended, ...lost].filter((event) => event !== undefined);
+  const lost = after.filter((each) => each.event === 'diverged-writes-saved' && isAboutFormer(each));
+  return [...(isPlanned ? [] : losses), autoSwitchover, asked, cost, ended, ...lost].filter(
+    (event) => event !== undefined,
+  );
 }
 
 /** A master that has just been restarted may still lose its role for that. An older failure is no reason. */
@@ -125,11 +129,11 @@ function isLongOver(down: EventDocument | undefined, up: EventDocument | undefin
   return down !== undefined && up !== undefined && up.at >= down.at && msBetween(up, change) > SAME_MS;
 }
 
-const summaryShape = z.object({ failover: z.object({ cause: z.string() }) });
+const summarySchema = z.object({ failover: z.object({ cause: z.string() }) });
 
-/** What led to a failover, if its end was reported: `master-down`, `handover`, `relief` or `resumed`. */
+/** What led to a failover, if its end was reported: `master-down`, `switchover`, `auto-switchover` or `resumed`. */
 function causeOf(ended: EventDocument | undefined): string | undefined {
-  return summaryShape.safeParse(ended?.data).data?.failover.cause;
+  return summarySchema.safeParse(ended?.data).data?.failover.cause;
 }
 
 /** Requests that give the master's role to another server. */
@@ -138,11 +142,11 @@ const MOVES = /failover|order$/i;
 const CLOCKS_MS = 1000;
 
 /** Whether the request was being carried out when the master changed. It is reported when it has ended. */
-export function isRequestFor(change: EventDocument, { event, at, data, told_by }: EventDocument): boolean {
+export function isRequestFor(change: EventDocument, { event, at, data, reported_by }: EventDocument): boolean {
   if (event !== 'request' || data['outcome'] !== 'done') return false;
   const request = String(data['request']);
   const isDrainOfFormer =
-    request.endsWith('/drain') && splitAddress(told_by).host === splitAddress(String(change.data['former'])).host;
+    request.endsWith('/drain') && splitAddress(reported_by).host === splitAddress(String(change.data['former'])).host;
   if (!MOVES.test(request) && !isDrainOfFormer) return false;
   const sinceChangeMs = Date.parse(at) - Date.parse(change.at);
   return sinceChangeMs >= -CLOCKS_MS && sinceChangeMs <= Number(data['duration_ms']) + CLOCKS_MS;

@@ -53,7 +53,7 @@ const SETTLE_MS = 3000;
  */
 const ARRIVAL_MS = 1000;
 /** While there are always new events, the wait is doubled after each sending, up to this time, in ms. */
-const MOST_WAIT_MS = 600_000;
+const MAX_WAIT_MS = 600_000;
 /** Pause after a failed attempt, in ms. Each further failure doubles it. */
 const RETRY_MS = { least: 1000, most: 60_000 };
 /** After so many failures another monitor sends. */
@@ -149,7 +149,7 @@ class ChannelDelivery implements Delivery {
 
   #look(): void {
     const { channel, self } = this.#options;
-    const pending = this.#pending(channel.mostTogether);
+    const pending = this.#pending(channel.maxTogether);
     const [first, ...others] = pending.filter(({ number }) => number <= this.#readyUpTo);
     if (pending.length === 0) this.#collectMs = channel.collectMs;
     else if (first === undefined) this.#gather();
@@ -182,7 +182,7 @@ class ChannelDelivery implements Delivery {
     this.#done = withDone(this.#done, sent);
     this.#failures = 0;
     this.#attempts = { lastSentUnixMs: this.#options.nowUnixMs(), problem: null, isFailing: false };
-    this.#collectMs = Math.min(2 * this.#collectMs, MOST_WAIT_MS);
+    this.#collectMs = Math.min(2 * this.#collectMs, MAX_WAIT_MS);
     return this.#collectMs;
   }
 

@@ -7,12 +7,12 @@ import { within } from '../../platform/limit.js';
 import type { Log } from '../../platform/log.js';
 import { createQuietLog } from '../../platform/quiet-log.js';
 import type { Timers } from '../../platform/timers.js';
-import { textShape, timeMsShape } from '../../store/core-values.js';
+import { textSchema, timeMsSchema } from '../../store/core-values.js';
 import type { Channel } from './channels/channel.js';
 import { messageOf } from './channels/message.js';
 import { createDelivery, type Delivery, type Report } from './delivery.js';
 import { problemText } from './problem-text.js';
-import { doneShape, type ProgressFile } from './progress-file.js';
+import { doneSchema, type ProgressFile } from './progress-file.js';
 
 /** Sends the events of all groups on all channels that are configured. */
 export interface Notifier {
@@ -47,16 +47,16 @@ export interface Message extends Report {
   readonly channel: string;
 }
 
-const messageShape: z.ZodMiniType<Message> = z.object({
+const messageSchema: z.ZodMiniType<Message> = z.object({
   channel: z.string(),
-  done: doneShape,
-  lastSentUnixMs: z.nullable(timeMsShape),
-  problem: z.nullable(textShape),
+  done: doneSchema,
+  lastSentUnixMs: z.nullable(timeMsSchema),
+  problem: z.nullable(textSchema),
   isFailing: z.boolean(),
 });
 
 /** How long the test of a channel may take, in ms. */
-const TEST_LIMIT_MS = 30_000;
+const TEST_TIMEOUT_MS = 30_000;
 
 /** Begins to send some seconds later. */
 export function createNotifier(options: NotifierOptions): Notifier {
@@ -87,8 +87,8 @@ export function createNotifier(options: NotifierOptions): Notifier {
   const stopListening = history.listen(({ group }) => deliveries.get(group)?.forEach((delivery) => delivery.wake()));
   const testChannel = async (channel: Channel, sample: EventDocument): Promise<ChannelTest> => {
     const work = channel.send([messageOf(sample, () => [])]).then(() => null, problemText);
-    const onLimit = (): string => `it takes longer than ${TEST_LIMIT_MS} ms`;
-    return { channel: channel.name, problem: await within({ timers, limitMs: TEST_LIMIT_MS, work, onLimit }) };
+    const onLimit = (): string => `it takes longer than ${TEST_TIMEOUT_MS} ms`;
+    return { channel: channel.name, problem: await within({ timers, timeoutMs: TEST_TIMEOUT_MS, work, onLimit }) };
   };
   return {
     states: (group) => deliveriesOf(group).map((delivery) => delivery.state()),
@@ -103,7 +103,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
       }
     },
     receive: (from, group, body) => {
-      const message = messageShape.safeParse(body);
+      const message = messageSchema.safeParse(body);
       if (message.success) deliveries.get(group)?.get(message.data.channel)?.learn(from, message.data);
     },
     close: async () => {

@@ -41,7 +41,7 @@ export function review(entries: readonly Entry[], { done, wants, most }: ReviewO
   const pending: Entry[] = [];
   const passed: Entry[] = [];
   for (const entry of others) {
-    const isOld = done.upTo[entry.event.told_by] === undefined && entry.number <= done.since;
+    const isOld = done.upTo[entry.event.reported_by] === undefined && entry.number <= done.since;
     if (isNew(entry) && !isOld && !old.has(entry.event) && wants(entry.event)) pending.push(entry);
     else if (pending.length === 0) passed.push(entry);
     if (pending.length >= most) break;
@@ -54,7 +54,7 @@ export function withDone({ upTo, since }: Done, entries: readonly Entry[]): Done
   return {
     upTo: raised(
       upTo,
-      entries.map(({ number, event }) => [event.told_by, number]),
+      entries.map(({ number, event }) => [event.reported_by, number]),
     ),
     since,
   };
@@ -66,7 +66,7 @@ export function merged(a: Done, b: Done): Done {
 }
 
 function isDone({ number, event }: Entry, { upTo }: Done): boolean {
-  return number <= (upTo[event.told_by] ?? -1);
+  return number <= (upTo[event.reported_by] ?? -1);
 }
 
 function raised(upTo: Known, numbers: readonly (readonly [monitor: string, number: number])[]): Known {
@@ -88,7 +88,7 @@ function createReports(): (entry: Entry) => boolean {
     const report = isDetail(event.event) ? event.id : reportOf(event);
     const last = latest.get(report);
     const isRepeated =
-      last !== undefined && last.event.told_by !== event.told_by && Math.abs(number - last.number) < SAME_MS;
+      last !== undefined && last.event.reported_by !== event.reported_by && Math.abs(number - last.number) < SAME_MS;
     if (isRepeated) return false;
     ids.add(event.id);
     latest.set(report, entry);

@@ -5,7 +5,7 @@ import { createLatestWriter } from '../../platform/files/latest-writer.js';
 import type { Log } from '../../platform/log.js';
 import { createQuietLog } from '../../platform/quiet-log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import { countShape } from '../../store/core-values.js';
+import { countSchema } from '../../store/core-values.js';
 import type { Done } from './pending.js';
 
 /** The events that each channel need not send any more, by group and by name of the channel. */
@@ -33,8 +33,11 @@ const DELAY_MS = 5000;
 const READ_LIMIT_BYTES = 16 * 1024 * 1024;
 
 /** The form on disk and between monitors. */
-export const doneShape: z.ZodMiniType<Done> = z.object({ upTo: z.record(z.string(), countShape), since: countShape });
-const fileShape: z.ZodMiniType<AllDone> = z.record(z.string(), z.record(z.string(), doneShape));
+export const doneSchema: z.ZodMiniType<Done> = z.object({
+  upTo: z.record(z.string(), countSchema),
+  since: countSchema,
+});
+const fileSchema: z.ZodMiniType<AllDone> = z.record(z.string(), z.record(z.string(), doneSchema));
 
 /** Reads the file. If it is damaged, only new events are sent. */
 export async function openProgressFile(options: ProgressFileOptions): Promise<ProgressFile> {
@@ -73,7 +76,7 @@ export async function openProgressFile(options: ProgressFileOptions): Promise<Pr
 
 async function readDone(fs: FileSystem, file: string, log: Pick<Log, 'warn'>): Promise<AllDone> {
   try {
-    return fileShape.parse(JSON.parse(await fs.readText(file, READ_LIMIT_BYTES)));
+    return fileSchema.parse(JSON.parse(await fs.readText(file, READ_LIMIT_BYTES)));
   } catch (err) {
     if (fs.codeOf(err) !== 'ENOENT') log.warn({ file, err }, 'the progress of notifications cannot be read');
     return {};

@@ -60,7 +60,7 @@ export function createSenders({ self, isLocal, isLive, nowMs }: SendersOptions):
       return troubled === undefined ? null : `${troubled.monitor}: ${troubled.problem}`;
     },
     failing: () => {
-      // This is asked for every picture of the group, and nearly always nobody fails.
+      // This is asked for every snapshot of the group, and nearly always nobody fails.
       if (![...known.values()].some(({ isFailing }) => isFailing)) return null;
       const failed = present().filter(({ isFailing, isRecent }) => isFailing && isRecent);
       const found = failed.find(({ monitor }) => isLocal || monitor === chosen());

@@ -1,5 +1,5 @@
 import {
-  MOST_CONCERNS,
+  MAX_CONCERNS,
   type ActionResult,
   type ProbeResult,
   type ServerId,
@@ -7,10 +7,10 @@ import {
 } from '../../../sentinel/index.js';
 import type { EngineServer, KeepLimits, WriteLimits } from '../../engines/contract/engine.js';
 import type { AskedProgram } from '../../platform/processes/asked-program.js';
-import { createLadder, type Ladder } from './ladder.js';
+import { createEscalation, type Escalation } from './escalation.js';
 import { createMasterLimits, type MasterLimits, type MasterLimitsOptions } from './master-limits.js';
 import type { PortBlock } from './port-block.js';
-import type { RungReport } from './rung.js';
+import type { FenceAttempt } from './method.js';
 import { createServerProcess } from './server-process.js';
 import type { Watchdog } from './watchdog.js';
 import { createActionQueue, type ActionQueue } from './action-queue.js';
@@ -19,7 +19,7 @@ export interface FencerOptions extends MasterLimitsOptions {
   readonly portBlock: PortBlock;
   /** Absent where the group has none. */
   readonly watchdogs?: readonly Watchdog[];
-  readonly onRung: (report: RungReport) => void;
+  readonly onFenceAttempt: (report: FenceAttempt) => void;
   /** Opens the program `quorate-process`. */
   readonly openProcesses: () => AskedProgram;
 }
@@ -28,22 +28,22 @@ export interface FencerOptions extends MasterLimitsOptions {
  * The limits of a fence after the watchdog has stopped the server, in ms. No promise is left to keep, and a monitor that
  * has just started or woken up is slow: it must not kill a server for its own lateness.
  */
-const UNHURRIED = { askMs: 800, limitMs: 1600 };
+const UNHURRIED = { askMs: 800, timeoutMs: 1600 };
 
 /** Fences and unfences the servers of a group. Each server gets one action at a time, and the latest request wins. */
 export interface Fencer {
   /** Must be called before connecting to a server: its process can only be stopped if the PID was learnt in time. */
   watch(engineServer: EngineServer): void;
   /** Sets how many healthy replicas a master needs at present. Must be called before a server is opened or fenced. */
-  require(leastReplicas: number): void;
+  require(minReplicas: number): void;
   /** Stops writes to the server, by stronger means if weaker ones fail. Ends within the limit. */
   fence(server: ServerId, options: FenceOptions): Promise<ActionResult>;
   /** Lets the server take writes, under the operator's own limits and those of the group. Waits for a running fence. */
-  unfence(server: ServerId, limitMs: number, token?: number): Promise<ActionResult>;
+  unfence(server: ServerId, timeoutMs: number, token?: number): Promise<ActionResult>;
   /** The limits under which the server takes writes, for a promotion that opens it. */
   limitsOf(server: ServerId): WriteLimits;
   /** For a promotion that fences: the function that saves the limits found on the server. */
-  keepLimits(server: ServerId, limitMs: number): KeepLimits;
+  keepLimits(server: ServerId, timeoutMs: number): KeepLimits;
   /**
    * Adds to the answer of a server what only this host knows: while nftables block it, it is fenced, whatever its
    * settings say. The block is removed when the server refuses writes by itself: others must see it, too.
@@ -59,8 +59,8 @@ export interface Fencer {
 export interface FenceOptions {
   /** Limit for asking the server to refuse writes, and limit for all means together, in ms. */
   readonly askMs: number;
-  readonly limitMs: number;
-  /** For a planned move. Default: false. */
+  readonly timeoutMs: number;
+  /** For a switchover. Default: false. */
   readonly keepsClients?: boolean;
 }
 
@@ -71,22 +71,22 @@ export function createFencer(given: FencerOptions): Fencer {
   const fences = new Map<ServerId, ServerFence>();
   return {
     watch: (engineServer) => void fences.set(engineServer.server, fenceFor(options, engineServer)),
-    require: (leastReplicas) => limits.require(leastReplicas),
+    require: (minReplicas) => limits.require(minReplicas),
     fence: async (server, request) => {
       const expired = options.watchdogs?.find((watchdog) => watchdog.hasExpired());
       // Behind a closed port the server would seem to hang, and be killed.
       if (expired !== undefined) await expired.settled();
       const found = fences.get(server);
       const patient =
-        expired === undefined || request.limitMs >= UNHURRIED.limitMs ? request : { ...request, ...UNHURRIED };
+        expired === undefined || request.timeoutMs >= UNHURRIED.timeoutMs ? request : { ...request, ...UNHURRIED };
       return found === undefined ? unknown(server) : askToFence(options, found, patient);
     },
-    unfence: (server, limitMs, token) => {
+    unfence: (server, timeoutMs, token) => {
       const found = fences.get(server);
-      return found === undefined ? unknown(server) : askToOpen(options, found, limitMs, token);
+      return found === undefined ? unknown(server) : askToOpen(options, found, timeoutMs, token);
     },
     limitsOf: (server) => limits.of(server),
-    keepLimits: (server, limitMs) => limits.keeperFor(server, limitMs),
+    keepLimits: (server, timeoutMs) => limits.localMonitorFor(server, timeoutMs),
     completeProbe: (server, result) => {
       const isBlocked = options.portBlock.isBlocked(server);
       const found = fences.get(server);
@@ -109,19 +109,19 @@ type Means = FencerOptions & { readonly limits: MasterLimits };
 /** The means to act on one server. */
 interface ServerFence {
   readonly engineServer: EngineServer;
-  readonly ladder: Ladder;
+  readonly escalation: Escalation;
   readonly queue: ActionQueue;
   /** When its block is set again, or looked for; null while it certainly has none. */
   renewAtMs: number | null;
 }
 
 function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFence {
-  const { log, onRung, openProcesses, portBlock, timers } = options;
+  const { log, onFenceAttempt, openProcesses, portBlock, timers } = options;
   const { server } = engineServer;
   const serverProcess = createServerProcess(server, engineServer.stop === undefined ? openProcesses : null);
   engineServer.onProcess((processId) => serverProcess.learn(processId));
-  const ladder = createLadder({ engineServer, serverProcess, portBlock, timers, log, onRung });
-  return { engineServer, ladder, queue: createActionQueue(), renewAtMs: null };
+  const escalation = createEscalation({ engineServer, serverProcess, portBlock, timers, log, onFenceAttempt });
+  return { engineServer, escalation, queue: createActionQueue(), renewAtMs: null };
 }
 
 function unknown(server: ServerId): Promise<ActionResult> {
@@ -131,22 +131,23 @@ function unknown(server: ServerId): Promise<ActionResult> {
 /** The part of its limit that a fence waits for a running unfence. */
 const PATIENCE_PART = 0.25;
 
-function askToFence(options: Means, { engineServer, ladder, queue }: ServerFence, request: FenceOptions) {
+function askToFence(options: Means, { engineServer, escalation, queue }: ServerFence, request: FenceOptions) {
   const { limits, timers } = options;
-  const { askMs, limitMs, keepsClients = false } = request;
-  const untilMs = timers.nowMs() + limitMs;
-  const keepLimits = limits.keeperFor(engineServer.server, limitMs);
+  const { askMs, timeoutMs, keepsClients = false } = request;
+  const untilMs = timers.nowMs() + timeoutMs;
+  const keepLimits = limits.localMonitorFor(engineServer.server, timeoutMs);
   return queue.ask({
     name: keepsClients ? 'fence, keep clients' : 'fence',
     yields: false,
-    begin: () => ladder.climb({ askMs, limitMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, keepLimits }),
-    patience: () => new Promise((resolve) => void timers.after(PATIENCE_PART * limitMs, resolve)),
+    begin: () =>
+      escalation.climb({ askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, keepLimits }),
+    patience: () => new Promise((resolve) => void timers.after(PATIENCE_PART * timeoutMs, resolve)),
   });
 }
 
-function askToOpen(options: Means, { engineServer, queue }: ServerFence, limitMs: number, token?: number) {
+function askToOpen(options: Means, { engineServer, queue }: ServerFence, timeoutMs: number, token?: number) {
   const begin = (isWanted: () => boolean): Promise<ActionResult> =>
-    open({ options, engineServer, limitMs, token, isWanted });
+    open({ options, engineServer, timeoutMs, token, isWanted });
   // With other limits it is another request: the one that is under way does not fulfil it.
   const name = `unfence within ${JSON.stringify(options.limits.of(engineServer.server))}`;
   return queue.ask({ name, yields: true, begin, patience: null });
@@ -157,7 +158,7 @@ function blockedReport(server: ServerId, report: ServerReport): ServerReport {
   const text =
     `Quorate has blocked ${server} with nftables (table inet quorate), because the server could not be made to refuse writes. ` +
     'The block is lifted when its monitor has the lease again, or the server is a replica';
-  const concerns = [{ word: null, text }, ...(report.concerns ?? [])].slice(0, MOST_CONCERNS);
+  const concerns = [{ word: null, text }, ...(report.concerns ?? [])].slice(0, MAX_CONCERNS);
   return { ...report, isFenced: true, concerns };
 }
 
@@ -175,20 +176,20 @@ async function maybeRenewBlock({ log, portBlock, timers }: Means, fence: ServerF
 }
 
 /** Limit for asking a blocked server to refuse writes, and for removing its block, in ms. */
-const READMIT_LIMIT_MS = 1000;
+const READMIT_TIMEOUT_MS = 1000;
 
 /** A replica refuses writes by itself. A master is asked again to do so: the script that kept it busy may have ended. */
 function maybeReadmit(options: Means, { engineServer, queue }: ServerFence, { role }: ServerReport): void {
   const { limits, log, portBlock } = options;
   const { server } = engineServer;
   if (!portBlock.isBlocked(server) || !queue.isIdle()) return;
-  const limitMs = READMIT_LIMIT_MS;
+  const timeoutMs = READMIT_TIMEOUT_MS;
   const begin = async (isWanted: () => boolean): Promise<ActionResult> => {
     if (role === 'master') {
-      const refused = await engineServer.fence({ limitMs, keepLimits: limits.keeperFor(server, limitMs) });
+      const refused = await engineServer.fence({ timeoutMs, keepLimits: limits.localMonitorFor(server, timeoutMs) });
       if (!refused.isDone || !isWanted()) return refused;
     }
-    const { detail } = await portBlock.unblock(server, limitMs);
+    const { detail } = await portBlock.unblock(server, timeoutMs);
     log.info({ server, port: detail }, 'unblock');
     return { isDone: true, position: null };
   };
@@ -198,29 +199,29 @@ function maybeReadmit(options: Means, { engineServer, queue }: ServerFence, { ro
 interface Opening {
   readonly options: Means;
   readonly engineServer: EngineServer;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   readonly token: number | undefined;
   readonly isWanted: () => boolean;
 }
 
 /** Changes the settings before it removes the port block: no client is served under the old settings. */
-async function open({ options, engineServer, limitMs, token, isWanted }: Opening): Promise<ActionResult> {
+async function open({ options, engineServer, timeoutMs, token, isWanted }: Opening): Promise<ActionResult> {
   const { log, portBlock, timers } = options;
   const { server } = engineServer;
   const beganAtMs = timers.nowMs();
   let limits = options.limits.of(server);
   // Limits found on an open server are the operator's own, also when a restarted monitor finds its master open.
   const limitsOver = async (found: WriteLimits): Promise<WriteLimits> => {
-    await options.limits.keeperFor(server, limitMs)(found);
+    await options.limits.localMonitorFor(server, timeoutMs)(found);
     limits = options.limits.of(server);
     return limits;
   };
   // The watchdog is armed first: this monitor may die at any moment after it has opened the server.
   for (const watchdog of options.watchdogs ?? []) await watchdog.settled();
-  const result = await engineServer.unfence({ limitMs, limits, limitsOver, token, isWanted });
+  const result = await engineServer.unfence({ timeoutMs, limits, limitsOver, token, isWanted });
   if (result.isDone) options.limits.noteGiven(server, limits);
   if (!result.isDone || !isWanted()) return result;
-  const freed = await portBlock.unblock(server, Math.max(1, limitMs - (timers.nowMs() - beganAtMs)));
+  const freed = await portBlock.unblock(server, Math.max(1, timeoutMs - (timers.nowMs() - beganAtMs)));
   log.info({ server, limits, port: freed.detail, durationMs: Math.round(timers.nowMs() - beganAtMs) }, 'unfence');
   return freed.result === 'done' ? result : { isDone: false, reason: `${server} ${freed.detail}` };
 }

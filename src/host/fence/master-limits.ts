@@ -16,13 +16,13 @@ export interface MasterLimitsOptions {
 /** The limits under which each server takes writes: the operator's own and the group's, which follow its members. */
 export interface MasterLimits {
   /** How many healthy replicas the group asks for from now on. */
-  require(leastReplicas: number): void;
+  require(minReplicas: number): void;
   /** The stricter of the operator's own limits and those of the group. */
   of(server: ServerId): WriteLimits;
   /** Records limits that Quorate has set: even after a restart they are not taken for the operator's own. */
   noteGiven(server: ServerId, limits: WriteLimits): void;
   /** For code that overwrites the limits of a server: the function that saves the limits found there. */
-  keeperFor(server: ServerId, limitMs: number): KeepLimits;
+  localMonitorFor(server: ServerId, timeoutMs: number): KeepLimits;
 }
 
 /** The part of the limit that a slow disk may use. The rest is for the fence. */
@@ -34,8 +34,8 @@ export function createMasterLimits(options: MasterLimitsOptions): MasterLimits {
   let required = 0;
   const limitsOf = (server: ServerId): WriteLimits => engine.limitsWith(required, limitsFile.own.of(server));
   return {
-    require: (leastReplicas) => {
-      required = leastReplicas;
+    require: (minReplicas) => {
+      required = minReplicas;
     },
     of: limitsOf,
     noteGiven: (server, limits) => {
@@ -44,13 +44,13 @@ export function createMasterLimits(options: MasterLimitsOptions): MasterLimits {
         log.warn({ server, limits, err: error }, 'the limits that the server was given are not on disk');
       });
     },
-    keeperFor: (server, limitMs) => (limits) => {
+    localMonitorFor: (server, timeoutMs) => (limits) => {
       const known = [limitsFile.given.of(server), limitsOf(server)];
       if (known.some((each) => isDeepStrictEqual(each, limits))) return Promise.resolve();
       const work = limitsFile.own.keep(server, limits).catch((error: unknown) => {
         log.warn({ server, limits, err: error }, 'the limits of the operator are not on disk');
       });
-      return within({ timers, limitMs: KEEP_PART * limitMs, work, onLimit: () => undefined });
+      return within({ timers, timeoutMs: KEEP_PART * timeoutMs, work, onLimit: () => undefined });
     },
   };
 }

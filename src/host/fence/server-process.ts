@@ -3,8 +3,7 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { AskedProgram } from '../../platform/processes/asked-program.js';
 import { uptimeAfter } from '../../platform/processes/uptime.js';
 import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
-import { outcomeOf } from './rung-answer.js';
-import { skipped, type RungOutcome } from './rung.js';
+import { outcomeOf, skipped, type FenceOutcome } from './method.js';
 
 /** The process of one server, where it runs on this host. */
 export interface ServerProcess {
@@ -14,7 +13,7 @@ export interface ServerProcess {
    * Kills the process and waits until it is gone. It must certainly be that server: the PID still belongs to the
    * process that was learnt, and this process holds the socket that listens at the server's address on this host.
    */
-  stop(limitMs: number): Promise<RungOutcome>;
+  stop(timeoutMs: number): Promise<FenceOutcome>;
 }
 
 /** The program keeps the limit itself. Its answer may arrive this much later. */
@@ -27,9 +26,9 @@ export function createServerProcess(server: ServerId, open: (() => AskedProgram)
   let known = 0;
   return {
     learn: (processId) => void (known = processId > 1 ? processId : 0),
-    stop: async (limitMs) => {
+    stop: async (timeoutMs) => {
       if (program === null) return skipped('it is not on this host');
-      return outcomeOf(await program.ask(`stop ${server} ${known} ${uptimeAfter(limitMs)}`, limitMs + ANSWER_MS));
+      return outcomeOf(await program.ask(`stop ${server} ${known} ${uptimeAfter(timeoutMs)}`, timeoutMs + ANSWER_MS));
     },
   };
 }

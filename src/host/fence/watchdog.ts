@@ -7,8 +7,7 @@ import type { Log } from '../../platform/log.js';
 import type { AskedProgram } from '../../platform/processes/asked-program.js';
 import { uptimeAfter } from '../../platform/processes/uptime.js';
 import type { Timers } from '../../platform/timers.js';
-import { outcomeOf } from './rung-answer.js';
-import type { RungOutcome } from './rung.js';
+import { outcomeOf, type FenceOutcome } from './method.js';
 
 export interface WatchdogOptions {
   /** `quorate-watchdog`, or a `quorate-block` for watchdogs alone: a renewal must not wait for a block. */
@@ -76,7 +75,12 @@ export class Watchdog {
   /** Resolves when the program has answered every order so far, or has not answered in time. Never rejects. */
   async settled(): Promise<void> {
     if (this.#sending === null) return;
-    await within({ timers: this.#options.timers, limitMs: REQUEST_MS, work: this.#sending, onLimit: () => undefined });
+    await within({
+      timers: this.#options.timers,
+      timeoutMs: REQUEST_MS,
+      work: this.#sending,
+      onLimit: () => undefined,
+    });
   }
 
   /** Whether the kernel has stopped the traffic, so that this monitor reaches the server only after `settled`. */
@@ -112,7 +116,7 @@ export class Watchdog {
     this.#sending = null;
   }
 
-  #note(order: WatchdogOrder, { result, detail }: RungOutcome): void {
+  #note(order: WatchdogOrder, { result, detail }: FenceOutcome): void {
     const { log, timers } = this.#options;
     const failure = result === 'done' ? null : detail;
     const { server } = order;

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { CopySink } from '../../engines/contract/history-copy.js';
+import type { CopySink } from '../../engines/contract/diverged-writes.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
 import { formatManifest, type Manifest, type ManifestFile } from './manifest.js';
 
 /** A history that is being written. It is invisible before `commit`, and complete after it. */
-export interface HistoryDraft {
+export interface DivergenceDraft {
   open(name: string): Promise<CopySink>;
   /** Bytes written so far. */
   bytes(): number;
@@ -16,7 +16,7 @@ export interface HistoryDraft {
   discard(): Promise<void>;
 }
 
-export interface HistoryDraftOptions {
+export interface DivergenceDraftOptions {
   /** Exists, and is empty. */
   readonly directory: string;
   /** The final path of the directory, in the same parent directory. */
@@ -26,7 +26,7 @@ export interface HistoryDraftOptions {
 }
 
 /** Writes files with mode 600, and records their sizes and SHA-256 sums. */
-export function createDraft({ directory, destination, demandRoom }: HistoryDraftOptions): HistoryDraft {
+export function createDraft({ directory, destination, demandRoom }: DivergenceDraftOptions): DivergenceDraft {
   const files: ManifestFile[] = [];
   const unclosed = new Set<FileHandle>();
   let written = 0;

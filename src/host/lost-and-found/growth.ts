@@ -17,7 +17,7 @@ export interface Growth {
 /** Probes closer together than this count as one, in ms. */
 const STEP_MS = 500;
 /** Number of steps that are kept for each server: some minutes of growth. */
-const MOST_STEPS = 600;
+const MAX_STEPS = 600;
 
 interface Step {
   /** Time of the first probe in this step. `toMs` is the time of the last one. */
@@ -34,7 +34,7 @@ export function createGrowth(nowUnixMs: () => number): Growth {
       const steps = known.get(server) ?? [];
       known.set(server, steps);
       const last = steps.at(-1);
-      const isSame = last?.position.history === position.history;
+      const isSame = last?.position.lineage === position.lineage;
       if (isSame && last.position.offset >= position.offset) return;
       const now = nowUnixMs();
       if (isSame && now - last.fromMs < STEP_MS) {
@@ -43,7 +43,7 @@ export function createGrowth(nowUnixMs: () => number): Growth {
         return;
       }
       steps.push({ fromMs: now, toMs: now, position });
-      if (steps.length > MOST_STEPS) steps.shift();
+      if (steps.length > MAX_STEPS) steps.shift();
     },
     pastFork: (server, reference) => {
       const behind = (known.get(server) ?? []).flatMap((step) => {
@@ -52,7 +52,7 @@ export function createGrowth(nowUnixMs: () => number): Growth {
       });
       const last = behind.at(-1);
       // The server may have passed other forks before.
-      const first = behind.find(({ history }) => history === last?.history);
+      const first = behind.find(({ lineage }) => lineage === last?.lineage);
       if (first === undefined || last === undefined) return null;
       return { bytes: last.bytes, seconds: Math.max(0, Math.round((last.step.toMs - first.step.fromMs) / 1000)) };
     },

@@ -4,13 +4,13 @@ import { oneByOne } from '../../platform/one-by-one.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import { createGrowth } from './growth.js';
-import { keepHistory, type Extent, type KeepMeans, type KeepOrder, type Kept } from './keep-history.js';
+import { saveDivergedWrites, type Extent, type KeepMeans, type KeepOrder, type Kept } from './diverged-writes.js';
 import { NoRoom, type LostStore } from './lost-store.js';
 import type { Manifest } from './manifest.js';
 
 /** Saves data that the servers of one group would lose. */
 export interface LostAndFound {
-  /** Has no time limit. Saves one server after the other. Never rejects. */
+  /** Has no timeout. Saves one server after the other. Never rejects. */
   keep(order: KeepOrder): Promise<ActionResult>;
   /** Records the position of a server after a probe. */
   note(server: ServerId, position: Position): void;
@@ -32,7 +32,7 @@ export interface LostAndFoundOptions {
 }
 
 /** Most orders that may wait. More than one for each server is a defect. */
-const MOST_WAITING = 64;
+const MAX_WAITING = 64;
 /** Interval at which expired histories are removed, in ms. */
 const SWEEP_MS = 3_600_000;
 /**
@@ -76,7 +76,7 @@ class GroupLostAndFound implements LostAndFound {
       mayCopyAll = waitedMs >= PATIENCE_MS && !result.isUnderway;
       await pause(this.#options.timers, LOOK_MS);
       if (this.#isClosed) return { isDone: false, reason: STOPPING };
-      const seen = await order.server.probe(order.fenceLimitMs);
+      const seen = await order.server.probe(order.fenceTimeoutMs);
       // The monitor there has saved the data and let the server follow. Another action would only interrupt the
       // replication.
       if (seen.kind === 'answered' && seen.upstream?.master === order.master) {
@@ -104,7 +104,7 @@ class GroupLostAndFound implements LostAndFound {
   }
 
   async #keepInTurn(keep: () => Promise<Kept>): Promise<Kept> {
-    if (this.#waiting >= MOST_WAITING) return { isDone: false, reason: 'too many histories wait to be kept' };
+    if (this.#waiting >= MAX_WAITING) return { isDone: false, reason: 'too many histories wait to be kept' };
     this.#waiting += 1;
     try {
       return await this.#inTurn(keep);
@@ -116,10 +116,10 @@ class GroupLostAndFound implements LostAndFound {
   }
 
   async #keep(order: KeepOrder, extent: Extent): Promise<Kept> {
-    const { server, isBlocked, fenceLimitMs } = order;
+    const { server, isBlocked, fenceTimeoutMs } = order;
     const { store, group } = this.#options;
-    if (server.copyHistory === undefined) return { isDone: true, position: null };
-    const fenced = await server.fence({ limitMs: fenceLimitMs });
+    if (server.copyDivergedWrites === undefined) return { isDone: true, position: null };
+    const fenced = await server.fence({ timeoutMs: fenceTimeoutMs });
     if (!fenced.isDone && !isBlocked)
       return { isDone: false, reason: `it cannot be made to refuse writes: ${fenced.reason}` };
     await this.#sweep();
@@ -127,7 +127,7 @@ class GroupLostAndFound implements LostAndFound {
     if (known !== null) return { isDone: false, reason: known };
     const { id, draft } = await store.begin(group, server.server);
     try {
-      const kept = await keepHistory(this.#means, order, {
+      const kept = await saveDivergedWrites(this.#means, order, {
         id,
         draft,
         extent,

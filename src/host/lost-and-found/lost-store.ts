@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { Log } from '../../platform/log.js';
 import { createDurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
-import { createDraft, type HistoryDraft } from './draft.js';
+import { createDraft, type DivergenceDraft } from './draft.js';
 import { formatManifest, parseManifest, type Manifest } from './manifest.js';
-import { MOST_ENTRIES, planRoom } from './room.js';
+import { MAX_ENTRIES, planRoom } from './room.js';
 
 export interface LostStoreOptions {
   /** The monitor's own `lost-and-found`; made with the first history. */
@@ -32,7 +32,7 @@ export interface LostStore {
    */
   makeRoom(bytes: number, writtenBytes?: number): Promise<string | null>;
   /** Rejects with an error of the operating system, or with NoRoom in a write. */
-  begin(group: string, server: string): Promise<{ readonly id: string; readonly draft: HistoryDraft }>;
+  begin(group: string, server: string): Promise<{ readonly id: string; readonly draft: DivergenceDraft }>;
   /** Removes expired histories; when `isStart`, also those that an earlier run left unfinished. */
   sweep(options: { readonly isStart: boolean }): Promise<void>;
 }
@@ -136,7 +136,7 @@ async function listAll(directory: string): Promise<readonly Manifest[]> {
 }
 
 async function listIn(place: string): Promise<readonly Manifest[]> {
-  const names = (await namesIn(place)).filter((name) => !name.startsWith('.')).slice(0, 2 * MOST_ENTRIES);
+  const names = (await namesIn(place)).filter((name) => !name.startsWith('.')).slice(0, 2 * MAX_ENTRIES);
   const read = await Promise.all(names.map((name) => readManifest(place, name)));
   return read.filter((entry) => entry !== null);
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import type { LostTable } from '../../engines/contract/history-copy.js';
+import type { LostTable } from '../../engines/contract/diverged-writes.js';
 
 /** Everything that is known of a kept history; the file `manifest.json` beside it. */
 export interface Manifest {
@@ -7,9 +7,9 @@ export interface Manifest {
   /** The name of its directory. */
   readonly id: string;
   readonly group: string;
-  /** The server that had this history: `host:port`. */
+  /** The server that had this lineage: `host:port`. */
   readonly server: string;
-  /** The monitor that saved the history and stores it. */
+  /** The monitor that saved the lineage and stores it. */
   readonly kept_by: string;
   readonly taken_at: string;
   readonly expires_at: string;
@@ -17,8 +17,8 @@ export interface Manifest {
   readonly position: ManifestPosition | null;
   /** The master that replaced the server, and the position of that master. */
   readonly master: { readonly server: string; readonly position: ManifestPosition | null };
-  /** Where the server left the master's history; null when no common history is known. */
-  readonly fork: { readonly history: string; readonly offset: number } | null;
+  /** Where the server left the master's lineage; null when no common lineage is known. */
+  readonly fork: { readonly lineage: string; readonly offset: number } | null;
   /** The data after the fork; each value is null when unknown. */
   readonly lost: { readonly bytes: number | null; readonly writes: number | null; readonly seconds: number | null };
   readonly files: readonly ManifestFile[];
@@ -37,16 +37,16 @@ export interface ManifestFile {
 
 /** A position of the core, with the field names of this file. */
 export interface ManifestPosition {
-  readonly history: string;
+  readonly lineage: string;
   readonly offset: number;
-  readonly parent: { readonly history: string; readonly fork_offset: number } | null;
+  readonly parent: { readonly lineage: string; readonly fork_offset: number } | null;
 }
 
 const count = z.number().check(z.gte(0));
 const position = z.object({
-  history: z.string(),
+  lineage: z.string(),
   offset: count,
-  parent: z.nullable(z.object({ history: z.string(), fork_offset: count })),
+  parent: z.nullable(z.object({ lineage: z.string(), fork_offset: count })),
 });
 const table = z.object({
   database: z.string(),
@@ -67,7 +67,7 @@ const shape: z.ZodMiniType<Manifest> = z.object({
   expires_at: z.string(),
   position: z.nullable(position),
   master: z.object({ server: z.string(), position: z.nullable(position) }),
-  fork: z.nullable(z.object({ history: z.string(), offset: count })),
+  fork: z.nullable(z.object({ lineage: z.string(), offset: count })),
   lost: z.object({ bytes: z.nullable(count), writes: z.nullable(count), seconds: z.nullable(count) }),
   files: z.array(z.object({ name: z.string(), bytes: count, sha256: z.string() })),
   remarks: z.array(z.string()),

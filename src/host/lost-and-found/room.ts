@@ -21,7 +21,7 @@ export interface RoomPlan {
 /** Room that stays free for the state file and the log, in bytes. */
 const RESERVE_BYTES = 32 * 1024 * 1024;
 /** How many histories are kept at most. */
-export const MOST_ENTRIES = 1000;
+export const MAX_ENTRIES = 1000;
 
 /** A history up to this size is saved even beyond `max_bytes`: so few bytes must not keep a server away. */
 const SMALL_BYTES = 8 * 1024 * 1024;
@@ -46,7 +46,7 @@ export function planRoom(question: RoomQuestion): RoomPlan {
 
 function whyNoRoom(question: RoomQuestion, gone: readonly Manifest[]): string | null {
   const { entries, wanted, written, free, directory, maxBytes } = question;
-  if (entries.length - gone.length >= MOST_ENTRIES) return `${MOST_ENTRIES} histories are kept already: ${ADVICE}`;
+  if (entries.length - gone.length >= MAX_ENTRIES) return `${MAX_ENTRIES} histories are kept already: ${ADVICE}`;
   const freed = bytesOf(gone);
   const held = bytesOf(entries) - freed;
   if (written + wanted > SMALL_BYTES && held + written + wanted > maxBytes) {

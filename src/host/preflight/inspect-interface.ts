@@ -14,13 +14,13 @@ export interface InspectInterfaceOptions {
   readonly open?: (interfaceName: string) => NetworkLink;
 }
 
-const LIST_LIMIT_MS = 500;
+const LIST_TIMEOUT_MS = 500;
 /** A link answers in less than 1 ms. A busy machine may need longer, and a person has the time. */
 const PROBES_AT_MS = [0, 100, 200];
 const ANSWER_MS = 400;
 
 /** Most MAC addresses that are listed for one IP address. */
-const MOST_CARDS = 4;
+const MAX_CARDS = 4;
 
 /** Reads the state of one interface of this host, and probes the addresses on its link. Changes nothing. */
 export async function inspectInterface(options: InspectInterfaceOptions): Promise<InterfaceView> {
@@ -29,7 +29,7 @@ export async function inspectInterface(options: InspectInterfaceOptions): Promis
   try {
     const state = link.readState();
     if (state === null) return { state: 'missing', all: null, own: [], macs: null };
-    const list = await link.kernel.list(LIST_LIMIT_MS);
+    const list = await link.kernel.list(LIST_TIMEOUT_MS);
     const all = list.isDone ? list.value : null;
     const own = (all ?? []).filter(({ interfaceIndex }) => interfaceIndex === state.index);
     const canAsk = state.hasCarrier && list.isDone && link.problem() === null;
@@ -51,7 +51,7 @@ async function askLink(link: NetworkLink, { mac }: LinkState, { addresses, timer
     for (const address of addresses) {
       const seen = holderIn(frame, address)?.mac;
       const known = macs.get(address) ?? [];
-      if (seen === undefined || ours.has(seen) || known.includes(seen) || known.length >= MOST_CARDS) continue;
+      if (seen === undefined || ours.has(seen) || known.includes(seen) || known.length >= MAX_CARDS) continue;
       macs.set(address, [...known, seen]);
     }
   });

@@ -47,7 +47,7 @@ export function createSystemHost(options: SystemHostOptions): HostView {
   };
 }
 
-const ANSWER_LIMIT_MS = 2000;
+const ANSWER_TIMEOUT_MS = 2000;
 
 async function findProcess(server: ServerId, timers: Timers): Promise<ProgramAnswer | null> {
   const socket = socketOf('quorate-process');
@@ -64,7 +64,7 @@ async function serverProcess(server: ServerId, timers: Timers): Promise<ProcessV
 async function askToFind(server: ServerId, socket: string | null, timers: Timers): Promise<ProgramAnswer> {
   const program = openAskedProgram({ way: { ...wayTo('quorate-process'), socket }, timers });
   try {
-    return await program.ask(`find ${server}`, ANSWER_LIMIT_MS);
+    return await program.ask(`find ${server}`, ANSWER_TIMEOUT_MS);
   } finally {
     await program.close();
   }
@@ -76,7 +76,7 @@ async function adviseOn(server: ServerId, group: GroupConfig, timers: Timers): P
   if (group.isWatched && kind.elects === 'monitors') return [];
   const attached = kind.open(group, { clientName: 'quorate-check', timers }).attach(server);
   try {
-    return (await attached.advise?.(ANSWER_LIMIT_MS)) ?? [];
+    return (await attached.advise?.(ANSWER_TIMEOUT_MS)) ?? [];
   } finally {
     await attached.close();
   }

@@ -18,15 +18,15 @@ export interface HooksMoverOptions {
 type Hook = 'claim' | 'release' | 'verify';
 
 /** Limit for one hook. The API of a cloud is slower than a kernel. */
-const HOOK_LIMIT_MS = 10_000;
+const HOOK_TIMEOUT_MS = 10_000;
 /** Wait before a failed command is run again: cloud APIs block callers that ask too often. */
 const RETRY_MS = 1000;
 /** Longest wait between two attempts to release. */
-const MOST_RETRY_MS = 30_000;
+const MAX_RETRY_MS = 30_000;
 /** Interval at which held addresses are verified. */
 const VERIFY_EVERY_MS = 10_000;
 /** Shorter than the time that the monitor has to stop. */
-const CLOSE_LIMIT_MS = 3000;
+const CLOSE_TIMEOUT_MS = 3000;
 const DONE = { isDone: true } as const;
 
 /**
@@ -89,11 +89,11 @@ class HooksMover implements VirtualAddressMover {
   }
 
   /** Does not wait beyond the end of the right: after it the next holder may take the addresses from this host. */
-  release(limitMs: number): Promise<VirtualAddressResult> {
+  release(timeoutMs: number): Promise<VirtualAddressResult> {
     const { timers } = this.#options;
     const work = this.#releasing ?? this.#letGo();
-    const restMs = Math.max(limitMs, this.#untilMs - timers.nowMs());
-    return within<VirtualAddressResult>({ timers, limitMs: restMs, work, onLimit: () => DONE });
+    const restMs = Math.max(timeoutMs, this.#untilMs - timers.nowMs());
+    return within<VirtualAddressResult>({ timers, timeoutMs: restMs, work, onLimit: () => DONE });
   }
 
   report(): Promise<readonly VirtualAddressReport[]> {
@@ -106,7 +106,7 @@ class HooksMover implements VirtualAddressMover {
     const work = this.#releasing ?? (isIdle ? Promise.resolve(DONE) : this.#letGo());
     this.#endOfRight();
     const { timers } = this.#options;
-    await within<VirtualAddressResult>({ timers, limitMs: CLOSE_LIMIT_MS, work, onLimit: () => DONE });
+    await within<VirtualAddressResult>({ timers, timeoutMs: CLOSE_TIMEOUT_MS, work, onLimit: () => DONE });
   }
 
   #begin(): AbortSignal {
@@ -135,7 +135,7 @@ class HooksMover implements VirtualAddressMover {
     if (found.isDone || signal.aborted) return found;
     this.#heldSinceMs = null;
     const result = await this.#takeOver(signal);
-    if (result.isDone) onFinding({ kind: 'mended', text: `${found.reason}; claimed again` });
+    if (result.isDone) onFinding({ kind: 'repaired', text: `${found.reason}; claimed again` });
     return result;
   }
 
@@ -157,7 +157,7 @@ class HooksMover implements VirtualAddressMover {
   async #repeat(first: Promise<VirtualAddressResult>, signal: AbortSignal): Promise<VirtualAddressResult> {
     let result = await first;
     for (let waitMs = RETRY_MS; !result.isDone && !signal.aborted && !this.#isClosed; waitMs *= 2) {
-      await pause(this.#options.timers, Math.min(waitMs, MOST_RETRY_MS));
+      await pause(this.#options.timers, Math.min(waitMs, MAX_RETRY_MS));
       if (!signal.aborted) result = await this.#inOrder(() => this.#runAll('release', signal));
     }
     return result;
@@ -173,7 +173,7 @@ class HooksMover implements VirtualAddressMover {
 
   #run(hook: Hook, wanted: VirtualAddress, signal?: AbortSignal): Promise<string | null> {
     const { hooks, run } = this.#options;
-    return run([...hooks[hook], virtualAddressText(wanted), wanted.interfaceName], HOOK_LIMIT_MS, signal);
+    return run([...hooks[hook], virtualAddressText(wanted), wanted.interfaceName], HOOK_TIMEOUT_MS, signal);
   }
 
   async #reportOf(wanted: VirtualAddress): Promise<VirtualAddressReport> {

@@ -2,7 +2,7 @@ import type { VirtualAddressResult } from '../../../sentinel/index.js';
 
 /**
  * Moves the virtual addresses of one group to this host and away from it. The core decides when. A mover only carries
- * this out within a time limit and reports the result.
+ * this out within a timeout and reports the result.
  */
 export interface VirtualAddressMover {
   /** Looks for addresses that an earlier run or the system left behind. Must be awaited before the first claim. */
@@ -10,9 +10,9 @@ export interface VirtualAddressMover {
   /** A claim will probably follow soon. Steps that need no right to the addresses can begin. */
   prepare(): void;
   /** Holds all addresses until `untilMs` (monotonic), and no longer; another call extends that. */
-  claim(untilMs: number, limitMs: number): Promise<VirtualAddressResult>;
+  claim(untilMs: number, timeoutMs: number): Promise<VirtualAddressResult>;
   /** Removes all addresses, after resetting their connections. */
-  release(limitMs: number): Promise<VirtualAddressResult>;
+  release(timeoutMs: number): Promise<VirtualAddressResult>;
   /** The present state, for people. */
   report(): Promise<readonly VirtualAddressReport[]>;
   /** Removes the addresses and ends. */
@@ -43,7 +43,7 @@ export interface VirtualAddressReport {
 
 /** Something that the operator should know of an address. */
 export interface VirtualAddressFinding {
-  /** `conflict`: another machine has the address. `mended`: a fault was repaired. `problem`: it cannot be held. */
-  readonly kind: 'conflict' | 'mended' | 'problem';
+  /** `conflict`: another machine has the address. `repaired`: a fault was repaired. `problem`: it cannot be held. */
+  readonly kind: 'conflict' | 'repaired' | 'problem';
   readonly text: string;
 }

@@ -24,9 +24,9 @@ export function behindWay(engine: WatchedEngine, way: Way): WatchedEngine {
       const steps = (beside.length > 0 ? beside : way.servers).map((each) => way.engine.attach(each));
       const detail = `it is reached through ${way.name}, which is down`;
       return {
-        probe: async (limitMs): Promise<ProbeResult> => {
-          const ways = Promise.all(steps.map((step) => step.probe(LIMIT_PART * limitMs)));
-          const result = await target.probe(LIMIT_PART * limitMs);
+        probe: async (timeoutMs): Promise<ProbeResult> => {
+          const ways = Promise.all(steps.map((step) => step.probe(LIMIT_PART * timeoutMs)));
+          const result = await target.probe(LIMIT_PART * timeoutMs);
           const isKnown = result.kind === 'answered' || (await ways).some(({ kind }) => kind === 'answered');
           return isKnown ? result : { kind: 'faulty', fault: 'no-way', detail };
         },

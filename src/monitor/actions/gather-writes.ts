@@ -11,12 +11,12 @@ export interface Gathering {
   readonly witnesses: number;
   /** The lost master, and its highest known position. */
   readonly master: ServerId | null;
-  readonly floor: Position | null;
+  readonly highWaterMark: Position | null;
   /** The epoch of the failover. */
   readonly epoch: number;
-  /** Whether the keeper of the lost master has fenced it. */
+  /** Whether the local monitor of the lost master has fenced it. */
   readonly isFenceConfirmed: () => boolean;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   readonly timers: Timers;
 }
 
@@ -26,8 +26,8 @@ export interface Gathering {
  * @returns why that is not sure; null when it is
  */
 export function gatherWrites(gathering: Gathering): Promise<string | null> {
-  const { server, others, witnesses, limitMs, timers } = gathering;
-  const untilMs = timers.nowMs() + limitMs;
+  const { server, others, witnesses, timeoutMs, timers } = gathering;
+  const untilMs = timers.nowMs() + timeoutMs;
   const inTurn = oneByOne();
   let covered = 0;
   return new Promise((resolve) => {
@@ -72,27 +72,32 @@ interface Witness {
 
 /** Whether the successor has all writes of the witness, or gets them in time. */
 async function cover(gathering: Gathering, { other, position, untilMs }: Witness): Promise<boolean> {
-  const { server, master, floor, timers } = gathering;
+  const { server, master, highWaterMark, timers } = gathering;
   const leftMs = (): number => Math.ceil(untilMs - timers.nowMs());
   for (let isFollowing = false; leftMs() > 0; isFollowing = true) {
     const report = await reportOf(server, leftMs());
     const own = report?.position ?? null;
     if (own === null) return false;
-    if (report?.upstream?.master === master && isLeftBehind(position, own, floor)) return true;
-    const standing = standingOf(own, position, floor);
+    if (report?.upstream?.master === master && isLeftBehind(position, own, highWaterMark)) return true;
+    const standing = standingOf(own, position, highWaterMark);
     if (standing !== 'behind') return standing === 'covers';
     if (isFollowing) await pause(timers, LOOK_MS);
-    else await server.follow(other.server, { keepsClients: true, isSuccessor: true, limitMs: leftMs() });
+    else await server.follow(other.server, { keepsClients: true, isSuccessor: true, timeoutMs: leftMs() });
   }
   return false;
 }
 
 /** Writes of `other` after it left the line of the lost master do not count: that master has acknowledged none of them. */
-export function standingOf(own: Position, other: Position, floor: Position | null): 'covers' | 'behind' | 'apart' {
-  if (own.history === other.history) return own.offset >= other.offset ? 'covers' : 'behind';
+export function standingOf(
+  own: Position,
+  other: Position,
+  highWaterMark: Position | null,
+): 'covers' | 'behind' | 'apart' {
+  if (own.lineage === other.lineage) return own.offset >= other.offset ? 'covers' : 'behind';
   const fork = forkOf(own, other);
   if (fork === null) return 'apart';
-  const left = floor === null || forkOf(other, floor)?.bytes === 0 ? null : forkOf(floor, other);
+  const left =
+    highWaterMark === null || forkOf(other, highWaterMark)?.bytes === 0 ? null : forkOf(highWaterMark, other);
   // The successor may not have reached the fork yet.
   const sharedOffset = Math.min(fork.offset, own.offset);
   if (left !== null && left.bytes > 0) return sharedOffset >= left.offset ? 'covers' : 'apart';
@@ -101,14 +106,18 @@ export function standingOf(own: Position, other: Position, floor: Position | nul
 }
 
 /**
- * A master can be lost before any monitor has seen the history that it began. Then only its replica shows that history.
- * Whether `other` is still in the history before, which the lost master left with all that the floor knows of.
+ * A master can be lost before any monitor has seen the lineage that it began. Then only its replica shows that lineage.
+ * Whether `other` is still in the lineage before, which the lost master left with all that the high-water mark knows of.
  */
-function isLeftBehind(other: Position, replica: Position, floor: Position | null): boolean {
-  return other.history === floor?.history && replica.history !== floor.history && forkOf(replica, floor)?.bytes === 0;
+function isLeftBehind(other: Position, replica: Position, highWaterMark: Position | null): boolean {
+  return (
+    other.lineage === highWaterMark?.lineage &&
+    replica.lineage !== highWaterMark.lineage &&
+    forkOf(replica, highWaterMark)?.bytes === 0
+  );
 }
 
-async function reportOf(server: EngineServer, limitMs: number): Promise<ServerReport | null> {
-  const result = await server.probe(limitMs);
+async function reportOf(server: EngineServer, timeoutMs: number): Promise<ServerReport | null> {
+  const result = await server.probe(timeoutMs);
   return result.kind === 'answered' ? result : null;
 }

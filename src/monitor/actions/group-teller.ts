@@ -7,26 +7,26 @@ import {
   serversOf,
   votersOf,
   type State,
-  type Table,
+  type GroupState,
 } from '../../../sentinel/index.js';
 import type { Engine } from '../../engines/contract/engine.js';
 
-/** The function to call after each step. It tells the engine of the group at first, and whenever the table or the lease has changed. */
+/** The function to call after each step. It tells the engine of the group at first, and whenever the group state or the lease has changed. */
 export function groupTeller(engine: Engine): (state: State) => void {
-  let told: Table | null | undefined;
+  let told: GroupState | null | undefined;
   let wasWitness = false;
   let toldTimeline: number | undefined;
   return (state) => {
-    const { table, highestTimeline } = state.record;
+    const { groupState, highestTimeline } = state.record;
     const untilMs = holdsLease(state) ? leaseEndMs(state) : 0;
-    engine.noteLease?.({ untilMs, hasTable: table !== null, mayHaveOpened: mayHaveOpened(state) });
+    engine.noteLease?.({ untilMs, hasGroupState: groupState !== null, mayHaveOpened: mayHaveOpened(state) });
     const detachment = detachmentHere(state);
-    if (table === told && wasWitness === (detachment !== null) && highestTimeline === toldTimeline) return;
+    if (groupState === told && wasWitness === (detachment !== null) && highestTimeline === toldTimeline) return;
     toldTimeline = highestTimeline;
-    told = table;
+    told = groupState;
     wasWitness = detachment !== null;
     const leaving = leavingServer(state);
-    const master = table?.phase === 'stable' ? table.master : null;
+    const master = groupState?.phase === 'stable' ? groupState.master : null;
     engine.noteGroup?.({
       servers: serversOf(state),
       voters: votersOf(state),

@@ -9,42 +9,42 @@ import { gatherWrites, type Gathering } from './gather-writes.js';
 export interface ActionTools extends Omit<Gathering, 'witnesses'> {
   readonly server: EngineServer;
   /** How long the action may take, in ms. */
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** Null where leases are off. */
   readonly fencer: Fencer | null;
   readonly powerFence?: PowerFence | undefined;
   /** Null where an old master may follow at once. */
   readonly lostAndFound: LostAndFound | null;
   /** How long a server may take to refuse writes before its history is kept, in ms. */
-  readonly fenceLimitMs: number;
+  readonly fenceTimeoutMs: number;
   /** Called while a history is being kept; null while its size is unknown. */
-  readonly onHistoryProgress: (percent: number | null) => void;
+  readonly onSaveProgress: (percent: number | null) => void;
 }
 
 /** Carries out what the core wants of a server; never rejects. */
 export function actOnServer(effect: Extract<Effect, { kind: Action }>, tools: ActionTools): Promise<ActionResult> {
-  const { server, limitMs, fencer } = tools;
+  const { server, timeoutMs, fencer } = tools;
   switch (effect.kind) {
     case 'promote':
       return promote(effect, tools);
     case 'fence':
       return fencer?.fence(effect.server, effect) ?? NO_FENCER;
     case 'unfence':
-      return fencer?.unfence(effect.server, limitMs, effect.token) ?? NO_FENCER;
+      return fencer?.unfence(effect.server, timeoutMs, effect.token) ?? NO_FENCER;
     case 'follow':
       return server.follow(effect.master, {
         keepsClients: effect.keepsClients,
         mayDiscard: effect.mayDiscard === true,
-        limitMs,
+        timeoutMs,
       });
-    case 'keepHistory':
-      return keepHistory(effect, tools);
+    case 'saveDivergedWrites':
+      return saveDivergedWrites(effect, tools);
     case 'powerOff':
       return tools.powerFence?.powerOff(effect.server) ?? NO_FENCER;
     case 'hold':
-      return server.hold(effect.limitMs, limitMs);
+      return server.hold(effect.timeoutMs, timeoutMs);
     case 'resume':
-      return server.resume({ dismissesClients: effect.dismissesClients, limitMs });
+      return server.resume({ dismissesClients: effect.dismissesClients, timeoutMs });
   }
 }
 
@@ -52,22 +52,22 @@ async function promote(
   { opens, isReturn, witnesses = 0 }: Extract<Effect, { kind: 'promote' }>,
   tools: ActionTools,
 ): Promise<ActionResult> {
-  const { server, limitMs, fencer } = tools;
-  const lack = witnesses === 0 ? null : await gatherWrites({ ...tools, witnesses, limitMs: limitMs / 2 });
+  const { server, timeoutMs, fencer } = tools;
+  const lack = witnesses === 0 ? null : await gatherWrites({ ...tools, witnesses, timeoutMs: timeoutMs / 2 });
   if (lack !== null) return { isDone: false, reason: lack };
-  if (fencer === null) return server.promote({ limitMs, opens: true, limits: null, isReturn });
+  if (fencer === null) return server.promote({ timeoutMs, opens: true, limits: null, isReturn });
   const limits = fencer.limitsOf(server.server);
-  const keepLimits = fencer.keepLimits(server.server, limitMs);
-  return server.promote({ limitMs, opens, limits, keepLimits, isReturn });
+  const keepLimits = fencer.keepLimits(server.server, timeoutMs);
+  return server.promote({ timeoutMs, opens, limits, keepLimits, isReturn });
 }
 
-function keepHistory(
-  { master, reference }: Extract<Effect, { kind: 'keepHistory' }>,
-  { server, fencer, lostAndFound, fenceLimitMs, onHistoryProgress }: ActionTools,
+function saveDivergedWrites(
+  { master, reference }: Extract<Effect, { kind: 'saveDivergedWrites' }>,
+  { server, fencer, lostAndFound, fenceTimeoutMs, onSaveProgress }: ActionTools,
 ): Promise<ActionResult> {
   if (lostAndFound === null) return NOTHING_KEPT;
   const isBlocked = fencer?.isBlocked(server.server) === true;
-  return lostAndFound.keep({ server, master, reference, isBlocked, fenceLimitMs, onProgress: onHistoryProgress });
+  return lostAndFound.keep({ server, master, reference, isBlocked, fenceTimeoutMs, onProgress: onSaveProgress });
 }
 
 /** The core asks for no fence where leases are off. */

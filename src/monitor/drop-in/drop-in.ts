@@ -1,4 +1,4 @@
-import { MOST_MEMBERS, monitorId, type MonitorId } from '../../../sentinel/index.js';
+import { MAX_MEMBERS, monitorId, type MonitorId } from '../../../sentinel/index.js';
 import type { KnownMonitors } from '../known-monitors.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { MonitorConfig } from '../../config/config.js';
@@ -27,7 +27,7 @@ export function startDropIn({ knownMonitors, config, daemon, timers, log }: Drop
   const { supervisor } = daemon;
   /** Keys of monitors that are being probed, and of monitors that have answered. A full group probes no more. */
   const [asking, known] = [new Set<string>(), new Set<string>()];
-  const isFull = (group: string) => [...known].filter((key) => key.startsWith(keyOf(group, ''))).length >= MOST_MEMBERS;
+  const isFull = (group: string) => [...known].filter((key) => key.startsWith(keyOf(group, ''))).length >= MAX_MEMBERS;
   const hello = createHello({
     self: { runId: supervisor.runId, ip: config.address, port: config.respPort },
     timers,
@@ -39,8 +39,8 @@ export function startDropIn({ knownMonitors, config, daemon, timers, log }: Drop
       tls: null,
     }),
     describe: (group) => {
-      const picture = supervisor.picture(group);
-      return picture === undefined ? null : helloStateOf(picture);
+      const snapshot = supervisor.snapshot(group);
+      return snapshot === undefined ? null : helloStateOf(snapshot);
     },
     onHello: (group, heard) => {
       const monitor = monitorId(joinAddress(heard.ip, heard.port));
@@ -77,7 +77,7 @@ function keyOf(group: string, monitor: MonitorId | ''): string {
 }
 
 function watchAll(hello: HelloExchange, { supervisor }: Daemon): void {
-  for (const group of supervisor.groupNames()) hello.watch(group, supervisor.picture(group)?.order ?? []);
+  for (const group of supervisor.groupNames()) hello.watch(group, supervisor.snapshot(group)?.order ?? []);
 }
 
 interface MonitorToAdd {

@@ -9,20 +9,24 @@ import { AppError } from '../../platform/errors.js';
 import { createDurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
 import { oneByOne } from '../../platform/one-by-one.js';
-import { listShape, serverShape } from '../../store/core-values.js';
+import { listSchema, serverSchema } from '../../store/core-values.js';
 import { drainText } from '../../texts/drain-text.js';
 
-const reorderShape = z.object({ group: z.string(), before: listShape(serverShape), during: listShape(serverShape) });
+const reorderSchema = z.object({
+  group: z.string(),
+  before: listSchema(serverSchema),
+  during: listSchema(serverSchema),
+});
 
-const recordShape = z.object({
+const recordSchema = z.object({
   drain: z.object({ id: z.string(), owner: z.string(), reason: z.string(), since: z.string() }),
-  reorders: z.array(reorderShape),
+  reorders: z.array(reorderSchema),
 });
 
 /** The operator's order of a group, and the one that takes its place for the time of the drain. */
-export type Reorder = z.output<typeof reorderShape>;
+export type Reorder = z.output<typeof reorderSchema>;
 
-type Stored = z.output<typeof recordShape>;
+type Stored = z.output<typeof recordSchema>;
 
 /** Who has drained this host, and what must be undone afterwards. It is on disk before it counts. */
 export class DrainRecord {
@@ -93,7 +97,7 @@ export class DrainRecord {
 /** A damaged file still means that the host is drained. */
 function read(file: string): Stored {
   try {
-    return recordShape.parse(JSON.parse(readFileSync(file, 'utf8')));
+    return recordSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
   } catch {
     return {
       drain: { id: '?', owner: 'an unknown owner', reason: `${file} cannot be read`, since: '?' },

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import type { Change, GroupPicture, Input, Preview, PreviewedChange, ServerId } from '../../../sentinel/index.js';
+import type { Change, GroupSnapshot, Input, Preview, PreviewedChange, ServerId } from '../../../sentinel/index.js';
 import {
   ledObstacle,
   ownServers,
@@ -12,7 +12,7 @@ import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import type { Steering } from '../../engines/contract/engine.js';
 import { engineOf } from '../../engines/registry.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
-import { isServing } from '../../api/documents/group-state.js';
+import { isServing } from '../../api/documents/group-status.js';
 import { DrainRecord } from './drain-record.js';
 
 /** What is needed of a group that runs. */
@@ -20,7 +20,7 @@ export interface ControlledGroup {
   /** Absent where the monitors lead the group, or the cluster cannot be steered. */
   readonly steering?: Steering | undefined;
   feed(input: Input): void;
-  picture(): GroupPicture;
+  snapshot(): GroupSnapshot;
   preview(change: PreviewedChange): Preview;
 }
 
@@ -78,12 +78,12 @@ export class HostSteering implements HostControl {
     // A member that leads nothing now could be elected at any moment.
     if (group?.steering !== undefined) return this.#steerOwn(name, 'drain');
     const isManual = this.#options.config.groups.some((each) => each.name === name && each.rejoin === 'manual');
-    const picture = isManual ? group?.picture() : undefined;
-    const order = picture === undefined ? null : ownLast(picture);
-    if (picture === undefined || order === null) {
+    const snapshot = isManual ? group?.snapshot() : undefined;
+    const order = snapshot === undefined ? null : ownLast(snapshot);
+    if (snapshot === undefined || order === null) {
       return leads ? this.#options.askCore(name, MOVE) : { isDone: true, text: NOTHING };
     }
-    await this.#record.noteReorder({ group: name, before: [...picture.order], during: order });
+    await this.#record.noteReorder({ group: name, before: [...snapshot.order], during: order });
     return this.#options.askCore(name, { kind: 'order', order });
   }
 
@@ -91,7 +91,7 @@ export class HostSteering implements HostControl {
     this.#record.requireOwner(claim);
     const reorder = this.#record.reorderOf(name);
     if (reorder === null) return this.#steerOwn(name, 'undrain');
-    const order = this.#options.groups.get(name)?.picture().order;
+    const order = this.#options.groups.get(name)?.snapshot().order;
     if (order === undefined) return { isDone: false, code: 'E_BUSY', text: STARTING };
     // An order that an operator has set since then stays.
     if (order.join() !== reorder.during.join()) return { isDone: true, text: NOTHING };
@@ -112,24 +112,24 @@ export class HostSteering implements HostControl {
     const named = { group: config.name, engine: config.engine };
     const group = this.#options.groups.get(config.name);
     if (group === undefined) return { ...named, leads: false, obstacle: STARTING };
-    const picture = group.picture();
-    const own = ownServers(picture).map(({ server }) => server);
-    const isMaster = own.some((server) => server === picture.master);
+    const snapshot = group.snapshot();
+    const own = ownServers(snapshot).map(({ server }) => server);
+    const isMaster = own.some((server) => server === snapshot.master);
     if (!config.isWatched) {
-      const obstacle = ledObstacle(picture, leastServers(config, picture)) ?? (isMaster ? whyNoMove(group) : null);
+      const obstacle = ledObstacle(snapshot, minServers(config, snapshot)) ?? (isMaster ? whyNoMove(group) : null);
       return { ...named, leads: isMaster, obstacle };
     }
     const { steering } = group;
     const [needed = null] = own.flatMap((server) => steering?.whyNeeded(server) ?? []);
     const unsteered =
       isMaster && steering === undefined ? 'its master is on this host: move it with the tool of the cluster' : null;
-    const obstacle = needed ?? unsteered ?? serversObstacle(picture, config.leastWorking ?? 1);
+    const obstacle = needed ?? unsteered ?? serversObstacle(snapshot, config.minWorking ?? 1);
     return { ...named, leads: own.some((server) => steering?.leads(server) === true), obstacle };
   }
 
   #steerOwn(name: string, verb: 'drain' | 'undrain'): Promise<Answer> {
     const group = this.#options.groups.get(name);
-    const [own] = group === undefined ? [] : ownServers(group.picture());
+    const [own] = group === undefined ? [] : ownServers(group.snapshot());
     const steering = group?.steering;
     if (own === undefined || steering === undefined) return Promise.resolve({ isDone: true, text: NOTHING });
     return this.#steer(name, () => steering[verb](own.server));
@@ -150,7 +150,7 @@ export class HostSteering implements HostControl {
       this.#busy.delete(name);
       // This makes the monitor probe all servers at once.
       const group = this.#options.groups.get(name);
-      for (const server of group?.picture().order ?? []) group?.feed({ kind: 'connectionLost', server });
+      for (const server of group?.snapshot().order ?? []) group?.feed({ kind: 'connectionLost', server });
     }
   }
 }
@@ -159,9 +159,9 @@ const NOTHING = 'Nothing to do.';
 const STARTING = 'the monitor is still starting';
 
 /** The master, and the replicas without which it refuses writes. */
-function leastServers(
+function minServers(
   { engine, minHealthyReplicas, acknowledgements = 0 }: GroupConfig,
-  { servers }: GroupPicture,
+  { servers }: GroupSnapshot,
 ): number {
   const kind = engineOf(engine);
   if (kind.elects === 'servers' || !kind.hasData) return 1;
@@ -171,9 +171,9 @@ function leastServers(
 }
 
 /** As the first of the order it would count as failed after its restart. */
-function ownLast(picture: GroupPicture): ServerId[] | null {
-  const { order, master, servers } = picture;
-  const own = ownServers(picture).find(({ server }) => server === order[0])?.server;
+function ownLast(snapshot: GroupSnapshot): ServerId[] | null {
+  const { order, master, servers } = snapshot;
+  const own = ownServers(snapshot).find(({ server }) => server === order[0])?.server;
   const isWell = (server: string): boolean => servers.some((each) => each.server === server && isServing(each));
   const rank = (server: string): number => (server === own ? 3 : server === master ? 0 : isWell(server) ? 1 : 2);
   return own === undefined ? null : order.toSorted((a, b) => rank(a) - rank(b));

@@ -3,18 +3,18 @@ import type { Outcome } from '../../../sentinel/index.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 
 /** Longer than the core itself waits: only a defect or a stopped group can exceed this limit. */
-const LIMIT_MS = 55_000;
+const TIMEOUT_MS = 55_000;
 /** Requests that may wait at the same time. */
-const MOST_WAITING = 64;
+const MAX_WAITING = 64;
 
 /** Requests that were handed to the core and are not answered yet. */
 export interface Requests {
   /** Hands a request over under a new id; never rejects. */
-  ask(handOver: (id: string) => void): Promise<Outcome>;
+  ask(switchOver: (id: string) => void): Promise<Outcome>;
   settle(id: string, outcome: Outcome): void;
 }
 
-/** Gives each request an id and a time limit. */
+/** Gives each request an id and a timeout. */
 export function createRequests({ timers }: { readonly timers: Timers }): Requests {
   const waiting = new Map<string, { readonly resolve: (outcome: Outcome) => void; readonly cancel: Cancel }>();
 
@@ -26,14 +26,14 @@ export function createRequests({ timers }: { readonly timers: Timers }): Request
     found.resolve(outcome);
   };
 
-  const ask = (handOver: (id: string) => void): Promise<Outcome> => {
-    if (waiting.size >= MOST_WAITING) {
+  const ask = (switchOver: (id: string) => void): Promise<Outcome> => {
+    if (waiting.size >= MAX_WAITING) {
       return Promise.resolve({ kind: 'tooManyRequests' });
     }
     const id = randomBytes(8).toString('hex');
     return new Promise((resolve) => {
-      waiting.set(id, { resolve, cancel: timers.after(LIMIT_MS, () => settle(id, { kind: 'unanswered' })) });
-      handOver(id);
+      waiting.set(id, { resolve, cancel: timers.after(TIMEOUT_MS, () => settle(id, { kind: 'unanswered' })) });
+      switchOver(id);
     });
   };
 

@@ -19,33 +19,33 @@ export interface Relays {
   receive(from: MonitorId, message: TopicMessage): void;
 }
 
-const bodyShape = z.object({ id: z.int(), answer: z.optional(z.unknown()) });
+const bodySchema = z.object({ id: z.int(), answer: z.optional(z.unknown()) });
 
 /** Lets monitors probe a server through the monitor on its host. */
 export function createRelays({ timers, linkedIn, send }: RelaysOptions): Relays {
   const answerers = new Map<string, () => Promise<unknown>>();
-  const waiting = new Map<number, { readonly keeper: MonitorId; readonly resolve: (answer: unknown) => void }>();
+  const waiting = new Map<number, { readonly localMonitor: MonitorId; readonly resolve: (answer: unknown) => void }>();
   let lastId = 0;
-  const ask = (group: string, server: ServerId, limitMs: number): Promise<unknown> => {
-    const keeper = linkedIn(group).find((monitor) => hostOf(monitor) === hostOf(server));
-    if (keeper === undefined) return Promise.resolve(null);
+  const ask = (group: string, server: ServerId, timeoutMs: number): Promise<unknown> => {
+    const localMonitor = linkedIn(group).find((monitor) => hostOf(monitor) === hostOf(server));
+    if (localMonitor === undefined) return Promise.resolve(null);
     const id = (lastId += 1);
-    const work = new Promise((resolve) => waiting.set(id, { keeper, resolve }));
-    send(keeper, { group, topic: 'probe', body: { id } });
-    return within({ timers, limitMs, work, onLimit: () => null }).finally(() => waiting.delete(id));
+    const work = new Promise((resolve) => waiting.set(id, { localMonitor, resolve }));
+    send(localMonitor, { group, topic: 'probe', body: { id } });
+    return within({ timers, timeoutMs, work, onLimit: () => null }).finally(() => waiting.delete(id));
   };
   return {
     of: (group) => ({
-      ask: (server, limitMs) => ask(group, server, limitMs),
+      ask: (server, timeoutMs) => ask(group, server, timeoutMs),
       serve: (answer) => void answerers.set(group, answer),
     }),
     receive: (from, { group, topic, body }) => {
-      const { id, answer } = (topic === 'probe' || topic === 'probed' ? bodyShape.safeParse(body).data : null) ?? {};
+      const { id, answer } = (topic === 'probe' || topic === 'probed' ? bodySchema.safeParse(body).data : null) ?? {};
       if (id === undefined) return;
       if (topic === 'probe') {
         const reply = (state: unknown) => send(from, { group, topic: 'probed', body: { id, answer: state } });
         void answerers.get(group)?.().then(reply);
-      } else if (waiting.get(id)?.keeper === from) waiting.get(id)?.resolve(answer);
+      } else if (waiting.get(id)?.localMonitor === from) waiting.get(id)?.resolve(answer);
     },
   };
 }

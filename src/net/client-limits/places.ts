@@ -24,16 +24,16 @@ export interface Places {
 
 export interface PlacesOptions {
   readonly most: number;
-  readonly mostOfOneSender: number;
+  readonly maxOfOneSender: number;
   /** Most bytes that all guests may hold. Above it, senders with more than their share are disconnected. */
-  readonly mostHeldBytes?: number;
+  readonly maxHeldBytes?: number;
   /** Called when this sender has so many connections that one is closed or refused. */
   readonly onFull: (limit: 'places' | 'places_of_sender', sender: string) => void;
 }
 
 const MIB = 1_048_576;
 const MAX_HELD_OF_ONE_SENDER = 8 * MIB;
-const USUAL_MOST_HELD = 64 * MIB;
+const USUAL_MAX_HELD = 64 * MIB;
 
 /** All places are free. */
 export function createPlaces(options: PlacesOptions): Places {
@@ -51,9 +51,9 @@ class CountedPlaces implements Places {
   }
 
   enter(guest: Guest): boolean {
-    const { most, mostOfOneSender, onFull } = this.#options;
+    const { most, maxOfOneSender, onFull } = this.#options;
     const own = this.#crowds.get(guest.sender);
-    const isOwnFull = own !== undefined && own.guests.size >= mostOfOneSender;
+    const isOwnFull = own !== undefined && own.guests.size >= maxOfOneSender;
     if (isOwnFull || this.#heldBy.size >= most) {
       const [sender, crowd] = isOwnFull ? [guest.sender, own] : this.#largestCrowd();
       onFull(isOwnFull ? 'places_of_sender' : 'places', sender);
@@ -82,8 +82,8 @@ class CountedPlaces implements Places {
     this.#heldBy.set(guest, bytes);
     crowd.heldBytes += bytes - before;
     this.#heldBytes += bytes - before;
-    const { mostHeldBytes = USUAL_MOST_HELD } = this.#options;
-    const fairShare = this.#heldBytes > mostHeldBytes ? mostHeldBytes / this.#crowds.size : MAX_HELD_OF_ONE_SENDER;
+    const { maxHeldBytes = USUAL_MAX_HELD } = this.#options;
+    const fairShare = this.#heldBytes > maxHeldBytes ? maxHeldBytes / this.#crowds.size : MAX_HELD_OF_ONE_SENDER;
     return crowd.heldBytes <= Math.min(fairShare, MAX_HELD_OF_ONE_SENDER);
   }
 

@@ -14,9 +14,9 @@ export function createSharedAnswers<T>(options: {
   make: (key: string) => Promise<T>;
   nowMs: () => number;
   /** For answers that may be a little old: they are valid at least this long. */
-  leastLifeMs?: number;
+  minLifeMs?: number;
 }): SharedAnswers<T> {
-  const { make, nowMs, leastLifeMs = 0 } = options;
+  const { make, nowMs, minLifeMs = 0 } = options;
   const kept = new Map<string, { readonly answer: Promise<T>; untilMs: number }>();
 
   const begin = (key: string): Promise<T> => {
@@ -25,7 +25,7 @@ export function createSharedAnswers<T>(options: {
     kept.set(key, entry);
     entry.answer.then(
       () => {
-        entry.untilMs = nowMs() + Math.max(leastLifeMs, LIFE_FACTOR * (nowMs() - beganAtMs));
+        entry.untilMs = nowMs() + Math.max(minLifeMs, LIFE_FACTOR * (nowMs() - beganAtMs));
       },
       () => {
         entry.untilMs = nowMs();

@@ -22,7 +22,7 @@ export interface DiallerOptions {
 /** After this time without an answer another attempt starts, while the first goes on: a slow network answers late. */
 const PATIENCE_MS = 1000;
 /** Attempts to one peer at the same time; one more ends the oldest. */
-const MOST_ATTEMPTS = 10;
+const MAX_ATTEMPTS = 10;
 const FIRST_DELAY_MS = 50;
 const LAST_DELAY_MS = 1000;
 const JITTER = 0.2;
@@ -92,7 +92,7 @@ class PatientDialler implements Dialler {
 
   #retry(): void {
     const [oldest] = this.#attempts;
-    if (oldest !== undefined && this.#attempts.size >= MOST_ATTEMPTS) this.#giveUp(oldest);
+    if (oldest !== undefined && this.#attempts.size >= MAX_ATTEMPTS) this.#giveUp(oldest);
     const waitMs = this.#delayMs * (1 + JITTER * (this.#options.random() - 0.5));
     this.#delayMs = Math.min(this.#delayMs * 2, LAST_DELAY_MS);
     this.#state = 'waiting';

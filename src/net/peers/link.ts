@@ -19,7 +19,7 @@ export interface PeerLinkOptions {
   readonly seal: FrameSeal;
   readonly timers: Timers;
   /** A link is dropped after this time without input. */
-  readonly idleLimitMs: number;
+  readonly idleTimeoutMs: number;
   readonly onMessage: (message: GroupMessage | TopicMessage) => void;
   /** Called when a message, or a part of one, is invalid and left out; the rest is used. */
   readonly onBadMessage: (reason: string) => void;
@@ -135,9 +135,9 @@ class WireLink implements PeerLink {
   }
 
   #watch(isGrace: boolean): void {
-    const { wire, timers, idleLimitMs } = this.#options;
-    const remainingMs = wire.heardAtMs() + idleLimitMs - timers.nowMs();
-    if (remainingMs <= 0 && isGrace) return this.drop(`nothing heard for ${idleLimitMs} ms`);
+    const { wire, timers, idleTimeoutMs } = this.#options;
+    const remainingMs = wire.heardAtMs() + idleTimeoutMs - timers.nowMs();
+    if (remainingMs <= 0 && isGrace) return this.drop(`nothing heard for ${idleTimeoutMs} ms`);
     const waitMs = remainingMs > 0 ? remainingMs : GRACE_MS;
     this.#cancelWatch = timers.after(waitMs, () => this.#watch(remainingMs <= 0));
   }

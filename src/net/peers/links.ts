@@ -29,7 +29,7 @@ export interface PeerLinksOptions extends CallerOptions {
   /** A number of [0, 1), for the jitter of the delays between attempts. */
   readonly random: () => number;
   /** A link is dropped after this time without input; 3 s by default, and longer on a slow network. */
-  readonly idleLimitMs?: number;
+  readonly idleTimeoutMs?: number;
   /** Drop-in mode: monitors that were not added may link too. */
   readonly acceptsUnknown?: boolean;
   /** Peers of the configuration and of the last run: places are kept for their hosts also before they are added. */
@@ -77,14 +77,14 @@ export interface PeerLinks {
   close(): Promise<void>;
 }
 
-const DEFAULT_IDLE_LIMIT_MS = 3000;
+const DEFAULT_IDLE_TIMEOUT_MS = 3000;
 const MAX_PEERS = 256;
-/** Time limit of a handshake; each timeout doubles it for the next one. */
+/** Timeout of a handshake; each timeout doubles it for the next one. */
 const PATIENCE_MS = { least: 2000, most: 60_000 };
 /** For the log, when a waiting connection was closed to make room for another. */
 const CROWDED = 'too many connections wait for the handshake of a link';
 /** Number of processes that are remembered for one identity. */
-const MOST_PROCESSES = 8;
+const MAX_PROCESSES = 8;
 /** A handshake takes two round trips. Its limit is at least this many times the time that it took to connect. */
 const TRIPS = 8;
 
@@ -207,8 +207,8 @@ class LinkSet implements PeerLinks {
         ...this.#options,
         open: () => this.#caller.open(address),
         onConnected: (socket, tookMs) => {
-          const limitMs = Math.max(peer.patienceMs, tookMs * TRIPS);
-          this.#connections.greet(id, this.#caller.secure(socket, peer.isPlain), limitMs);
+          const timeoutMs = Math.max(peer.patienceMs, tookMs * TRIPS);
+          this.#connections.greet(id, this.#caller.secure(socket, peer.isPlain), timeoutMs);
         },
         onUnreachable: (reason) => this.#tellUnreachable(peer, reason),
       });
@@ -227,7 +227,7 @@ class LinkSet implements PeerLinks {
       wire,
       seal: createFrameSeal(agreed.keys),
       timers: this.#options.timers,
-      idleLimitMs: (this.#options.idleLimitMs ?? DEFAULT_IDLE_LIMIT_MS) + Math.round(tookMs),
+      idleTimeoutMs: (this.#options.idleTimeoutMs ?? DEFAULT_IDLE_TIMEOUT_MS) + Math.round(tookMs),
       onMessage: (entry) => {
         if ('topic' in entry) this.#options.onTopicMessage(id, entry);
         else this.#options.onMessage(id, entry.group, entry.message);
@@ -253,7 +253,7 @@ class LinkSet implements PeerLinks {
     // Only the dialler closes the old connection. If the acceptor did, its process would seem to have ended.
     if (isSameProcess && peer.dialler !== null) former?.finish();
     if (latest === undefined || isSameProcess) return void (peer.processes = [next, ...earlier]);
-    peer.processes = [next, latest, ...earlier].slice(0, MOST_PROCESSES);
+    peer.processes = [next, latest, ...earlier].slice(0, MAX_PROCESSES);
     if (earlier.every(({ instance }) => instance !== next.instance)) return;
     const names = [latest, next].map(({ name, runId }) => `${name}, run id ${runId}`);
     this.#options.onDouble(peer.id, names);

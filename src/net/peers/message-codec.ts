@@ -1,6 +1,6 @@
 import type * as z from 'zod/mini';
-import { MOST_MEMBERS, type Message } from '../../../sentinel/index.js';
-import { groupShape, isNoteShape, isViewShape, MESSAGE_SHAPES } from './message-shape.js';
+import { MAX_MEMBERS, type Message } from '../../../sentinel/index.js';
+import { groupSchema, isNoteSchema, isViewSchema, MESSAGE_SCHEMAS } from './message-schema.js';
 
 /** A message of one group, as it was read from a peer. */
 export interface GroupMessage {
@@ -61,7 +61,7 @@ function parseJson(body: Buffer): unknown {
 
 function decodeEntry(entry: unknown): DecodedMessage {
   if (!isRecord(entry)) return { isValid: false, reason: 'not an object' };
-  const group = groupShape.safeParse(entry['g']);
+  const group = groupSchema.safeParse(entry['g']);
   if (!group.success) return { isValid: false, reason: 'group: expected a name' };
   const topic = entry['t'];
   if (typeof topic === 'string') {
@@ -70,7 +70,7 @@ function decodeEntry(entry: unknown): DecodedMessage {
   const body = entry['m'];
   const kind = isRecord(body) ? body['kind'] : undefined;
   if (!isKind(kind)) return { isValid: false, reason: 'unknown kind of message' };
-  const shape: z.ZodMiniType<Message> = MESSAGE_SHAPES[kind];
+  const shape: z.ZodMiniType<Message> = MESSAGE_SCHEMAS[kind];
   const whole = shape.safeParse(body);
   if (whole.success) return { isValid: true, leftOut: null, group: group.data, message: whole.data };
   const reason = `${kind}: ${firstProblem(whole.error)}`;
@@ -89,9 +89,9 @@ function withoutBadEntries(body: unknown): unknown {
   const { views, virtualAddressNotes } = body;
   return {
     ...body,
-    views: Array.isArray(views) ? views.filter(isViewShape).slice(0, MOST_MEMBERS) : [],
+    views: Array.isArray(views) ? views.filter(isViewSchema).slice(0, MAX_MEMBERS) : [],
     virtualAddressNotes: Array.isArray(virtualAddressNotes)
-      ? virtualAddressNotes.filter(isNoteShape).slice(0, MOST_MEMBERS)
+      ? virtualAddressNotes.filter(isNoteSchema).slice(0, MAX_MEMBERS)
       : [],
   };
 }
@@ -100,7 +100,7 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null;
 
 const isKind = (kind: unknown): kind is Message['kind'] =>
-  typeof kind === 'string' && Object.hasOwn(MESSAGE_SHAPES, kind);
+  typeof kind === 'string' && Object.hasOwn(MESSAGE_SCHEMAS, kind);
 
 function firstProblem(error: z.core.$ZodError): string {
   const issue = error.issues[0];

@@ -28,9 +28,9 @@ export interface ServedTls {
 /** First byte of a TLS connection (RFC 8446, 5.1: a record of type handshake). No request of ours begins with it. */
 const HANDSHAKE = 22;
 /** After this time a connection must have been passed on. */
-const LIMIT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 /** Most connections that were not passed on yet. Beyond this, the address with the most of them loses its oldest one. */
-const MOST = 1000;
+const MAX = 1000;
 
 /** Changes nothing while the monitor has no TLS. */
 export function createServedTls(options: ServedTlsOptions): ServedTls {
@@ -81,7 +81,7 @@ class LimitedTls implements ServedTls {
   #enter(socket: Socket, places: Places): () => void {
     const { timers, limits } = this.#options;
     const sinceMs = timers.nowMs();
-    const cancel = timers.after(LIMIT_MS, () => {
+    const cancel = timers.after(TIMEOUT_MS, () => {
       limits.reach('unfinished_request', guest.sender);
       socket.destroy();
     });
@@ -106,8 +106,8 @@ function createRoom(options: ServedTlsOptions): Room {
   const { limits } = options;
   return {
     places: createPlaces({
-      most: MOST,
-      mostOfOneSender: MOST,
+      most: MAX,
+      maxOfOneSender: MAX,
       onFull: (_, sender) => limits.reach('handshakes', sender),
     }),
     handshakes: createHandshakeTurns({ ...options, onGreedy: (sender) => limits.reach('time', sender) }),

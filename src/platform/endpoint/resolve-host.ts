@@ -2,12 +2,12 @@ import { lookup } from 'node:dns/promises';
 import { systemTimers } from '../timers.js';
 
 /** How long a name may take to be resolved, in ms; only at the start, and only where the configuration allows names. */
-const RESOLVE_LIMIT_MS = 5000;
+const RESOLVE_TIMEOUT_MS = 5000;
 
 /** One numeric address of a name; null when there is none in time. */
 export function resolveHost(name: string): Promise<string | null> {
   return new Promise((resolve) => {
-    const cancel = systemTimers.after(RESOLVE_LIMIT_MS, () => resolve(null));
+    const cancel = systemTimers.after(RESOLVE_TIMEOUT_MS, () => resolve(null));
     const end = (address: string | null): void => {
       cancel();
       resolve(address);

@@ -11,7 +11,7 @@ export type ProgramAnswer =
 /** A program that answers each line with a line, in the same order. */
 export interface AskedProgram {
   /** Never rejects. A program that does not answer within the limit is replaced. */
-  ask(line: string, limitMs: number): Promise<ProgramAnswer>;
+  ask(line: string, timeoutMs: number): Promise<ProgramAnswer>;
   /** Ends the program. If it still has work to do, it finishes that first. */
   close(): Promise<void>;
 }
@@ -53,14 +53,14 @@ export function openAskedProgram({ way, timers, onEnd }: AskedProgramOptions): A
     },
   });
   return {
-    ask: (line, limitMs) => {
+    ask: (line, timeoutMs) => {
       if (!program.send(`${line}\n`)) return Promise.resolve({ isAnswered: false, reason: problem });
       const work = new Promise<ProgramAnswer>((resolve) => void waiting.push(resolve));
       const onLimit = (): ProgramAnswer => {
         program.kill();
         return { isAnswered: false, reason: `${name} does not answer` };
       };
-      return within({ timers, limitMs, work, onLimit });
+      return within({ timers, timeoutMs, work, onLimit });
     },
     close: async () => {
       isClosed = true;

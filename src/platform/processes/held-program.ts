@@ -16,7 +16,7 @@ export interface HeldProgramOptions {
 }
 
 const RESTART_AFTER_MS = 500;
-const CLOSE_LIMIT_MS = 500;
+const CLOSE_TIMEOUT_MS = 500;
 /** If more than this waits, the program hangs. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 
@@ -62,7 +62,7 @@ export class HeldProgram {
     if (program === null) return true;
     const work = program.ended.then(() => true);
     program.input.end();
-    return await within({ timers: this.#options.timers, limitMs: CLOSE_LIMIT_MS, work, onLimit: () => false });
+    return await within({ timers: this.#options.timers, timeoutMs: CLOSE_TIMEOUT_MS, work, onLimit: () => false });
   }
 
   async ended(): Promise<void> {

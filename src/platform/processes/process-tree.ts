@@ -14,7 +14,7 @@ export interface TreeStart {
    */
   readonly mode: 'leased' | 'command' | 'lasting';
   /** Null: there is none. */
-  readonly limitMs: number | null;
+  readonly timeoutMs: number | null;
   /** Its standard output and its error output. */
   readonly outputs: readonly [Output, Output];
   readonly directory?: string | undefined;
@@ -26,11 +26,11 @@ export interface TreeStart {
 
 type Output = 'pipe' | 'ignore' | 'inherit';
 
-/** How a program has ended. `unguarded`: its guard was killed, or could not be started. */
+/** How a program has ended. `unfenceable`: its guard was killed, or could not be started. */
 export type TreeEnd =
   | { readonly kind: 'exited'; readonly code: number }
   | { readonly kind: 'killed'; readonly signal: number }
-  | { readonly kind: 'unguarded'; readonly reason: string };
+  | { readonly kind: 'unfenceable'; readonly reason: string };
 
 /** The number of the system call prctl; 167 on the newer architectures. */
 const PRCTL: Readonly<Record<string, number>> = { x64: 157, arm: 172, ia32: 172, s390x: 172, ppc64: 171 };
@@ -49,8 +49,8 @@ export class ProcessTree {
   #cgroup: string | null = null;
   #end: TreeEnd | null = null;
 
-  constructor({ command, mode, limitMs, outputs, directory: cwd, env, timers, onStuck }: TreeStart) {
-    const words = [String(PRCTL[process.arch] ?? 167), mode, secondsOf(limitMs), ...command];
+  constructor({ command, mode, timeoutMs, outputs, directory: cwd, env, timers, onStuck }: TreeStart) {
+    const words = [String(PRCTL[process.arch] ?? 167), mode, secondsOf(timeoutMs), ...command];
     // Perl would begin the error output with a complaint about a missing locale.
     const line = ['PERL_BADLANG=0', ...wayTo('quorate-guard').command, ...words];
     this.guard = spawn('/usr/bin/env', line, { detached: true, cwd, env, stdio: ['ignore', ...outputs, 'pipe'] });
@@ -69,7 +69,7 @@ export class ProcessTree {
       });
     }
     this.ended = new Promise((resolve) => {
-      this.guard.on('error', ({ message }) => resolve({ kind: 'unguarded', reason: message }));
+      this.guard.on('error', ({ message }) => resolve({ kind: 'unfenceable', reason: message }));
       this.guard.on('exit', (code, signal) =>
         resolve(this.#conclude(`its guard has ended with ${code ?? signal}`, timers)),
       );
@@ -77,9 +77,9 @@ export class ProcessTree {
   }
 
   /** All processes are killed after this time, unless that is changed before. Null: there is no limit. */
-  limit(limitMs: number | null): void {
-    this.#channel?.write(`limit ${secondsOf(limitMs)}\n`);
-    if (limitMs === 0) this.guard.kill('SIGCONT');
+  limit(timeoutMs: number | null): void {
+    this.#channel?.write(`limit ${secondsOf(timeoutMs)}\n`);
+    if (timeoutMs === 0) this.guard.kill('SIGCONT');
   }
 
   /** Sends a signal to the program alone. */
@@ -94,12 +94,12 @@ export class ProcessTree {
 
   async #conclude(reason: string, timers: Timers): Promise<TreeEnd> {
     if (this.#end === null && this.#cgroup !== null) await emptyCgroup(this.#cgroup, timers);
-    return this.#end ?? { kind: 'unguarded', reason };
+    return this.#end ?? { kind: 'unfenceable', reason };
   }
 }
 
-function secondsOf(limitMs: number | null): string {
-  return (limitMs === null ? 1e9 : limitMs / 1000).toFixed(3);
+function secondsOf(timeoutMs: number | null): string {
+  return (timeoutMs === null ? 1e9 : timeoutMs / 1000).toFixed(3);
 }
 
 function endOf(waitStatus: number): TreeEnd {

@@ -6,24 +6,28 @@ import { ProcessTree, type TreeEnd } from './process-tree.js';
  * Runs a command. Resolves with null, or with the reason of a failure; never rejects. At the limit, or on the signal,
  * the command is killed with everything that it has started.
  */
-export type RunCommand = (command: readonly string[], limitMs: number, signal?: AbortSignal) => Promise<string | null>;
+export type RunCommand = (
+  command: readonly string[],
+  timeoutMs: number,
+  signal?: AbortSignal,
+) => Promise<string | null>;
 
 const MAX_COMPLAINT_CHARS = 4096;
 const MAX_REASON_CHARS = 200;
 /** How long to wait for the end of the output after a command has ended: another process may hold it open. */
-const CLOSE_LIMIT_MS = 100;
+const CLOSE_TIMEOUT_MS = 100;
 /** How long its processes may need to die. The guard also waits this long before it enforces the limit by itself. */
-const KILL_LIMIT_MS = 1000;
+const KILL_TIMEOUT_MS = 1000;
 
 /** Runs commands without a shell. The reason of a failure is the first line of the error output. */
 export function createRunCommand({ timers }: { readonly timers: Timers }): RunCommand {
-  return async (command, limitMs, signal) => (await runToEnd({ command, limitMs, signal, timers })).problem;
+  return async (command, timeoutMs, signal) => (await runToEnd({ command, timeoutMs, signal, timers })).problem;
 }
 
 /** A command, and how it is run. */
 export interface CommandStart {
   readonly command: readonly string[];
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** Cancels the command. */
   readonly signal?: AbortSignal | undefined;
   /** Its working directory; default: that of this process. */
@@ -49,7 +53,7 @@ export interface CommandEnd {
 
 /** Never rejects. */
 export function runToEnd(start: CommandStart): Promise<CommandEnd> {
-  const { command, limitMs, signal, directory, env, timers } = start;
+  const { command, timeoutMs, signal, directory, env, timers } = start;
   const [program] = command;
   return new Promise((resolve) => {
     if (program === undefined) return resolve({ problem: 'there is no command', exitCode: 127 });
@@ -57,7 +61,7 @@ export function runToEnd(start: CommandStart): Promise<CommandEnd> {
     const stdout = start.output === 'keep' ? 'pipe' : 'ignore';
     const mode = start.leftovers === 'kill' ? 'leased' : signal === undefined ? 'lasting' : 'command';
     const place = { outputs: [stdout, 'pipe'], directory, env, timers } as const;
-    const tree = new ProcessTree({ command, mode, limitMs: limitMs + KILL_LIMIT_MS, ...place });
+    const tree = new ProcessTree({ command, mode, timeoutMs: timeoutMs + KILL_TIMEOUT_MS, ...place });
     const child = tree.guard;
     let output = '';
     let complaint = '';
@@ -74,10 +78,10 @@ export function runToEnd(start: CommandStart): Promise<CommandEnd> {
     const breakOff = (reason: string): void => {
       broken ??= reason;
       tree.limit(0);
-      cancelWait ??= timers.after(KILL_LIMIT_MS, () => end(`${reason}, and could not be ended`, null));
+      cancelWait ??= timers.after(KILL_TIMEOUT_MS, () => end(`${reason}, and could not be ended`, null));
     };
     const abort = (): void => breakOff(UNWANTED);
-    const cancel = timers.after(limitMs, () => breakOff(`took longer than ${limitMs} ms`));
+    const cancel = timers.after(timeoutMs, () => breakOff(`took longer than ${timeoutMs} ms`));
     signal?.addEventListener('abort', abort, { once: true });
     child.stdout?.on('data', (piece: Buffer) => {
       output = `${output}${String(piece)}`.slice(0, MAX_COMPLAINT_CHARS);
@@ -91,7 +95,7 @@ export function runToEnd(start: CommandStart): Promise<CommandEnd> {
       if (how.kind === 'exited' && how.code === 0) return end(null, 0);
       end(complaint.split('\n')[0] || textOf(how), how.kind === 'exited' ? how.code : null);
     };
-    void tree.ended.then(() => timers.after(CLOSE_LIMIT_MS, () => void conclude()));
+    void tree.ended.then(() => timers.after(CLOSE_TIMEOUT_MS, () => void conclude()));
     child.on('close', () => void conclude());
   });
 }
@@ -99,7 +103,7 @@ export function runToEnd(start: CommandStart): Promise<CommandEnd> {
 const UNWANTED = 'it was cancelled, because the lease is over';
 
 function textOf(end: TreeEnd): string {
-  if (end.kind === 'unguarded') return end.reason;
+  if (end.kind === 'unfenceable') return end.reason;
   if (end.kind === 'exited') return `ended with ${end.code}`;
   return `ended with ${Object.entries(constants.signals).find(([, number]) => number === end.signal)?.[0] ?? end.signal}`;
 }

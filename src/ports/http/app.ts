@@ -172,7 +172,7 @@ const METHODS = { GET: 'get', PUT: 'put', POST: 'post' } as const;
 
 function answerHealth(supervisor: Supervisor): RequestHandler {
   return (_request, response) => {
-    const health = healthDocument(supervisor.groupNames().flatMap((name) => supervisor.picture(name) ?? []));
+    const health = healthDocument(supervisor.groupNames().flatMap((name) => supervisor.snapshot(name) ?? []));
     response.status(health.status === 'ok' ? 200 : 503).json(health);
   };
 }
@@ -182,7 +182,7 @@ const SCRAPE_LIFE_MS = 500;
 
 function answerMetrics({ metrics, timers }: AppOptions) {
   const make = async (): Promise<Buffer> => Buffer.from(await metrics.text());
-  const scrapes = createSharedAnswers({ make, nowMs: () => timers.nowMs(), leastLifeMs: SCRAPE_LIFE_MS });
+  const scrapes = createSharedAnswers({ make, nowMs: () => timers.nowMs(), minLifeMs: SCRAPE_LIFE_MS });
   return async (_request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const bytes = await scrapes.get('');
     response.writeHead(200, { 'Content-Type': metrics.contentType, 'Content-Length': bytes.length, ...COMMON_HEADERS });

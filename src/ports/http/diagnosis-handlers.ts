@@ -39,10 +39,10 @@ export function createDiagnosisHandlers({
       response.json({ group, monitor: self, channels } satisfies NotificationsDocument);
     },
     testNotifications: async (request, response) => {
-      const picture = findGroup(supervisor, request);
-      const { group, self } = picture;
+      const snapshot = findGroup(supervisor, request);
+      const { group, self } = snapshot;
       readNothing(request.body);
-      const tests = await supervisor.testNotifications(sampleEvent(picture, nowUnixMs()));
+      const tests = await supervisor.testNotifications(sampleEvent(snapshot, nowUnixMs()));
       response.json({ group, monitor: self, tests } satisfies NotificationTestDocument);
     },
   };

@@ -1,8 +1,8 @@
 import type { Request, Response } from 'express';
-import type { Change, GroupPicture } from '../../../sentinel/index.js';
+import type { Change, GroupSnapshot } from '../../../sentinel/index.js';
 import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
 import { AppError } from '../../platform/errors.js';
-import { findPicture, pictureOf } from '../../api/find-picture.js';
+import { findSnapshot, snapshotOf } from '../../api/find-snapshot.js';
 import { createGroupDocuments } from '../../api/group-documents.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Answer } from '../../texts/refusals.js';
@@ -43,16 +43,16 @@ export function createGroupHandlers({ supervisor, nowMs, nowUnixMs }: GroupHandl
   };
   return {
     list: (_request, response) => {
-      const pictures = supervisor.groupNames().map((name) => pictureOf(supervisor, name));
-      const groups = pictures.map((picture) => groupSummary(documentOf(picture)));
+      const snapshots = supervisor.groupNames().map((name) => snapshotOf(supervisor, name));
+      const groups = snapshots.map((snapshot) => groupSummary(documentOf(snapshot)));
       response.json({ groups } satisfies GroupsDocument);
     },
     show: (request, response) => {
       response.json(documentOf(findGroup(supervisor, request)));
     },
     addresses: async (request, response) => {
-      const picture = findGroup(supervisor, request);
-      response.json(virtualAddressesDocument(picture, (await addresses.get(picture.group)) ?? []));
+      const snapshot = findGroup(supervisor, request);
+      response.json(virtualAddressesDocument(snapshot, (await addresses.get(snapshot.group)) ?? []));
     },
     changeOrder: (request, response) => {
       const { group, order } = findGroup(supervisor, request);
@@ -74,8 +74,8 @@ export function createGroupHandlers({ supervisor, nowMs, nowUnixMs }: GroupHandl
       return carryOut(group, { kind: 'pause', pause: null }, response);
     },
     addMember: (request, response) => {
-      const picture = findGroup(supervisor, request);
-      return carryOut(picture.group, readAdd(request.body, picture), response);
+      const snapshot = findGroup(supervisor, request);
+      return carryOut(snapshot.group, readAdd(request.body, snapshot), response);
     },
     resetMembers: (request, response) => {
       const { group } = findGroup(supervisor, request);
@@ -83,15 +83,15 @@ export function createGroupHandlers({ supervisor, nowMs, nowUnixMs }: GroupHandl
       return carryOut(group, { kind: 'reset' }, response);
     },
     removeMember: (request, response) => {
-      const picture = findGroup(supervisor, request);
-      return carryOut(picture.group, readRemove(request.body, picture), response);
+      const snapshot = findGroup(supervisor, request);
+      return carryOut(snapshot.group, readRemove(request.body, snapshot), response);
     },
   };
 }
 
 /** The group that a path names. Throws AppError E_UNKNOWN_GROUP. */
-export function findGroup(supervisor: Supervisor, request: Request): GroupPicture {
-  return findPicture(supervisor, String(request.params['name']));
+export function findGroup(supervisor: Supervisor, request: Request): GroupSnapshot {
+  return findSnapshot(supervisor, String(request.params['name']));
 }
 
 /** What was done, in words. Throws the refusal as an AppError. */

@@ -27,7 +27,7 @@ export interface HistoryHandlers {
 /** Entries in an answer, if the client does not ask for another number. */
 const USUAL_ENTRIES = 100;
 /** Most entries in an answer: more would keep the thread busy for too long, and take too much memory. */
-const MOST_ENTRIES = 1000;
+const MAX_ENTRIES = 1000;
 
 /** Answers what has happened to a group, from all its monitors, oldest first, and what would happen next. */
 export function createHistoryHandlers(options: { supervisor: Supervisor; nowMs: () => number }): HistoryHandlers {
@@ -85,7 +85,7 @@ function latest<T>(entries: readonly T[], request: Request): readonly T[] {
   if (!/^[1-9]\d{0,5}$/.test(limit)) {
     throw new AppError('E_USAGE', `limit is "${limit.slice(0, 64)}"`, { hint: 'Give a number, as in ?limit=100.' });
   }
-  return entries.slice(-Math.min(Number(limit), MOST_ENTRIES));
+  return entries.slice(-Math.min(Number(limit), MAX_ENTRIES));
 }
 
 /** Throws the AppError with which the change itself would be refused. */

@@ -35,7 +35,8 @@ export function createLostHandlers(options: { supervisor: Supervisor; nowMs: () 
     giveUp: (request, response) => {
       const { group, order } = findGroup(supervisor, request);
       const server = resolveServer(readServer(request.body), order);
-      if (!supervisor.giveUpHistory(group, server)) throw noHistory(supervisor, `of ${server} that it could not keep`);
+      if (!supervisor.discardDivergedWrites(group, server))
+        throw noHistory(supervisor, `of ${server} that it could not keep`);
       const text = `${server} becomes a replica now; the writes that only it had are given up.`;
       response.json({ done: true, text } satisfies DoneDocument);
     },
@@ -43,7 +44,7 @@ export function createLostHandlers(options: { supervisor: Supervisor; nowMs: () 
 }
 
 function noHistory({ monitor }: Supervisor, what: string): AppError {
-  return new AppError('E_NO_HISTORY', `${monitor} has no history ${what}`, {
+  return new AppError('E_NO_DIVERGED_WRITES', `${monitor} has no history ${what}`, {
     hint: 'See ts lost list, and the status of the server in ts show server.',
   });
 }

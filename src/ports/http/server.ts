@@ -65,7 +65,7 @@ const LIMITS = {
   keepAliveTimeout: 5000,
   connectionsCheckingInterval: 500,
 } as const;
-const PLACES = { most: 512, mostOfOneSender: 64, mostHeldBytes: 16 * 1_048_576 };
+const PLACES = { most: 512, maxOfOneSender: 64, maxHeldBytes: 16 * 1_048_576 };
 
 type Reception = Pick<HttpServerOptions, 'turns' | 'limits' | 'timers' | 'tls'>;
 

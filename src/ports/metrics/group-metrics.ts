@@ -1,11 +1,11 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import type { ReadMetric, Sample } from './sample.js';
-import { groupState } from '../../api/documents/group-state.js';
+import { groupStatus } from '../../api/documents/group-status.js';
 
 /** The metrics of each group. */
 export const GROUP_METRICS: readonly ReadMetric[] = [
-  groupGauge('quorate_epoch', 'Epoch of the table of the group.', ({ epoch }) => epoch),
-  groupGauge('quorate_table_version', 'Version of the table of the group.', ({ version }) => version),
+  groupGauge('quorate_epoch', 'Epoch of the group state.', ({ epoch }) => epoch),
+  groupGauge('quorate_group_state_version', 'Version of the group state.', ({ version }) => version),
   groupGauge(
     'quorate_monitors_live',
     'Monitors of the group that this one hears, itself included.',
@@ -31,7 +31,7 @@ export const GROUP_METRICS: readonly ReadMetric[] = [
   groupGauge(
     'quorate_master_takes_writes',
     '1 while clients can write to the master, as far as this monitor knows, else 0.',
-    (picture) => Number(takesWrites(picture)),
+    (snapshot) => Number(takesWrites(snapshot)),
   ),
   {
     name: 'quorate_master_refuses_writes',
@@ -39,7 +39,7 @@ export const GROUP_METRICS: readonly ReadMetric[] = [
     help: '1 for the cause for which the master refuses writes; absent while there is none.',
     labels: ['group', 'cause'],
     read: ({ groups }) =>
-      groups.flatMap(({ picture: { group, writeStop } }) =>
+      groups.flatMap(({ snapshot: { group, writeStop } }) =>
         writeStop === null ? [] : [{ labels: { group, cause: writeStop.cause }, value: 1 }],
       ),
   },
@@ -60,7 +60,7 @@ export const GROUP_METRICS: readonly ReadMetric[] = [
   ),
   groupGauge(
     'quorate_last_change_timestamp_seconds',
-    'Unix time of the last change of master or order; absent before the first table.',
+    'Unix time of the last change of master or order; absent before the first group state.',
     ({ sinceUnixMs }) => (sinceUnixMs === null ? null : sinceUnixMs / 1000),
   ),
   {
@@ -69,7 +69,7 @@ export const GROUP_METRICS: readonly ReadMetric[] = [
     help: 'Events of the group that wait to be sent, by the kind of channel.',
     labels: ['group', 'channel'],
     read: ({ groups }) =>
-      groups.flatMap(({ picture: { group }, channels }) =>
+      groups.flatMap(({ snapshot: { group }, channels }) =>
         channels.map(({ channel, waiting }) => ({ labels: { group, channel: kindOf(channel) }, value: waiting })),
       ),
   },
@@ -81,25 +81,25 @@ function kindOf(channel: string): string {
 }
 
 /** A monitor that cannot reach the master reports no. The master takes writes if any monitor reports yes. */
-function takesWrites(picture: GroupPicture): boolean {
-  const { master, phase, servers, writeStop, workers } = picture;
-  if (workers?.isActiveActive === true) return groupState(picture) !== 'no-writes';
+function takesWrites(snapshot: GroupSnapshot): boolean {
+  const { master, phase, servers, writeStop, workers } = snapshot;
+  if (workers?.isActiveActive === true) return groupStatus(snapshot) !== 'no-writes';
   const holder = servers.find(({ server }) => server === master);
   const isThere = holder !== undefined && !holder.isOdown && !holder.isSdown;
   return isThere && phase !== 'promoting' && writeStop === null;
 }
 
-/** A keeper that this monitor cannot hear may still run: look at the metrics of the keeper and the others as well. */
-function isGuarded({ lease, master, servers, monitors }: GroupPicture): number | null {
-  const keeper = servers.find(({ server }) => server === master)?.keeper ?? null;
-  if (!lease.isOn || keeper === null) return null;
-  return Number(monitors.some(({ monitor, isLive }) => monitor === keeper && isLive));
+/** A local monitor that this monitor cannot hear may still run: look at the metrics of the local monitor and the others as well. */
+function isGuarded({ lease, master, servers, monitors }: GroupSnapshot): number | null {
+  const localMonitor = servers.find(({ server }) => server === master)?.localMonitor ?? null;
+  if (!lease.isOn || localMonitor === null) return null;
+  return Number(monitors.some(({ monitor, isLive }) => monitor === localMonitor && isLive));
 }
 
 function groupGauge(
   name: ReadMetric['name'],
   help: string,
-  valueOf: (picture: GroupPicture) => number | null,
+  valueOf: (snapshot: GroupSnapshot) => number | null,
 ): ReadMetric {
   return {
     name,
@@ -107,9 +107,9 @@ function groupGauge(
     help,
     labels: ['group'],
     read: ({ groups }) =>
-      groups.flatMap(({ picture }): Sample[] => {
-        const value = valueOf(picture);
-        return value === null ? [] : [{ labels: { group: picture.group }, value }];
+      groups.flatMap(({ snapshot }): Sample[] => {
+        const value = valueOf(snapshot);
+        return value === null ? [] : [{ labels: { group: snapshot.group }, value }];
       }),
   };
 }

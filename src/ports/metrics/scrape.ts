@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
 import type { ChannelDocument } from '../../api/documents/events/notifications.js';
 import type { GroupStatistics, Supervisor } from '../../api/supervisor.js';
@@ -14,7 +14,7 @@ export interface Scrape {
 }
 
 interface GroupScrape {
-  readonly picture: GroupPicture;
+  readonly snapshot: GroupSnapshot;
   readonly statistics: GroupStatistics | undefined;
   /** Those on which the events of the group are sent. */
   readonly channels: readonly ChannelDocument[];
@@ -28,9 +28,9 @@ export function takeScrape(supervisor: Supervisor, limits: Pick<ClientLimits, 'c
     startedUnixMs: supervisor.startedUnixMs,
     clientLimits: limits.counts(),
     groups: supervisor.groupNames().flatMap((name) => {
-      const picture = supervisor.picture(name);
-      if (picture === undefined) return [];
-      return [{ picture, statistics: supervisor.statistics(name), channels: supervisor.notifications(name) }];
+      const snapshot = supervisor.snapshot(name);
+      if (snapshot === undefined) return [];
+      return [{ snapshot, statistics: supervisor.statistics(name), channels: supervisor.notifications(name) }];
     }),
   };
 }

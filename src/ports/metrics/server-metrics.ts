@@ -1,4 +1,4 @@
-import type { ServerPicture } from '../../../sentinel/index.js';
+import type { ServerSnapshot } from '../../../sentinel/index.js';
 import type { GroupStatistics } from '../../api/supervisor.js';
 import type { ReadMetric, Sample } from './sample.js';
 
@@ -12,12 +12,15 @@ export const SERVER_METRICS: readonly ReadMetric[] = [
   {
     name: 'quorate_server_role',
     kind: 'gauge',
-    help: '1 for the role that the server has in the table, 0 for the other.',
+    help: '1 for the role that the server has in the group state, 0 for the other.',
     labels: ['group', 'server', 'role'],
     read: ({ groups }) =>
-      groups.flatMap(({ picture }) =>
-        picture.servers.flatMap(({ server, role }) =>
-          ROLES.map((word) => ({ labels: { group: picture.group, server, role: word }, value: Number(word === role) })),
+      groups.flatMap(({ snapshot }) =>
+        snapshot.servers.flatMap(({ server, role }) =>
+          ROLES.map((word) => ({
+            labels: { group: snapshot.group, server, role: word },
+            value: Number(word === role),
+          })),
         ),
       ),
   },
@@ -51,9 +54,9 @@ export const SERVER_METRICS: readonly ReadMetric[] = [
     },
   ),
   serverGauge(
-    'quorate_server_history_not_kept',
+    'quorate_server_diverged_writes_not_saved',
     '1 while the server does not become a replica because its own writes could not be kept, else 0.',
-    ({ views }) => Number(views.some(({ view }) => view.lostHistory?.kind === 'failed')),
+    ({ views }) => Number(views.some(({ view }) => view.divergence?.kind === 'failed')),
   ),
 ];
 
@@ -67,7 +70,7 @@ function detailGauge(name: ReadMetric['name'], help: string, key: string): ReadM
 function serverGauge(
   name: ReadMetric['name'],
   help: string,
-  valueOf: (server: ServerPicture, statistics: GroupStatistics | undefined) => number | null,
+  valueOf: (server: ServerSnapshot, statistics: GroupStatistics | undefined) => number | null,
 ): ReadMetric {
   return {
     name,
@@ -75,10 +78,10 @@ function serverGauge(
     help,
     labels: ['group', 'server'],
     read: ({ groups }) =>
-      groups.flatMap(({ picture, statistics }) =>
-        picture.servers.flatMap((server): Sample[] => {
+      groups.flatMap(({ snapshot, statistics }) =>
+        snapshot.servers.flatMap((server): Sample[] => {
           const value = valueOf(server, statistics);
-          return value === null ? [] : [{ labels: { group: picture.group, server: server.server }, value }];
+          return value === null ? [] : [{ labels: { group: snapshot.group, server: server.server }, value }];
         }),
       ),
   };

@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/documents/events/event.js';
 import type { GroupDetails } from '../../api/documents/live/group-details.js';
 import { lagDocument } from '../../api/documents/live/lag.js';
@@ -18,33 +18,33 @@ export interface GroupDetailsOptions {
 }
 
 /** The details are made again and again, so they look only at the latest events. */
-const MOST_EVENTS = 400;
-const MOST_ENTRIES = 50;
+const MAX_EVENTS = 400;
+const MAX_ENTRIES = 50;
 
 type Past = Pick<GroupDetails, 'change' | 'history'>;
 
 /** Makes the details of a group, besides its document. Slow parts are taken from the last call. */
 export function createGroupDetails(
   options: GroupDetailsOptions,
-): (picture: GroupPicture) => Omit<GroupDetails, 'group'> {
+): (snapshot: GroupSnapshot) => Omit<GroupDetails, 'group'> {
   const { supervisor, lag, timers } = options;
   const addresses = createLatestAddresses(supervisor, timers);
   /** The list of events is the same until there is a new one. */
   const known = new WeakMap<readonly EventDocument[], Past>();
   const pastOf = (events: readonly EventDocument[]): Past => {
-    const past = known.get(events) ?? makePast(events.slice(-MOST_EVENTS));
+    const past = known.get(events) ?? makePast(events.slice(-MAX_EVENTS));
     known.set(events, past);
     return past;
   };
-  return (picture) => ({
-    ...pastOf(supervisor.events(picture.group)),
-    lag: lagDocument(picture, lag.lags(picture.group), SAMPLE_MS),
-    addresses: virtualAddressesDocument(picture, addresses(picture.group)),
+  return (snapshot) => ({
+    ...pastOf(supervisor.events(snapshot.group)),
+    lag: lagDocument(snapshot, lag.lags(snapshot.group), SAMPLE_MS),
+    addresses: virtualAddressesDocument(snapshot, addresses(snapshot.group)),
   });
 }
 
 function makePast(events: readonly EventDocument[]): Past {
-  return { change: latestChange(events), history: timelineOf(events).slice(-MOST_ENTRIES) };
+  return { change: latestChange(events), history: timelineOf(events).slice(-MAX_ENTRIES) };
 }
 
 /** The virtual addresses as they were at the last call, because the kernel is asked for them. */

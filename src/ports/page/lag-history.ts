@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 
@@ -12,11 +12,11 @@ export interface LagHistory {
 /** Time between two samples, in ms. */
 export const SAMPLE_MS = 10_000;
 /** An hour. */
-const MOST_SAMPLES = 360;
+const MAX_SAMPLES = 360;
 
 /** Takes a sample of every group again and again, and keeps those of the last hour in memory. */
 export function recordLag(options: {
-  supervisor: Pick<Supervisor, 'groupNames' | 'picture'>;
+  supervisor: Pick<Supervisor, 'groupNames' | 'snapshot'>;
   timers: Timers;
 }): LagHistory {
   const { supervisor, timers } = options;
@@ -25,8 +25,8 @@ export function recordLag(options: {
   let count = 0;
   const takeSample = (): void => {
     for (const group of supervisor.groupNames()) {
-      const picture = supervisor.picture(group);
-      if (picture !== undefined) groups.set(group, withSample(groups.get(group), picture, count % MOST_SAMPLES));
+      const snapshot = supervisor.snapshot(group);
+      if (snapshot !== undefined) groups.set(group, withSample(groups.get(group), snapshot, count % MAX_SAMPLES));
     }
     count += 1;
     cancel = timers.after(SAMPLE_MS, takeSample);
@@ -34,8 +34,8 @@ export function recordLag(options: {
   cancel = timers.after(SAMPLE_MS, takeSample);
   return {
     lags: (group) => {
-      const known = Math.min(count, MOST_SAMPLES);
-      const places = Array.from({ length: known }, (_, place) => (count - known + place) % MOST_SAMPLES);
+      const known = Math.min(count, MAX_SAMPLES);
+      const places = Array.from({ length: known }, (_, place) => (count - known + place) % MAX_SAMPLES);
       const rings = [...(groups.get(group) ?? [])];
       return new Map(rings.map(([server, ring]) => [server, places.map((place) => numberOrNull(ring[place]))]));
     },
@@ -46,12 +46,12 @@ export function recordLag(options: {
 /** The samples of the present servers of a group. Each has a ring, in which a new sample takes the place of the oldest. */
 function withSample(
   rings: ReadonlyMap<string, Float32Array> | undefined,
-  { servers }: GroupPicture,
+  { servers }: GroupSnapshot,
   place: number,
 ): ReadonlyMap<string, Float32Array> {
   return new Map(
     servers.map(({ server, lagBytes }) => {
-      const ring = rings?.get(server) ?? new Float32Array(MOST_SAMPLES).fill(Number.NaN);
+      const ring = rings?.get(server) ?? new Float32Array(MAX_SAMPLES).fill(Number.NaN);
       ring[place] = lagBytes ?? Number.NaN;
       return [server, ring];
     }),

@@ -27,7 +27,7 @@ export interface LiveStream {
 export interface LiveStreamOptions extends GroupDetailsOptions {
   readonly supervisor: Pick<
     Supervisor,
-    'groupNames' | 'picture' | 'settings' | 'forecast' | 'listen' | 'events' | 'addresses'
+    'groupNames' | 'snapshot' | 'settings' | 'forecast' | 'listen' | 'events' | 'addresses'
   >;
   readonly turns: Pick<Turns, 'take'>;
   readonly nowUnixMs: () => number;
@@ -36,7 +36,7 @@ export interface LiveStreamOptions extends GroupDetailsOptions {
 /** All viewers get a message at least this often. */
 const ROUND_MS = 1000;
 /** In each round only so many groups are looked at, besides those that somebody watches and those with an event. */
-const MOST_GROUPS = 200;
+const MAX_GROUPS = 200;
 /** After an event this is the time until viewers see it. Several events in this time cost no more than one. */
 const NEWS_MS = 50;
 /** The documents are made in a turn, too, so that a running failover comes first. */
@@ -97,7 +97,7 @@ class SharedStream implements LiveStream {
 
   #round(): void {
     const groups = this.#options.supervisor.groupNames();
-    const end = this.#place + MOST_GROUPS;
+    const end = this.#place + MAX_GROUPS;
     const due = groups.slice(this.#place, end);
     this.#place = end < groups.length ? end : 0;
     this.#tell(new Set([...due, ...this.#watched()]));
@@ -128,12 +128,12 @@ class SharedStream implements LiveStream {
   }
 
   #read(group: string, isWatched: boolean): void {
-    const picture = this.#options.supervisor.picture(group);
-    if (picture === undefined) return;
-    const document = this.#documentOf(picture);
+    const snapshot = this.#options.supervisor.snapshot(group);
+    if (snapshot === undefined) return;
+    const document = this.#documentOf(snapshot);
     this.#texts.set(group, null, messageOf('overview', groupOverview(document)));
     if (!isWatched) return;
-    const details: GroupDetails = { group: document, ...this.#detailsOf(picture) };
+    const details: GroupDetails = { group: document, ...this.#detailsOf(snapshot) };
     for (const [name, part] of Object.entries(details)) this.#texts.set(name, group, messageOf(name, part));
   }
 

@@ -1,5 +1,5 @@
 import type { RequestHandler } from 'express';
-import { findPicture } from '../../api/find-picture.js';
+import { findSnapshot } from '../../api/find-snapshot.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { connectedTo, senderOf } from '../../net/client-limits/sender.js';
 import type { Turns } from '../../net/client-limits/turns.js';
@@ -51,7 +51,7 @@ export function createPageHandlers(options: PageHandlersOptions): PageHandlers {
     live: async (request, response) => {
       const { name } = request.params;
       const { supervisor } = options;
-      const group = name === undefined ? onlyGroup(supervisor) : findPicture(supervisor, String(name)).group;
+      const group = name === undefined ? onlyGroup(supervisor) : findSnapshot(supervisor, String(name)).group;
       const stream = await loadStream();
       response.type('text/event-stream');
       stream.serve({ sender: senderOf(request.socket), group, response });

@@ -26,19 +26,19 @@ export function keepLedger(site: Site): Ledger {
     if (safe === null || isHeldBy(server, safe)) return;
     const origin = originOf(server);
     if (origin !== safe.origin && emptied.has(origin)) return site.excuse('acknowledged-writes/came-back-empty');
-    const text = `${server.id} lacks what all servers held: ${safe.history} up to ${safe.offset}`;
+    const text = `${server.id} lacks what all servers held: ${safe.lineage} up to ${safe.offset}`;
     throw new Violation('acknowledged-writes', text);
   };
   return {
     observer: {
       onWrite: (server) => {
-        const { history, offset } = server.position;
+        const { lineage, offset } = server.position;
         const mark = latest;
         if (mark !== null && [...site.servers.values()].every((each) => isHeldBy(each, mark))) {
           settle(server);
           safe = { ...mark, origin: originOf(server) };
         }
-        latest = { history, offset };
+        latest = { lineage, offset };
         writes.push(latest);
       },
     },
@@ -53,10 +53,10 @@ export function keepLedger(site: Site): Ledger {
 }
 
 function isHeldBy(server: ModelServer, mark: Mark): boolean {
-  return holds(server.lineage, server.position.offset, mark);
+  return holds(server.lineages, server.position.offset, mark);
 }
 
-/** The first history of the server's stream. A server that lost its data begins with another one. */
-function originOf({ lineage }: ModelServer): string {
-  return lineage[0]?.history ?? '';
+/** The first lineage of the server's stream. A server that lost its data begins with another one. */
+function originOf({ lineages }: ModelServer): string {
+  return lineages[0]?.lineage ?? '';
 }

@@ -1,4 +1,4 @@
-import type { DurableRecord, MonitorId, Table } from '../../../sentinel/index.js';
+import type { DurableRecord, MonitorId, GroupState } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
@@ -6,29 +6,29 @@ import { electoratesOf, isMajorityOf } from '../model/voters.js';
 
 /**
  * Checks elections. An epoch never goes back, is never used twice and never leaps. A voter has one vote in an epoch. A
- * leader needs the votes of a majority. Two tables of one version are equal.
+ * leader needs the votes of a majority. Two group states of one version are equal.
  */
 export function watchBallots(site: Site): Observer {
   const book: Book = {
     site,
     forgottenEpochs: new Map(),
     forgottenVotes: new Map(),
-    forgottenTables: new Map(),
+    forgottenGroupStates: new Map(),
     promised: new Map(),
     votes: new Map(),
     grants: new Map(),
     leaders: new Map(),
-    tables: new Map(),
+    groupStates: new Map(),
     stood: new Set([0]),
   };
   return {
     onForgotten: ({ monitor }) => {
       forget(book, monitor);
-      forgetTables(book, monitor);
+      forgetGroupStates(book, monitor);
     },
     onStored: (host, record) => {
       checkPromise(book, host, record);
-      if (record.table !== null) checkText(book, host, record.table);
+      if (record.groupState !== null) checkText(book, host, record.groupState);
     },
     onEffect: (host, effect) => {
       if (effect.kind === 'send' && effect.message.kind === 'vote' && effect.message.isGranted) {
@@ -59,29 +59,29 @@ function forget({ site, promised, votes, stood, forgottenEpochs, forgottenVotes 
   }
 }
 
-/** A table that no other monitor has ever stored is lost with this one's state. Its version may be used again. */
-function forgetTables({ tables, forgottenTables }: Book, monitor: MonitorId): void {
-  for (const [key, { table, holders }] of tables) {
+/** A group state that no other monitor has ever stored is lost with this one's state. Its version may be used again. */
+function forgetGroupStates({ groupStates, forgottenGroupStates }: Book, monitor: MonitorId): void {
+  for (const [key, { groupState, holders }] of groupStates) {
     if (holders.size > 1 || !holders.has(monitor)) continue;
-    tables.delete(key);
-    forgottenTables.set(key, table);
+    groupStates.delete(key);
+    forgottenGroupStates.set(key, groupState);
   }
 }
 
 interface Book {
   readonly site: Site;
-  /** What was dropped from `promised`, `votes` and `tables` when a monitor lost its state. */
+  /** What was dropped from `promised`, `votes` and `groupStates` when a monitor lost its state. */
   readonly forgottenEpochs: Map<MonitorId, number>;
   readonly forgottenVotes: Map<string, MonitorId>;
-  readonly forgottenTables: Map<string, Table>;
+  readonly forgottenGroupStates: Map<string, GroupState>;
   readonly promised: Map<MonitorId, number>;
   /** The candidate that each voter voted for, by voter and epoch. */
   readonly votes: Map<string, MonitorId>;
   /** The voters of each candidate, by epoch and candidate. */
   readonly grants: Map<string, Set<MonitorId>>;
   readonly leaders: Map<number, MonitorId>;
-  /** Each table with the monitors that have ever stored it, by epoch and version. */
-  readonly tables: Map<string, { readonly table: Table; readonly holders: Set<MonitorId> }>;
+  /** Each group state with the monitors that have ever stored it, by epoch and version. */
+  readonly groupStates: Map<string, { readonly groupState: GroupState; readonly holders: Set<MonitorId> }>;
   /** The epochs in which a monitor stood for election. */
   readonly stood: Set<number>;
 }
@@ -126,16 +126,19 @@ function checkLeader(book: Book, { monitor, disk }: Host, { epoch, site }: { epo
   book.leaders.set(epoch, monitor);
 }
 
-function checkText(book: Book, { monitor }: Host, table: Table): void {
-  const key = `${table.epoch}/${table.version}`;
-  const { table: before, holders } = book.tables.get(key) ?? { table, holders: new Set<MonitorId>() };
-  if (differs(before, table))
-    throw new Violation('table', `two tables are version ${key}: ${JSON.stringify(before)}, ${JSON.stringify(table)}`);
-  if (differs(book.forgottenTables.get(key) ?? table, table)) book.site.excuse('table/state-lost');
-  book.forgottenTables.delete(key);
-  book.tables.set(key, { table: before, holders: holders.add(monitor) });
+function checkText(book: Book, { monitor }: Host, groupState: GroupState): void {
+  const key = `${groupState.epoch}/${groupState.version}`;
+  const { groupState: before, holders } = book.groupStates.get(key) ?? { groupState, holders: new Set<MonitorId>() };
+  if (differs(before, groupState))
+    throw new Violation(
+      'groupState',
+      `two group states are version ${key}: ${JSON.stringify(before)}, ${JSON.stringify(groupState)}`,
+    );
+  if (differs(book.forgottenGroupStates.get(key) ?? groupState, groupState)) book.site.excuse('group state/state-lost');
+  book.forgottenGroupStates.delete(key);
+  book.groupStates.set(key, { groupState: before, holders: holders.add(monitor) });
 }
 
-function differs(a: Table, b: Table): boolean {
+function differs(a: GroupState, b: GroupState): boolean {
   return a !== b && JSON.stringify(a) !== JSON.stringify(b);
 }

@@ -1,4 +1,4 @@
-import type { DurableRecord, Message, MonitorId, Table } from '../../../sentinel/index.js';
+import type { DurableRecord, Message, MonitorId, GroupState } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
 import type { Observer } from '../model/site.js';
 import { Violation } from '../model/violation.js';
@@ -31,28 +31,28 @@ export interface Backing {
 }
 
 function broken({ monitor, disk }: Host, text: string): Violation {
-  const { table = null, promised = 0, votedFor = null } = disk ?? {};
-  const held = `epoch ${promised}, vote ${votedFor ?? '-'}, table ${table === null ? '-' : versionText(table)}`;
+  const { groupState = null, promised = 0, votedFor = null } = disk ?? {};
+  const held = `epoch ${promised}, vote ${votedFor ?? '-'}, group state ${groupState === null ? '-' : versionText(groupState)}`;
   return new Violation('disk-before-word', `${monitor}: ${text}, but its disk says ${held}`);
 }
 
 /** The promise in the message that is not on disk; null when there is none. */
 export function unbacked(message: Message, { to, disk, lengthMs }: Backing): string | null {
   const promised = disk?.promised ?? 0;
-  const table = disk?.table ?? null;
+  const groupState = disk?.groupState ?? null;
   switch (message.kind) {
     case 'vote': {
       const isKept = promised > message.epoch || (promised === message.epoch && disk?.votedFor === to);
       return message.isGranted && !isKept ? `is granted in epoch ${message.epoch}` : null;
     }
     case 'written':
-      return message.isStored && isBehind(table, message) ? `confirms table ${versionText(message)}` : null;
+      return message.isStored && isBehind(groupState, message) ? `confirms group state ${versionText(message)}` : null;
     case 'leased':
       return (disk?.longestLeaseMs ?? 0) < lengthMs ? `promises ${lengthMs} ms` : null;
     case 'heartbeat':
     case 'voteRequest':
     case 'write':
-    case 'table':
+    case 'groupState':
     case 'invite':
     case 'probeRequest':
     case 'release':
@@ -66,12 +66,14 @@ export function unbacked(message: Message, { to, disk, lengthMs }: Backing): str
   }
 }
 
-type Version = Pick<Table, 'version'> & { readonly epoch: number };
+type Version = Pick<GroupState, 'version'> & { readonly epoch: number };
 
-function isBehind(table: Table | null, claimed: Version | null): boolean {
+function isBehind(groupState: GroupState | null, claimed: Version | null): boolean {
   if (claimed === null) return false;
   return (
-    table === null || table.epoch < claimed.epoch || (table.epoch === claimed.epoch && table.version < claimed.version)
+    groupState === null ||
+    groupState.epoch < claimed.epoch ||
+    (groupState.epoch === claimed.epoch && groupState.version < claimed.version)
   );
 }
 

@@ -1,11 +1,11 @@
-import { HISTORY_RETRY_MS, type GroupPicture } from '../../../sentinel/index.js';
-import { hasNoChangeUnderway, hasOneMaster, isWell, picturesOf } from '../model/group-health.js';
+import { SAVE_RETRY_MS, type GroupSnapshot } from '../../../sentinel/index.js';
+import { hasNoChangeUnderway, hasOneMaster, isWell, snapshotsOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Site } from '../model/site.js';
 
 /** The state of a world after the end of its faults. */
 export type Ending =
-  /** One master takes writes, all monitors show the same table, and there is no problem. */
+  /** One master takes writes, all monitors show the same group state, and there is no problem. */
   | { readonly kind: 'well'; readonly master: ModelServer }
   /** The monitors cannot decide without a foreign voter, which they never hear, and every monitor says so. */
   | { readonly kind: 'explained' }
@@ -13,28 +13,28 @@ export type Ending =
 
 /** Judges the world as clients and operators see it. */
 export function endingOf(site: Site): Ending {
-  const pictures = picturesOf(site);
-  const master = hasOneMaster(site, pictures) ? masterOf(site) : undefined;
-  const isRecovered = hasForeign(site) ? hasNoChangeUnderway(site, pictures) : isWell(site, pictures);
+  const snapshots = snapshotsOf(site);
+  const master = hasOneMaster(site, snapshots) ? masterOf(site) : undefined;
+  const isRecovered = hasForeign(site) ? hasNoChangeUnderway(site, snapshots) : isWell(site, snapshots);
   if (master !== undefined && isRecovered) return { kind: 'well', master };
-  const isTold = pictures.length > 0 && pictures.every(({ notes }) => notes.length > 0);
-  const isStuck = master === undefined || pictures.every(({ notes }) => notes.some(({ kind }) => kind === 'noQuorum'));
+  const isTold = snapshots.length > 0 && snapshots.every(({ notes }) => notes.length > 0);
+  const isStuck = master === undefined || snapshots.every(({ notes }) => notes.some(({ kind }) => kind === 'noQuorum'));
   return isTold && isStuck && hasForeign(site) ? { kind: 'explained' } : { kind: 'open' };
 }
 
 /**
  * The time in ms after the end of all faults within which a connected group must be well again. It is longer if a
- * server lost its data, because the monitors wait for its return. It is also longer if a history could not be kept,
+ * server lost its data, because the monitors wait for its return. It is also longer if a lineage could not be kept,
  * because they try that again only after a while.
  */
 export function boundMs(site: Site, hasLostData: boolean): number {
   const [host] = site.hosts.values();
   if (host === undefined) return 0;
   const { rebootAfterMs } = site.configOf(host.monitor);
-  const pictures = picturesOf(site);
+  const snapshots = snapshotsOf(site);
   return (
-    (hasLostData || looksEmptied(site, pictures) ? rebootAfterMs : 0) +
-    (isHistoryOwed(pictures) ? HISTORY_RETRY_MS : 0) +
+    (hasLostData || looksEmptied(site, snapshots) ? rebootAfterMs : 0) +
+    (isHistoryOwed(snapshots) ? SAVE_RETRY_MS : 0) +
     usualBoundMs(site)
   );
 }
@@ -49,12 +49,12 @@ function usualBoundMs(site: Site): number {
   const [host] = site.hosts.values();
   if (host === undefined) return 0;
   const { downAfterMs, lease } = site.configOf(host.monitor);
-  return 6000 + 2 * downAfterMs + 2 * (lease?.lengthMs ?? 0) + (lease?.unguardedMs ?? 0);
+  return 6000 + 2 * downAfterMs + 2 * (lease?.lengthMs ?? 0) + (lease?.unfenceableMs ?? 0);
 }
 
 /** Whether the master answers, but cannot prove after a restart that it has its data, and nobody can take its place. */
-function looksEmptied(site: Site, pictures: readonly GroupPicture[]): boolean {
-  return pictures.some(({ master, notes, servers }) => {
+function looksEmptied(site: Site, snapshots: readonly GroupSnapshot[]): boolean {
+  return snapshots.some(({ master, notes, servers }) => {
     const server = master === null ? undefined : site.servers.get(master);
     if (server === undefined || server.remembersOrigin || !notes.some(({ kind }) => kind === 'noSuccessor'))
       return false;
@@ -63,9 +63,9 @@ function looksEmptied(site: Site, pictures: readonly GroupPicture[]): boolean {
   });
 }
 
-function isHistoryOwed(pictures: readonly GroupPicture[]): boolean {
-  const views = pictures.flatMap(({ servers }) => servers.flatMap((server) => server.views));
-  return views.some(({ view }) => view.lostHistory?.kind === 'failed');
+function isHistoryOwed(snapshots: readonly GroupSnapshot[]): boolean {
+  const views = snapshots.flatMap(({ servers }) => servers.flatMap((server) => server.views));
+  return views.some(({ view }) => view.divergence?.kind === 'failed');
 }
 
 /** Whether there is a foreign voter. The other monitors never hear it, and their notes always say so. */

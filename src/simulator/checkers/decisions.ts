@@ -1,46 +1,47 @@
-import type { Message, MonitorId, Table } from '../../../sentinel/index.js';
+import type { Message, MonitorId, GroupState } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { isNewer } from '../model/voters.js';
 
-/** A version of the table that a leader writes, and the newest version that the leader had before. */
+/** A version of the group state that a leader writes, and the newest version that the leader had before. */
 export interface Decision {
   readonly host: Host;
-  readonly table: Table;
-  readonly before: Table | null;
+  readonly groupState: GroupState;
+  readonly before: GroupState | null;
 }
 
 /**
- * Reports each version of the table when the leader decides on it: when it first asks the others to store it. A leader
- * without other voters decides when it stores the table.
+ * Reports each version of the group state when the leader decides on it: when it first asks the others to store it. A leader
+ * without other voters decides when it stores the group state.
  */
 export function watchDecisions(site: Site, onDecision: (decision: Decision) => void): Observer {
-  const known = new Map<MonitorId, Table>();
+  const known = new Map<MonitorId, GroupState>();
   const told = new Set<string>();
-  const learn = ({ monitor }: Host, table: Table | null): void => {
+  const learn = ({ monitor }: Host, groupState: GroupState | null): void => {
     const before = known.get(monitor);
-    if (table !== null && (before === undefined || isNewer(table, before))) known.set(monitor, table);
+    if (groupState !== null && (before === undefined || isNewer(groupState, before))) known.set(monitor, groupState);
   };
-  const decide = (host: Host, table: Table): void => {
-    const key = `${table.epoch}/${table.version}`;
+  const decide = (host: Host, groupState: GroupState): void => {
+    const key = `${groupState.epoch}/${groupState.version}`;
     if (!told.has(key)) {
       told.add(key);
-      onDecision({ host, table, before: known.get(host.monitor) ?? host.disk?.table ?? null });
+      onDecision({ host, groupState, before: known.get(host.monitor) ?? host.disk?.groupState ?? null });
     }
-    learn(host, table);
+    learn(host, groupState);
   };
   return {
     onStart: (host) => {
       known.delete(host.monitor);
-      learn(host, host.disk?.table ?? null);
+      learn(host, host.disk?.groupState ?? null);
     },
-    onDelivered: (host, _from, message) => learn(host, tableIn(message)),
+    onDelivered: (host, _from, message) => learn(host, groupStateIn(message)),
     onEffect: (host, effect) => {
-      if (effect.kind === 'send' && effect.message.kind === 'write') decide(host, effect.message.table);
+      if (effect.kind === 'send' && effect.message.kind === 'write') decide(host, effect.message.groupState);
     },
-    onStored: (host, { table, promised, votedFor }) => {
-      const isOwn = table !== null && site.hosts.size === 1 && table.epoch === promised && votedFor === host.monitor;
-      if (isOwn) decide(host, table);
+    onStored: (host, { groupState, promised, votedFor }) => {
+      const isOwn =
+        groupState !== null && site.hosts.size === 1 && groupState.epoch === promised && votedFor === host.monitor;
+      if (isOwn) decide(host, groupState);
     },
   };
 }
@@ -50,6 +51,6 @@ export function isWanted({ state }: Host): boolean {
   return state !== null && 'task' in state.leadership && state.leadership.task.request !== null;
 }
 
-function tableIn(message: Message): Table | null {
-  return 'table' in message ? message.table : null;
+function groupStateIn(message: Message): GroupState | null {
+  return 'groupState' in message ? message.groupState : null;
 }

@@ -3,21 +3,21 @@ import type { Excuse } from '../model/excuses.js';
 import { isAwake, worldTime, type Host } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
-import { electoratesOf, holdsForMajority, keeperOf, leaseMsOf } from '../model/voters.js';
-import { createKeeperWatch, isUnaware, watchArming } from './keeper-watch.js';
+import { electoratesOf, holdsForMajority, localMonitorOf, leaseMsOf } from '../model/voters.js';
+import { createLocalMonitorWatch, isUnaware, watchArming } from './local-monitor-watch.js';
 
 /**
- * A keeper that the others cannot reach needs this time to notice that they opened its server, in virtual ms. The lease
+ * A local monitor that the others cannot reach needs this time to notice that they opened its server, in virtual ms. The lease
  * is added.
  */
 const SURPRISE_MS = 500;
 
 /**
  * Checks that a server takes writes only under a lease: a majority of the voters has promised not to replace its
- * master. A server whose keeper has no table is not checked.
+ * master. A server whose local monitor has no group state is not checked.
  */
 export function watchLeases(site: Site): Observer {
-  const keepers = createKeeperWatch(site);
+  const localMonitors = createLocalMonitorWatch(site);
   const armed = watchArming(site);
   const leaseMs = leaseMsOf(site);
   const asked = new Map<string, { readonly atMs: number; readonly lengthMs: number }>();
@@ -40,51 +40,59 @@ export function watchLeases(site: Site): Observer {
       if (message.kind === 'heartbeat' && message.lease !== null) {
         const { lengthMs } = message.lease;
         asked.set(`${to.monitor} ${from} ${message.seq}`, { atMs: site.agenda.now, lengthMs });
-      } else if (message.kind === 'release' && bound.get(to.monitor)?.keeper === from) bound.delete(to.monitor);
+      } else if (message.kind === 'release' && bound.get(to.monitor)?.localMonitor === from) bound.delete(to.monitor);
     },
     onEffect: (host, effect) => {
       if (effect.kind === 'claimVirtualAddress')
-        checkCover(site, { keeper: host, atMs: fencedAtMs(site, host, effect.untilMs), bound, electorates, longest });
+        checkCover(site, {
+          localMonitor: host,
+          atMs: fencedAtMs(site, host, effect.untilMs),
+          bound,
+          electorates,
+          longest,
+        });
       if (effect.kind !== 'send') return;
       const votedFor = voteIn(host, effect);
-      if (votedFor !== null && bound.get(host.monitor)?.keeper !== votedFor)
-        bound.set(host.monitor, { keeper: votedFor, untilMs: Number.NEGATIVE_INFINITY });
+      if (votedFor !== null && bound.get(host.monitor)?.localMonitor !== votedFor)
+        bound.set(host.monitor, { localMonitor: votedFor, untilMs: Number.NEGATIVE_INFINITY });
       if (effect.message.kind !== 'leased') return;
       const request = asked.get(`${host.monitor} ${effect.to} ${effect.message.seq}`);
       if (request === undefined) return;
       const before = bound.get(host.monitor);
-      const leftMs = before?.keeper === effect.to ? before.untilMs : Number.NEGATIVE_INFINITY;
+      const leftMs = before?.localMonitor === effect.to ? before.untilMs : Number.NEGATIVE_INFINITY;
       const untilMs = Math.max(leftMs, request.atMs + request.lengthMs / host.clock.rate);
-      bound.set(host.monitor, { keeper: effect.to, untilMs });
+      bound.set(host.monitor, { localMonitor: effect.to, untilMs });
     },
     onMoment: () => {
-      keepers.update();
+      localMonitors.update();
       for (const server of site.servers.values()) {
-        const keeper = server.isWritable ? keeperOf(site, server) : null;
-        if (keeper === null) continue;
+        const localMonitor = server.isWritable ? localMonitorOf(site, server) : null;
+        if (localMonitor === null) continue;
         const isJustOpened =
           site.agenda.now - (openedMs.get(server.id) ?? Number.NEGATIVE_INFINITY) < leaseMs + SURPRISE_MS;
-        const excuse = armed.isOwed(server) ? null : excuseOf(keeper, keepers.isGuarded(server), isJustOpened);
-        checkCover(site, { keeper, atMs: site.agenda.now, bound, electorates, longest }, excuse);
+        const excuse = armed.isOwed(server)
+          ? null
+          : excuseOf(localMonitor, localMonitors.isGuarded(server), isJustOpened);
+        checkCover(site, { localMonitor, atMs: site.agenda.now, bound, electorates, longest }, excuse);
       }
     },
   };
 }
 
-/** Why the server of this keeper may take writes without a lease; null when it may not. */
-function excuseOf(keeper: Host, isGuarded: boolean, isJustOpened: boolean): Excuse | null {
-  if (!isAwake(keeper)) return 'writes-under-lease/keeper-absent';
-  if (isUnaware(keeper)) return 'writes-under-lease/keeper-without-table';
-  if (!isGuarded) return 'writes-under-lease/keeper-just-started';
+/** Why the server of this local monitor may take writes without a lease; null when it may not. */
+function excuseOf(localMonitor: Host, isGuarded: boolean, isJustOpened: boolean): Excuse | null {
+  if (!isAwake(localMonitor)) return 'writes-under-lease/local-monitor-absent';
+  if (isUnaware(localMonitor)) return 'writes-under-lease/local-monitor-without-group-state';
+  if (!isGuarded) return 'writes-under-lease/local-monitor-just-started';
   return isJustOpened ? 'writes-under-lease/opened-by-leader' : null;
 }
 
 /**
- * A keeper claims the virtual addresses until it will begin to fence, unless its lease is renewed. A fence may take a
- * fifth of the lease. The promises must last until then, because the keeper can be cut off at any moment.
+ * A local monitor claims the virtual addresses until it will begin to fence, unless its lease is renewed. A fence may take a
+ * fifth of the lease. The promises must last until then, because the local monitor can be cut off at any moment.
  */
-function fencedAtMs(site: Site, keeper: Host, claimedUntilMs: number): number {
-  return worldTime(keeper, claimedUntilMs + (site.configOf(keeper.monitor).lease?.lengthMs ?? 0) / 5);
+function fencedAtMs(site: Site, localMonitor: Host, claimedUntilMs: number): number {
+  return worldTime(localMonitor, claimedUntilMs + (site.configOf(localMonitor.monitor).lease?.lengthMs ?? 0) / 5);
 }
 
 /** The longest lease that any monitor has promised. */
@@ -94,23 +102,23 @@ function longestOf(site: Site): number {
 
 /**
  * The candidate that a message votes for; null when it is no vote. A monitor that asks for votes has voted for itself.
- * A late vote elects nobody when its voter already has a table of that epoch.
+ * A late vote elects nobody when its voter already has a group state of that epoch.
  */
 function voteIn({ monitor, state }: Host, { to, message }: Extract<Effect, { kind: 'send' }>): MonitorId | null {
   if (message.kind === 'voteRequest') return monitor;
-  const isVote = message.kind === 'vote' && message.isGranted && message.epoch > (state?.record.table?.epoch ?? 0);
+  const isVote = message.kind === 'vote' && message.isGranted && message.epoch > (state?.record.groupState?.epoch ?? 0);
   return isVote ? to : null;
 }
 
-/** A promise to a keeper. With no time left it is a vote, which ends every promise to other keepers. */
+/** A promise to a local monitor. With no time left it is a vote, which ends every promise to other local monitors. */
 interface Bond {
-  readonly keeper: MonitorId;
+  readonly localMonitor: MonitorId;
   readonly untilMs: number;
 }
 
 interface Cover {
-  readonly keeper: Host;
-  /** Until when its server takes writes: now, or the time until which the keeper plans to leave it open. */
+  readonly localMonitor: Host;
+  /** Until when its server takes writes: now, or the time until which the local monitor plans to leave it open. */
   readonly atMs: number;
   readonly bound: ReadonlyMap<MonitorId, Bond>;
   readonly electorates: ReadonlyMap<MonitorId, Electorates>;
@@ -138,26 +146,26 @@ function noteElectorates(all: Map<MonitorId, Electorates>, { monitor }: Host, no
 /** A voter that restarted is bound by its possible earlier promises. A voter that does not run cannot vote. */
 function checkCover(
   site: Site,
-  { keeper, atMs, bound, electorates, longest }: Cover,
+  { localMonitor, atMs, bound, electorates, longest }: Cover,
   excuse: Excuse | null = null,
 ): void {
   const isHeld = (voter: MonitorId): boolean => {
     const host = site.hosts.get(voter);
     if (host === undefined || host.foreign !== null) return false;
-    if (host === keeper) return true;
+    if (host === localMonitor) return true;
     const bond = bound.get(host.monitor);
-    if (bond?.keeper === keeper.monitor && (atMs <= bond.untilMs || host.state === null)) return true;
-    const isFree = bond !== undefined && bond.keeper !== keeper.monitor;
+    if (bond?.localMonitor === localMonitor.monitor && (atMs <= bond.untilMs || host.state === null)) return true;
+    const isFree = bond !== undefined && bond.localMonitor !== localMonitor.monitor;
     const owedMs = Math.max(longest.get(host.monitor) ?? 0, host.disk?.longestLeaseMs ?? 0) / host.clock.rate;
     return !isFree && (host.state === null || atMs <= host.startedAtMs + owedMs);
   };
   const isCovered = (voters: readonly MonitorId[]): boolean => holdsForMajority(voters, isHeld);
-  const known = electorates.get(keeper.monitor) ?? { now: electoratesOf(site, keeper.disk), before: [] };
+  const known = electorates.get(localMonitor.monitor) ?? { now: electoratesOf(site, localMonitor.disk), before: [] };
   if (known.now.some(isCovered) || known.before.some(isCovered)) return;
-  // A keeper with a slow or full disk uses the latest table that it has heard of.
-  if (electoratesOf(site, keeper.state?.record ?? keeper.disk).some(isCovered)) return;
+  // A local monitor with a slow or full disk uses the latest group state that it has heard of.
+  if (electoratesOf(site, localMonitor.state?.record ?? localMonitor.disk).some(isCovered)) return;
   if (excuse !== null) return site.excuse(excuse);
   const held = [...site.hosts.keys()].filter(isHeld);
-  const text = `the server of ${keeper.monitor} takes writes at ${Math.round(atMs)} ms, and only ${held.length} of ${site.hosts.size} voters are bound to its keeper`;
+  const text = `the server of ${localMonitor.monitor} takes writes at ${Math.round(atMs)} ms, and only ${held.length} of ${site.hosts.size} voters are bound to its local monitor`;
   throw new Violation('writes-under-lease', text);
 }

@@ -1,7 +1,7 @@
-import type { Table } from '../../../sentinel/index.js';
+import type { GroupState } from '../../../sentinel/index.js';
 import type { Host } from '../model/host.js';
 import type { Observer, Site } from '../model/site.js';
-import { TableHolders } from '../model/table-holders.js';
+import { GroupStateHolders } from '../model/group-state-holders.js';
 import { Violation } from '../model/violation.js';
 import { watchDecisions } from './decisions.js';
 import { isMajorityOf, isSameVoters } from '../model/voters.js';
@@ -11,34 +11,34 @@ import { isMajorityOf, isSameVoters } from '../model/voters.js';
  * the new voters have the plan on disk.
  */
 export function watchMembers(site: Site): Observer {
-  const holders = new TableHolders();
-  const decisions = watchDecisions(site, ({ host, table, before }) => {
-    if (before !== null && isStepOf(before, table)) checkStep(host, { before, table, holders });
+  const holders = new GroupStateHolders();
+  const decisions = watchDecisions(site, ({ host, groupState, before }) => {
+    if (before !== null && isStepOf(before, groupState)) checkStep(host, { before, groupState, holders });
   });
   return {
     ...decisions,
     onStored: (host, record) => {
       decisions.onStored?.(host, record);
-      holders.add(host.monitor, record.table);
+      holders.add(host.monitor, record.groupState);
     },
   };
 }
 
 interface Step {
-  readonly before: Table;
-  readonly table: Table;
-  readonly holders: TableHolders;
+  readonly before: GroupState;
+  readonly groupState: GroupState;
+  readonly holders: GroupStateHolders;
 }
 
-/** Whether the table is the next version after `before`, with other voters. */
-function isStepOf(before: Table, { epoch, version, voters }: Table): boolean {
+/** Whether the group state is the next version after `before`, with other voters. */
+function isStepOf(before: GroupState, { epoch, version, voters }: GroupState): boolean {
   return before.epoch === epoch && before.version + 1 === version && !isSameVoters(before.voters, voters);
 }
 
-function checkStep({ monitor }: Host, { before, table, holders }: Step): void {
+function checkStep({ monitor }: Host, { before, groupState, holders }: Step): void {
   const { next } = before;
-  if (next === null || !isSameVoters(next.voters, table.voters)) {
-    throw new Violation('members', `${monitor} writes other voters than were agreed: ${table.voters.join(', ')}`);
+  if (next === null || !isSameVoters(next.voters, groupState.voters)) {
+    throw new Violation('members', `${monitor} writes other voters than were agreed: ${groupState.voters.join(', ')}`);
   }
   const disks = holders.of(before);
   for (const voters of [before.voters, next.voters]) {

@@ -21,19 +21,19 @@ export function watchNeedless(site: Site): Observer {
   const movedMs = new Map<ServerId, number>();
   const isWell = (server: ModelServer): boolean => {
     const mark = latest.get(server.id);
-    const isWhole = mark === undefined || holds(server.lineage, server.position.offset, mark);
+    const isWhole = mark === undefined || holds(server.lineages, server.position.offset, mark);
     return isWhole && server.isWritable && isSeenByMajority(site, server);
   };
-  const judge = ({ host, table, before }: Decision): void => {
+  const judge = ({ host, groupState, before }: Decision): void => {
     const { now } = site.agenda;
     const patienceMs = site.configOf(host.monitor).downAfterMs + SETTLED_MS;
-    // If a planned move can neither end nor be undone, it ends as a failover, perhaps under the next leader.
-    if (before?.phase === 'handover' || table.phase === 'handover') movedMs.set(table.master, now);
-    const isAfterMove = now - (movedMs.get(table.master) ?? Number.NEGATIVE_INFINITY) < patienceMs;
+    // If a switchover can neither end nor be undone, it ends as a failover, perhaps under the next leader.
+    if (before?.phase === 'switchover' || groupState.phase === 'switchover') movedMs.set(groupState.master, now);
+    const isAfterMove = now - (movedMs.get(groupState.master) ?? Number.NEGATIVE_INFINITY) < patienceMs;
     // A leader finishes the failover that an earlier one began: its new master may already have been promoted.
-    if (table.phase !== 'promoting' || before?.phase === 'promoting' || plans.has(table.epoch)) return;
-    if (!isAfterMove) plans.add(table.epoch);
-    const master = site.servers.get(table.master);
+    if (groupState.phase !== 'promoting' || before?.phase === 'promoting' || plans.has(groupState.epoch)) return;
+    if (!isAfterMove) plans.add(groupState.epoch);
+    const master = site.servers.get(groupState.master);
     if (master === undefined || !isWell(master) || isWanted(host)) return;
     const sinceMs = wellSinceMs.get(master.instance) ?? now;
     const lastedMs = now - sinceMs;
@@ -61,7 +61,7 @@ export function watchNeedless(site: Site): Observer {
   };
 }
 
-/** Whether the server reports the history that its data come from, or has none to report. */
-function hasProof({ position, lineage }: ModelServer): boolean {
-  return position.ancestors.length > 0 || !lineage.some(({ fromOffset }) => fromOffset > 0);
+/** Whether the server reports the lineage that its data come from, or has none to report. */
+function hasProof({ position, lineages }: ModelServer): boolean {
+  return position.ancestors.length > 0 || !lineages.some(({ fromOffset }) => fromOffset > 0);
 }

@@ -4,12 +4,12 @@ import { isAwake } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
-import { createExcuses, watchArming } from './keeper-watch.js';
+import { createExcuses, watchArming } from './local-monitor-watch.js';
 
 /**
  * Checks that at most one server takes writes at any time. There is one exception ("The limit of this argument" in
  * sentinel/README.md): a master that was cut off while nobody could fence it takes writes until its own limit stops it.
- * keeper-watch.ts decides which masters these are. A server that a monitor opens while another one takes writes is no
+ * local-monitor-watch.ts decides which masters these are. A server that a monitor opens while another one takes writes is no
  * exception. Nor is there one under a watchdog or with power fencing.
  */
 export function watchWriters(site: Site): Observer {

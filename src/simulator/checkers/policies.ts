@@ -1,4 +1,4 @@
-import type { ServerId, Table } from '../../../sentinel/index.js';
+import type { ServerId, GroupState } from '../../../sentinel/index.js';
 import { isAwake } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
@@ -9,15 +9,15 @@ import { isWanted, watchDecisions, type Decision } from './decisions.js';
 /** Checks that no leader moves the master by itself, or drops a pause, before the time of that pause is over. */
 export function watchPauses(site: Site): Observer {
   const beganMs = new Map<string, number>();
-  return watchDecisions(site, ({ host, table, before }) => {
+  return watchDecisions(site, ({ host, groupState, before }) => {
     const { now } = site.agenda;
-    if (table.pause !== null && !beganMs.has(table.pause.reason)) beganMs.set(table.pause.reason, now);
+    if (groupState.pause !== null && !beganMs.has(groupState.pause.reason)) beganMs.set(groupState.pause.reason, now);
     if (before?.phase !== 'stable' || before.pause === null || isWanted(host)) return;
     const leftMs = (beganMs.get(before.pause.reason) ?? 0) + shortestMs(site, before.pause.forMs) - now;
-    if (leftMs <= 0 || (table.phase === 'stable' && table.pause !== null)) return;
+    if (leftMs <= 0 || (groupState.phase === 'stable' && groupState.pause !== null)) return;
     throw new Violation(
       'pause',
-      `${host.monitor} writes a table "${table.phase}" ${Math.round(leftMs)} ms before a pause ends`,
+      `${host.monitor} writes a group state "${groupState.phase}" ${Math.round(leftMs)} ms before a pause ends`,
     );
   });
 }
@@ -66,19 +66,19 @@ export function watchConfirmDelay(site: Site): Observer {
     server.isWritable &&
     [...site.hosts.values()].every((host) => isAwake(host) && site.network.reaches(host.n, server.n));
   const judge = (decision: Decision): void => {
-    const { host, table } = decision;
-    const well = lastWell.get(table.master);
+    const { host, groupState } = decision;
+    const well = lastWell.get(groupState.master);
     if (!isLoss(decision) || isWanted(host) || well === undefined) return;
     const lastedMs = site.agenda.now - well.atMs;
     const delayMs = shortestMs(site, site.configOf(host.monitor).confirmDelayMs ?? 0);
     if (lastedMs >= delayMs) return;
-    if (site.servers.get(table.master)?.instance !== well.instance) return site.excuse('confirm-delay/restarted');
-    const lostAtMs = losses.of(table.master);
+    if (site.servers.get(groupState.master)?.instance !== well.instance) return site.excuse('confirm-delay/restarted');
+    const lostAtMs = losses.of(groupState.master);
     if (lostAtMs.length >= CRASH_LOOP.losses && site.agenda.now - Math.min(...lostAtMs) >= delayMs)
       return site.excuse('confirm-delay/crash-loop');
     throw new Violation(
       'confirm-delay',
-      `${host.monitor} replaces ${table.master}, which was well ${Math.round(lastedMs)} ms ago`,
+      `${host.monitor} replaces ${groupState.master}, which was well ${Math.round(lastedMs)} ms ago`,
     );
   };
   return {
@@ -95,29 +95,30 @@ export function watchConfirmDelay(site: Site): Observer {
   };
 }
 
-function isLoss({ table, before }: Decision): boolean {
-  return before?.phase === 'stable' && table.phase === 'promoting';
+function isLoss({ groupState, before }: Decision): boolean {
+  return before?.phase === 'stable' && groupState.phase === 'promoting';
 }
 
 /** Checks that the preferred master, once it was replaced, is neither told to follow nor promoted until an operator acts. */
 export function watchRejoin(site: Site): Observer {
   const failed = new Map<string, ServerId>();
-  const failedIn = (table: Table | null): ServerId | undefined => failed.get(`${table?.epoch}/${table?.version}`);
+  const failedIn = (groupState: GroupState | null): ServerId | undefined =>
+    failed.get(`${groupState?.epoch}/${groupState?.version}`);
   const decisions = watchDecisions(site, (decision) => {
-    const { host, table, before } = decision;
+    const { host, groupState, before } = decision;
     const earlier = isWanted(host) ? undefined : failedIn(before);
-    const server = isLoss(decision) && table.master === table.order[0] ? table.master : earlier;
-    if (server === undefined || (table.phase === 'stable' && table.master === server)) return;
-    if (table.target === server && table.master !== server)
+    const server = isLoss(decision) && groupState.master === groupState.order[0] ? groupState.master : earlier;
+    if (server === undefined || (groupState.phase === 'stable' && groupState.master === server)) return;
+    if (groupState.target === server && groupState.master !== server)
       throw new Violation('manual-rejoin', `${host.monitor} chose the failed ${server}`);
-    failed.set(`${table.epoch}/${table.version}`, server);
+    failed.set(`${groupState.epoch}/${groupState.version}`, server);
   });
   return {
     ...decisions,
     onEffect: (host, effect) => {
       decisions.onEffect?.(host, effect);
       const action = effect.kind === 'send' && effect.message.kind === 'act' ? effect.message.action : effect;
-      if (action.kind !== 'follow' || action.server !== failedIn(host.state?.record.table ?? null)) return;
+      if (action.kind !== 'follow' || action.server !== failedIn(host.state?.record.groupState ?? null)) return;
       throw new Violation('manual-rejoin', `${host.monitor} tells the failed ${action.server} to follow`);
     },
   };

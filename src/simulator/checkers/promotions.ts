@@ -1,23 +1,23 @@
-import type { Effect, MonitorId, Table } from '../../../sentinel/index.js';
+import type { Effect, MonitorId, GroupState } from '../../../sentinel/index.js';
 import type { Observer, Site } from '../model/site.js';
-import { TableHolders } from '../model/table-holders.js';
+import { GroupStateHolders } from '../model/group-state-holders.js';
 import { Violation } from '../model/violation.js';
 import { electoratesOf, isMajorityOf } from '../model/voters.js';
 import { watchDecisions } from './decisions.js';
 
 /**
- * Checks that a server is promoted only after a majority has the plan on disk. The master of the table may have its
+ * Checks that a server is promoted only after a majority has the plan on disk. The master of the group state may have its
  * role confirmed at any time.
  */
 export function watchPromotions(site: Site): Observer {
-  const holders = new TableHolders();
-  const plans = new Map<MonitorId, Table>();
-  const decisions = watchDecisions(site, ({ host, table }) => void plans.set(host.monitor, table));
+  const holders = new GroupStateHolders();
+  const plans = new Map<MonitorId, GroupState>();
+  const decisions = watchDecisions(site, ({ host, groupState }) => void plans.set(host.monitor, groupState));
   return {
     ...decisions,
     onStored: (host, record) => {
       decisions.onStored?.(host, record);
-      holders.add(host.monitor, record.table);
+      holders.add(host.monitor, record.groupState);
     },
     onEffect: (host, effect) => {
       decisions.onEffect?.(host, effect);
@@ -26,14 +26,14 @@ export function watchPromotions(site: Site): Observer {
       const plan = plans.get(host.monitor);
       const disks = plan?.target === wanted.server ? holders.of(plan) : new Set<MonitorId>();
       // The plan names its voters. The leader's own disk may be behind, and still name former ones.
-      if (electoratesOf(site, { table: plan ?? null }).every((voters) => isMajorityOf(voters, disks))) return;
+      if (electoratesOf(site, { groupState: plan ?? null }).every((voters) => isMajorityOf(voters, disks))) return;
       const text = `${host.monitor} promotes ${wanted.server}, and ${disks.size} of ${site.hosts.size} disks have the plan`;
-      throw new Violation('table-before-promotion', text);
+      throw new Violation('group-state-before-promotion', text);
     },
   };
 }
 
-/** The action that a leader wants, whether it acts itself or asks the keeper of the server. */
+/** The action that a leader wants, whether it acts itself or asks the local monitor of the server. */
 function wantedIn(effect: Effect): Effect {
   return effect.kind === 'send' && effect.message.kind === 'act' ? effect.message.action : effect;
 }

@@ -1,11 +1,11 @@
-import type { MonitorId, Position, ServerId, Table } from '../../../sentinel/index.js';
+import type { MonitorId, Position, ServerId, GroupState } from '../../../sentinel/index.js';
 import type { Excuse } from '../model/excuses.js';
 import { isAwake, type Host } from '../model/host.js';
 import { common, lacking, type Lineage } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Observer, Site } from '../model/site.js';
 import { Violation } from '../model/violation.js';
-import { electoratesOf, isMajorityOf, isSeenByMajority, keeperOf } from '../model/voters.js';
+import { electoratesOf, isMajorityOf, isSeenByMajority, localMonitorOf } from '../model/voters.js';
 import { watchDecisions } from './decisions.js';
 
 /**
@@ -21,32 +21,39 @@ const SAMPLE_MS = 50;
 
 /**
  * Checks the choice of a new master. It must have all writes that any other replica had which the leader could read. It
- * must not lack more than allowed of the floor that the leader knew.
+ * must not lack more than allowed of the high-water mark that the leader knew.
  */
 export function watchSuccessors(site: Site): Observer {
   const reigns = new Map<ServerId, Reign>();
-  const floors = new Map<string, Heard>();
+  const highWaterMarks = new Map<string, Heard>();
   const calm = createCalm(site);
   const heardAtMs = new Map<Host, Map<MonitorId, number>>([...site.hosts.values()].map((host) => [host, new Map()]));
   const openings = new Map<ServerId, number>();
-  const decisions = watchDecisions(site, ({ host, table, before }) => {
+  const decisions = watchDecisions(site, ({ host, groupState, before }) => {
     // A successor that another leader has recorded is not a new choice. If a promotion fails, the next best server is
     // chosen.
-    if (table.phase !== 'promoting' || before?.phase === 'promoting' || before?.target === table.target) return;
+    if (groupState.phase !== 'promoting' || before?.phase === 'promoting' || before?.target === groupState.target)
+      return;
     calm.update();
-    // A slow disk may still have the floor of a former master.
-    const own = { voter: host.monitor, floor: host.disk?.table?.master === table.master ? host.disk.floor : null };
-    const heard = floors.get(`${table.epoch} ${host.monitor}`)?.floors ?? [];
-    const ownFloor = isFloorOfEmptyMaster(site, host, { own: own.floor, heard }) ? null : own.floor;
-    const known = [own, ...heard].flatMap(({ voter, floor }): KnownFloor[] => {
-      if (floor === null) return [];
-      if (isLoneWitness(site, voter, table.master)) return [{ floor, excuse: 'floor/seen-only-by-keeper' }];
-      const isOther = voter === host.monitor ? ownFloor === null : !isRelated(floor, ownFloor);
-      return [{ floor, excuse: isOther ? 'floor/other-history' : null }];
+    // A slow disk may still have the high-water mark of a former master.
+    const own = {
+      voter: host.monitor,
+      highWaterMark: host.disk?.groupState?.master === groupState.master ? host.disk.highWaterMark : null,
+    };
+    const heard = highWaterMarks.get(`${groupState.epoch} ${host.monitor}`)?.highWaterMarks ?? [];
+    const ownHighWaterMark = isHighWaterMarkOfEmptyMaster(site, host, { own: own.highWaterMark, heard })
+      ? null
+      : own.highWaterMark;
+    const known = [own, ...heard].flatMap(({ voter, highWaterMark }): KnownHighWaterMark[] => {
+      if (highWaterMark === null) return [];
+      if (isLoneWitness(site, voter, groupState.master))
+        return [{ highWaterMark, excuse: 'high-water mark/seen-only-by-local-monitor' }];
+      const isOther = voter === host.monitor ? ownHighWaterMark === null : !isRelated(highWaterMark, ownHighWaterMark);
+      return [{ highWaterMark, excuse: isOther ? 'high-water mark/other-history' : null }];
     });
     const silenceMs = (monitor: MonitorId): number => site.agenda.now - (heardAtMs.get(host)?.get(monitor) ?? 0);
-    const reign = reigns.get(table.master);
-    judge({ site, host, table, reign, floors: known, calmSinceMs: calm.sinceMs, silenceMs, openings });
+    const reign = reigns.get(groupState.master);
+    judge({ site, host, groupState, reign, highWaterMarks: known, calmSinceMs: calm.sinceMs, silenceMs, openings });
   });
   return {
     ...decisions,
@@ -59,19 +66,22 @@ export function watchSuccessors(site: Site): Observer {
       if (effect.kind === 'announce' && effect.announcement.kind === 'serverOpened')
         openings.delete(effect.announcement.server);
     },
-    onWrite: ({ id, lineage, position }) => void reigns.set(id, { lineage, offset: position.offset }),
+    onWrite: ({ id, lineages, position }) => void reigns.set(id, { lineages, offset: position.offset }),
     onDelivered: (to, from, message) => {
       decisions.onDelivered?.(to, from, message);
       heardAtMs.get(to)?.set(from, site.agenda.now);
       if (message.kind !== 'vote' || !message.isGranted) return;
       const key = `${message.epoch} ${to.monitor}`;
-      const known = floors.get(key) ?? { voters: new Set([to.monitor]), floors: [] };
+      const known = highWaterMarks.get(key) ?? { voters: new Set([to.monitor]), highWaterMarks: [] };
       // An elected leader asks no more voters. What it hears later does not count for the choice.
       if (electoratesOf(site, to.disk).every((voters) => isMajorityOf(voters, known.voters))) return;
-      const isSameReign = message.table?.master === to.disk?.table?.master;
-      floors.set(key, {
+      const isSameReign = message.groupState?.master === to.disk?.groupState?.master;
+      highWaterMarks.set(key, {
         voters: new Set([...known.voters, from]),
-        floors: [...known.floors, { voter: from, floor: isSameReign ? message.floor : null }],
+        highWaterMarks: [
+          ...known.highWaterMarks,
+          { voter: from, highWaterMark: isSameReign ? message.highWaterMark : null },
+        ],
       });
     },
   };
@@ -79,55 +89,58 @@ export function watchSuccessors(site: Site): Observer {
 
 /**
  * Whether one of the two histories descends from the other, or they are the same. A leader that accepted the loss of a
- * history ignores what others know of it.
+ * lineage ignores what others know of it.
  */
 function isRelated(a: Position, b: Position | null): boolean {
-  return b === null || a.history === b.history || descends(a, b) || descends(b, a);
+  return b === null || a.lineage === b.lineage || descends(a, b) || descends(b, a);
 }
 
 /**
- * Whether the leader has its floor from its own server, and all its voters take that server for one that has lost its data.
+ * Whether the leader has its high-water mark from its own server, and all its voters take that server for one that has lost its data.
  * That happens when a host has lost the files of both.
  */
-function isFloorOfEmptyMaster(
+function isHighWaterMarkOfEmptyMaster(
   site: Site,
   host: Host,
-  { own, heard }: { own: Position | null; heard: Heard['floors'] },
+  { own, heard }: { own: Position | null; heard: Heard['highWaterMarks'] },
 ): boolean {
-  const master = [...site.servers.values()].find(({ id }) => id === host.disk?.table?.master);
-  if (master === undefined || keeperOf(site, master) !== host || own?.history !== master.position.history) return false;
-  return heard.length > 0 && heard.every(({ floor }) => floor !== null && !isRelated(floor, own));
+  const master = [...site.servers.values()].find(({ id }) => id === host.disk?.groupState?.master);
+  if (master === undefined || localMonitorOf(site, master) !== host || own?.lineage !== master.position.lineage)
+    return false;
+  return (
+    heard.length > 0 && heard.every(({ highWaterMark }) => highWaterMark !== null && !isRelated(highWaterMark, own))
+  );
 }
 
 function descends(a: Position, b: Position): boolean {
-  return a.ancestors.some(({ history }) => history === b.history);
+  return a.ancestors.some(({ lineage }) => lineage === b.lineage);
 }
 
 /**
- * Whether only the keeper of the master saw its last writes, because no majority reached the master. Such writes are
+ * Whether only the local monitor of the master saw its last writes, because no majority reached the master. Such writes are
  * given up.
  */
 function isLoneWitness(site: Site, voter: MonitorId, master: ServerId): boolean {
   const server = site.servers.get(master);
   if (server === undefined || !server.isUp || server.isHung) return false;
-  return keeperOf(site, server)?.monitor === voter && !isSeenByMajority(site, server);
+  return localMonitorOf(site, server)?.monitor === voter && !isSeenByMajority(site, server);
 }
 
 /** The voters of a candidate, and what they knew of the old master. */
 interface Heard {
   readonly voters: ReadonlySet<MonitorId>;
-  readonly floors: readonly { readonly voter: MonitorId; readonly floor: Position | null }[];
+  readonly highWaterMarks: readonly { readonly voter: MonitorId; readonly highWaterMark: Position | null }[];
 }
 
 /** The stream of a server at its latest write. */
 interface Reign {
-  readonly lineage: Lineage;
+  readonly lineages: Lineage;
   readonly offset: number;
 }
 
-/** A floor that the leader knew, and why it may ignore that floor; null when it may not. */
-interface KnownFloor {
-  readonly floor: Position;
+/** A high-water mark that the leader knew, and why it may ignore that high-water mark; null when it may not. */
+interface KnownHighWaterMark {
+  readonly highWaterMark: Position;
   readonly excuse: Excuse | null;
 }
 
@@ -138,37 +151,40 @@ interface Choice {
   readonly openings: ReadonlyMap<ServerId, number>;
   readonly site: Site;
   readonly host: Host;
-  readonly table: Table;
+  readonly groupState: GroupState;
   readonly reign: Reign | undefined;
-  readonly floors: readonly KnownFloor[];
+  readonly highWaterMarks: readonly KnownHighWaterMark[];
   readonly calmSinceMs: (monitor: MonitorId, server: ServerId) => number;
 }
 
 function judge(choice: Choice): void {
-  const { site, host, table, reign, floors } = choice;
-  const target = [...site.servers.values()].find(({ id }) => id === table.target);
+  const { site, host, groupState, reign, highWaterMarks } = choice;
+  const target = [...site.servers.values()].find(({ id }) => id === groupState.target);
   if (target === undefined || target.role === 'master') return;
   const allowed = site.configOf(host.monitor).maxLagBytes;
-  for (const { floor, excuse } of floors) {
-    const lost = lacking(target.lineage, target.position.offset, floor);
+  for (const { highWaterMark, excuse } of highWaterMarks) {
+    const lost = lacking(target.lineages, target.position.offset, highWaterMark);
     if (lost <= allowed) continue;
     // The rule `lost-commit` judges synchronous replication.
     if ((site.configOf(host.monitor).acknowledgements ?? 0) > 0) {
-      site.excuse('floor/never-acknowledged');
+      site.excuse('high-water mark/never-acknowledged');
       continue;
     }
-    if (excuse === null && isHeldSomewhere(site, floor, allowed))
-      throw new Violation('floor', `${host.monitor} chose ${target.id}, which lacks ${lost} bytes of ${table.master}`);
-    site.excuse(excuse ?? 'floor/held-nowhere');
+    if (excuse === null && isHeldSomewhere(site, highWaterMark, allowed))
+      throw new Violation(
+        'highWaterMark',
+        `${host.monitor} chose ${target.id}, which lacks ${lost} bytes of ${groupState.master}`,
+      );
+    site.excuse(excuse ?? 'high-water mark/held-nowhere');
   }
   if (reign === undefined) return;
-  const held = common(reign, { lineage: target.lineage, offset: target.position.offset });
+  const held = common(reign, { lineages: target.lineages, offset: target.position.offset });
   // Without leases the target may have been a second master. Then either choice loses writes, and the larger part counts.
   const worth = site.configOf(host.monitor).lease === null && held > 0 ? target.position.offset : held;
   for (const other of site.servers.values()) {
-    const isPossible = other !== target && belongs(table, other.id) && isEligible(other, table.master);
+    const isPossible = other !== target && belongs(groupState, other.id) && isEligible(other, groupState.master);
 
-    const reach = common(reign, { lineage: other.lineage, offset: other.position.offset });
+    const reach = common(reign, { lineages: other.lineages, offset: other.position.offset });
     if (!isPossible || !site.network.reaches(host.n, other.n) || reach < held) continue;
     if (reach === held) {
       checkDrain(choice, target, other);
@@ -184,29 +200,29 @@ function judge(choice: Choice): void {
 /** A server on a drained host must not be chosen before one that is just as good. */
 function checkDrain(choice: Choice, target: ModelServer, other: ModelServer): void {
   const { site, host } = choice;
-  const keeper = keeperOf(site, target);
-  if (keeper === null || keeper.drainedSinceMs === null || !isGuarded(choice, target)) return;
-  const isKnown = site.agenda.now - Math.max(keeper.drainedSinceMs, keeper.awakeSinceMs) >= CALM_MS;
+  const localMonitor = localMonitorOf(site, target);
+  if (localMonitor === null || localMonitor.drainedSinceMs === null || !isGuarded(choice, target)) return;
+  const isKnown = site.agenda.now - Math.max(localMonitor.drainedSinceMs, localMonitor.awakeSinceMs) >= CALM_MS;
   if (!isKnown || whyPassedOver(choice, other) !== null) return;
   throw new Violation('drain', `${host.monitor} chose ${target.id} on a drained host, and ${other.id} is as good`);
 }
 
 /** Why the leader may pass over a replica that has more writes than the chosen one; null when it may not. */
 function whyPassedOver(choice: Choice, other: ModelServer): Excuse | null {
-  const { site, host, table, calmSinceMs } = choice;
-  if ((keeperOf(site, other)?.drainedSinceMs ?? null) !== null) return 'best-successor/drained';
-  const losses = (table.shortLived ?? []).filter((lost) => lost === other.id).length;
-  if (losses > 1 || table.failed?.server === other.id) return 'best-successor/failed-before';
+  const { site, host, groupState, calmSinceMs } = choice;
+  if ((localMonitorOf(site, other)?.drainedSinceMs ?? null) !== null) return 'best-successor/drained';
+  const losses = (groupState.shortLived ?? []).filter((lost) => lost === other.id).length;
+  if (losses > 1 || groupState.failed?.server === other.id) return 'best-successor/failed-before';
   if ((choice.openings.get(other.id) ?? 0) >= FAILED_OPENINGS) return 'best-successor/not-opened';
-  if (!isGuarded(choice, other)) return 'best-successor/keeper-absent';
+  if (!isGuarded(choice, other)) return 'best-successor/local-monitor-absent';
   if (site.agenda.now - calmSinceMs(host.monitor, other.id) < CALM_MS || !isWellKnown(choice, other))
     return 'best-successor/not-known-yet';
   // If a master was restarted, its replicas cannot be compared with what was seen before.
-  return isRelated(other.position, host.disk?.floor ?? null) ? null : 'best-successor/other-history';
+  return isRelated(other.position, host.disk?.highWaterMark ?? null) ? null : 'best-successor/other-history';
 }
 
 /** Whether the server is a member and stays one. Other servers are not chosen. */
-function belongs({ order, next }: Table, server: ServerId): boolean {
+function belongs({ order, next }: GroupState, server: ServerId): boolean {
   return order.includes(server) && next?.order.includes(server) !== false;
 }
 
@@ -228,23 +244,26 @@ function isWellKnown(
   );
 }
 
-/** Whether the leader hears the keeper of the server, and that keeper a majority. Other servers can be passed over. */
+/** Whether the leader hears the local monitor of the server, and that local monitor a majority. Other servers can be passed over. */
 function isGuarded({ site, host: leader, silenceMs }: Choice, server: ModelServer): boolean {
   const { lease, actsFrom } = site.configOf(leader.monitor);
   if (lease === null && actsFrom !== 'own-host') return true;
-  const keeper = keeperOf(site, server);
-  if (keeper === null || !isAwake(keeper) || !site.network.carries(keeper.n, leader.n)) return false;
+  const localMonitor = localMonitorOf(site, server);
+  if (localMonitor === null || !isAwake(localMonitor) || !site.network.carries(localMonitor.n, leader.n)) return false;
   // A line that has just become slow carries every message, but none arrives for a while.
-  if (keeper !== leader && silenceMs(keeper.monitor) > Math.max(CALM_MS, lease?.lengthMs ?? 0)) return false;
-  const heard = [...site.hosts.values()].filter((each) => isAwake(each) && site.network.carries(each.n, keeper.n));
+  if (localMonitor !== leader && silenceMs(localMonitor.monitor) > Math.max(CALM_MS, lease?.lengthMs ?? 0))
+    return false;
+  const heard = [...site.hosts.values()].filter(
+    (each) => isAwake(each) && site.network.carries(each.n, localMonitor.n),
+  );
   const monitors = new Set(heard.map(({ monitor }) => monitor));
   return electoratesOf(site, leader.disk).every((voters) => isMajorityOf(voters, monitors));
 }
 
-/** Whether any server still has the floor. The leader cannot wait for data that all servers have lost. */
-function isHeldSomewhere(site: Site, floor: Position, allowed: number): boolean {
+/** Whether any server still has the high-water mark. The leader cannot wait for data that all servers have lost. */
+function isHeldSomewhere(site: Site, highWaterMark: Position, allowed: number): boolean {
   return [...site.servers.values()].some(
-    ({ lineage, position }) => lacking(lineage, position.offset, floor) <= allowed,
+    ({ lineages, position }) => lacking(lineages, position.offset, highWaterMark) <= allowed,
   );
 }
 
@@ -266,7 +285,7 @@ interface Calm {
 interface Reading {
   readonly instance: string;
   readonly isAnswering: boolean;
-  readonly history: string;
+  readonly lineage: string;
   readonly offset: number;
   readonly master: ServerId | null;
   readonly isOpen: boolean;
@@ -304,9 +323,9 @@ function createCalm(site: Site): Calm {
 
 function readingOf(server: ModelServer, host: Host, isOpen: boolean, now: number): Reading {
   const { instance, position, master } = server;
-  const { history, offset } = position;
+  const { lineage, offset } = position;
   const isAnswering = server.isUp && !server.isHung;
-  return { instance, isAnswering, history, offset, master, isOpen, awakeSinceMs: host.awakeSinceMs, sinceMs: now };
+  return { instance, isAnswering, lineage, offset, master, isOpen, awakeSinceMs: host.awakeSinceMs, sinceMs: now };
 }
 
 /** A monitor that was started, or woke up, must read the server again. */
@@ -314,7 +333,7 @@ function isSame(before: Reading, server: ModelServer, host: Host, isOpen: boolea
   const { position } = server;
   return (
     before.offset === position.offset &&
-    before.history === position.history &&
+    before.lineage === position.lineage &&
     before.isAnswering === (server.isUp && !server.isHung) &&
     before.isOpen === isOpen &&
     before.awakeSinceMs === host.awakeSinceMs &&

@@ -8,7 +8,7 @@ const SHARED: ReadonlySet<string> = new Set([
   'durable',
   'report',
   'heartbeat',
-  'table',
+  'groupState',
   'given',
   'earlier',
 ]);

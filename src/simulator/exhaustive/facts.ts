@@ -5,14 +5,14 @@ import { Violation } from '../model/violation.js';
 export type Facts = ReadonlyMap<string, string>;
 
 /** A record is on the disk of a monitor. */
-export function withRecord(facts: Facts, monitor: MonitorId, { promised, votedFor, table }: DurableRecord): Facts {
+export function withRecord(facts: Facts, monitor: MonitorId, { promised, votedFor, groupState }: DurableRecord): Facts {
   const told = new Map(facts);
   if (votedFor !== null) state(told, `vote of ${monitor} in ${promised}`, votedFor);
-  if (table === null) return told;
-  const version = `${table.epoch}/${table.version}`;
-  const text = `${table.phase} ${table.master} ${table.target ?? ''} ${table.order.join(' ')}`;
-  state(told, `table ${version}`, text);
-  state(told, `copy of ${version} ${table.target ?? ''} at ${monitor}`, '');
+  if (groupState === null) return told;
+  const version = `${groupState.epoch}/${groupState.version}`;
+  const text = `${groupState.phase} ${groupState.master} ${groupState.target ?? ''} ${groupState.order.join(' ')}`;
+  state(told, `group state ${version}`, text);
+  state(told, `copy of ${version} ${groupState.target ?? ''} at ${monitor}`, '');
   return told;
 }
 
@@ -28,7 +28,7 @@ export function withEffect(facts: Facts, monitor: MonitorId, effect: Effect): Fa
   return told;
 }
 
-/** How many disks have stored this version of the table. */
+/** How many disks have stored this version of the group state. */
 export function copiesOf(facts: Facts, version: string, target: string): number {
   let count = 0;
   for (const fact of facts.keys()) if (fact.startsWith(`copy of ${version} ${target} at`)) count += 1;

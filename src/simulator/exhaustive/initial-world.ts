@@ -9,7 +9,7 @@ import {
   type DurableRecord,
   type MonitorId,
   type ServerId,
-  type Table,
+  type GroupState,
 } from '../../../sentinel/index.js';
 import type { BreakableRule } from '../model/site.js';
 import { passTime, start } from './run-monitors.js';
@@ -27,7 +27,7 @@ export interface InitialWorld {
 
 const HOSTS = [5, 6, 7] as const;
 
-const LEASE = { lengthMs: 500, marginMs: 100, unguardedMs: 600 } as const;
+const LEASE = { lengthMs: 500, marginMs: 100, unfenceableMs: 600 } as const;
 
 /** How long the group is healthy before it loses its master, in virtual ms. */
 const CALM_MS = 1000;
@@ -48,7 +48,7 @@ export function beginSmallWorld(
     servers: new Map(HOSTS.map((n) => [serverOf(n), newServer(n)] as const)),
     links: new Map(),
     cutOff: new Set(),
-    unguarded: new Set(),
+    unfenceable: new Set(),
     facts: new Map(),
     left: { crashes: 0, losses: 0, delays: 0, untilMs: CALM_MS },
     sabotage: rules,
@@ -80,7 +80,7 @@ function newMonitor(id: MonitorId): SmallMonitor {
 }
 
 function newServer(n: (typeof HOSTS)[number]): SmallServer {
-  const position = { history: 'h0', offset: 1000, ancestors: [] };
+  const position = { lineage: 'h0', offset: 1000, ancestors: [] };
   const common = { id: serverOf(n), isUp: true, isFenced: false, position };
   return n === 5 ? { ...common, role: 'master', master: null } : { ...common, role: 'replica', master: serverOf(5) };
 }
@@ -93,7 +93,7 @@ function serverOf(n: number): ServerId {
   return serverId(`10.0.0.${n}:6379`);
 }
 
-const TABLE: Table = {
+const GROUP_STATE: GroupState = {
   epoch: epoch(1),
   version: 1,
   phase: 'stable',
@@ -110,8 +110,8 @@ const TABLE: Table = {
 const RECORD: DurableRecord = {
   promised: epoch(1),
   votedFor: monitorOf(5),
-  table: TABLE,
-  floor: { history: 'h0', offset: 1000, ancestors: [] },
+  groupState: GROUP_STATE,
+  highWaterMark: { lineage: 'h0', offset: 1000, ancestors: [] },
   longestLeaseMs: LEASE.lengthMs,
   discovered: { servers: [], monitors: [] },
 };

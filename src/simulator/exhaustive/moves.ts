@@ -103,7 +103,7 @@ function crash(world: SmallWorld, id: MonitorId, isWritten: boolean): void {
     monitor.disk = writing;
     world.facts = withRecord(world.facts, id, writing);
   }
-  world.unguarded = new Set([...world.unguarded, hostOf(id)]);
+  world.unfenceable = new Set([...world.unfenceable, hostOf(id)]);
   Object.assign(monitor, { state: null, pipeline: newPipeline(), probes: [], action: null });
   for (const other of world.monitors.values()) {
     if (other.id === id) continue;

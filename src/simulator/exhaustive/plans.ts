@@ -29,7 +29,7 @@ export interface PlanResult extends Exploration {
 export interface ExhaustiveOptions {
   /** The most states of all plans together. */
   readonly budget: number;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   readonly rules: ReadonlySet<BreakableRule>;
   readonly nowMs: () => number;
   /** Called from time to time with the number of states of this plan. */
@@ -44,7 +44,7 @@ export function runExhaustively(options: ExhaustiveOptions): readonly PlanResult
   let left = options.budget;
   for (const [place, { name, loss, faultBudget }] of PLANS.entries()) {
     const planBeganMs = nowMs();
-    const untilMs = beganMs + (options.limitMs * (place + 1)) / PLANS.length;
+    const untilMs = beganMs + (options.timeoutMs * (place + 1)) / PLANS.length;
     const found = explore({
       initial: beginSmallWorld(loss, rules, faultBudget),
       budget: Math.ceil(left / Math.max(1, PLANS.length - place)),

@@ -106,7 +106,7 @@ function settleNotes(world: SmallWorld, monitor: SmallMonitor): void {
   const record = pipeline.writing;
   if (record === null) return;
   const isPromise =
-    disk?.promised !== record.promised || disk.votedFor !== record.votedFor || disk.table !== record.table;
+    disk?.promised !== record.promised || disk.votedFor !== record.votedFor || disk.groupState !== record.groupState;
   if (!isPromise) endWriting(world, monitor);
   else if (world.sabotage.has('persist-before-send')) releasePromises(world, monitor);
 }
@@ -130,7 +130,7 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
       monitor.action = effect;
       return;
     case 'follow':
-    case 'keepHistory':
+    case 'saveDivergedWrites':
     case 'hold':
     case 'resume':
     case 'fence':
@@ -185,22 +185,22 @@ function act(world: SmallWorld, monitor: SmallMonitor, action: SmallAction): voi
 
 const UNREACHED = { server: null, result: { isDone: false, reason: 'no answer' } } as const;
 
-function checkWriters({ servers, unguarded }: SmallWorld): void {
+function checkWriters({ servers, unfenceable }: SmallWorld): void {
   const writers = [...servers.values()].filter(isWritable).map(({ id }) => id);
-  const guilty = writers.filter((id) => !unguarded.has(hostOf(id)));
+  const guilty = writers.filter((id) => !unfenceable.has(hostOf(id)));
   if (guilty.length > 1) throw new Violation('one-writer', `${writers.join(' and ')} take writes at the same time`);
 }
 
 /** Checks that more than half of the disks have the same plan. The leader's disk need not be one of them. */
 function checkPromotion(world: SmallWorld, { id }: SmallMonitor, { server }: SmallAction): void {
-  const tables = [...world.monitors.values()].map(({ disk }) => disk?.table ?? null);
-  const plans = tables.filter((table) => table?.target === server);
+  const groupStates = [...world.monitors.values()].map(({ disk }) => disk?.groupState ?? null);
+  const plans = groupStates.filter((groupState) => groupState?.target === server);
   const copies = plans.map((plan) =>
     plan === null ? 0 : copiesOf(world.facts, `${plan.epoch}/${plan.version}`, server),
   );
   if (Math.max(0, ...copies) * 2 > world.monitors.size) return;
   throw new Violation(
-    'table-before-promotion',
+    'group-state-before-promotion',
     `${id} promotes ${server}, and ${Math.max(0, ...copies)} disks have the plan`,
   );
 }

@@ -20,7 +20,7 @@ export interface SmallServer {
 /** An action of a monitor on a server. */
 export type SmallAction = Extract<
   Effect,
-  { kind: 'promote' | 'follow' | 'keepHistory' | 'hold' | 'resume' | 'fence' | 'unfence' }
+  { kind: 'promote' | 'follow' | 'saveDivergedWrites' | 'hold' | 'resume' | 'fence' | 'unfence' }
 >;
 
 /** Whether a client's write would be acknowledged. */
@@ -54,7 +54,7 @@ function after(server: SmallServer, action: SmallAction): SmallServer {
     case 'follow':
       return { ...server, role: 'replica', master: action.master };
     case 'fence':
-    case 'keepHistory':
+    case 'saveDivergedWrites':
       return { ...server, isFenced: true };
     case 'unfence':
       return { ...server, isFenced: false };
@@ -65,7 +65,7 @@ function after(server: SmallServer, action: SmallAction): SmallServer {
 }
 
 function promoted(server: SmallServer, opens: boolean): SmallServer {
-  const { history, offset } = server.position;
-  const position = { history: `${history}/${server.id}`, offset, ancestors: [{ history, forkOffset: offset }] };
+  const { lineage, offset } = server.position;
+  const position = { lineage: `${lineage}/${server.id}`, offset, ancestors: [{ lineage, forkOffset: offset }] };
   return { ...server, role: 'master', master: null, isFenced: !opens, position };
 }

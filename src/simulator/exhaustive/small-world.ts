@@ -13,8 +13,8 @@ export interface SmallWorld {
   readonly links: Map<string, Envelope[]>;
   /** Hosts that are cut off. */
   readonly cutOff: ReadonlySet<string>;
-  /** Servers whose keeper died, so that nobody can fence them in time. */
-  unguarded: ReadonlySet<string>;
+  /** Servers whose local monitor died, so that nobody can fence them in time. */
+  unfenceable: ReadonlySet<string>;
   facts: Facts;
   left: FaultBudget;
   readonly sabotage: ReadonlySet<BreakableRule>;
@@ -75,7 +75,15 @@ export function fingerprint(world: SmallWorld): string {
  * Fields that never differ, that follow from other fields, or that only measure speed: nothing takes time in this
  * world.
  */
-const LEFT_OUT: ReadonlySet<string> = new Set(['config', 'periods', 'keepers', 'connections', 'pace', 'seq', 'echoes']);
+const LEFT_OUT: ReadonlySet<string> = new Set([
+  'config',
+  'periods',
+  'localMonitors',
+  'connections',
+  'pace',
+  'seq',
+  'echoes',
+]);
 
 /** Leaves out these fields, and sorts maps and sets. */
 function flat(key: string, value: unknown): unknown {

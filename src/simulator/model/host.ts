@@ -6,7 +6,7 @@ import {
   type Pipeline,
   type ServerId,
   type State,
-  type Table,
+  type GroupState,
 } from '../../../sentinel/index.js';
 
 /**
@@ -26,8 +26,8 @@ export interface Host {
   disk: DurableRecord | null;
   /** An old copy of what was on the disk; null where none was made. */
   backup: DurableRecord | null;
-  /** The table that was on the disk when an old copy took its place; null where that never happened. */
-  forgotten: Table | null;
+  /** The group state that was on the disk when an old copy took its place; null where that never happened. */
+  forgotten: GroupState | null;
   /** Records on their way to the disk, oldest first. After a crash none, some or all of them are there. */
   unsynced: DurableRecord[];
   isDiskFull: boolean;

@@ -2,7 +2,7 @@ import type { Position } from '../../../sentinel/index.js';
 
 /** A part of a stream of writes. It has this name from this offset on, until the next part begins. */
 export interface Stretch {
-  readonly history: string;
+  readonly lineage: string;
   readonly fromOffset: number;
 }
 
@@ -11,55 +11,55 @@ export type Lineage = readonly Stretch[];
 
 /** A write that was acknowledged to a client. */
 export interface Mark {
-  readonly history: string;
+  readonly lineage: string;
   /** The offset of the stream after the write. */
   readonly offset: number;
 }
 
 /** Whether a stream with this offset contains everything up to the mark. */
-export function holds(lineage: Lineage, offset: number, mark: Mark): boolean {
-  const place = lineage.findLastIndex(({ history }) => history === mark.history);
+export function holds(lineages: Lineage, offset: number, mark: Mark): boolean {
+  const place = lineages.findLastIndex(({ lineage }) => lineage === mark.lineage);
   if (place < 0) return false;
-  const end = lineage[place + 1]?.fromOffset ?? offset;
+  const end = lineages[place + 1]?.fromOffset ?? offset;
   return mark.offset <= end;
 }
 
 /** How many bytes before the mark this stream lacks; infinite when the two streams have nothing in common. */
-export function lacking(lineage: Lineage, offset: number, mark: Position): number {
+export function lacking(lineages: Lineage, offset: number, mark: Position): number {
   let forkOffset = mark.offset;
-  for (const part of [{ history: mark.history, forkOffset }, ...mark.ancestors]) {
+  for (const part of [{ lineage: mark.lineage, forkOffset }, ...mark.ancestors]) {
     forkOffset = Math.min(forkOffset, part.forkOffset);
-    const place = lineage.findLastIndex(({ history }) => history === part.history);
+    const place = lineages.findLastIndex(({ lineage }) => lineage === part.lineage);
     if (place < 0) continue;
-    return mark.offset - Math.min(lineage[place + 1]?.fromOffset ?? offset, forkOffset);
+    return mark.offset - Math.min(lineages[place + 1]?.fromOffset ?? offset, forkOffset);
   }
   return Number.POSITIVE_INFINITY;
 }
 
 /** The position as the server reports it. Like Redis, it names only the nearest ancestor. */
-export function positionOf(lineage: Lineage, offset: number): Position {
-  const own = lineage[lineage.length - 1];
-  const before = lineage[lineage.length - 2];
+export function positionOf(lineages: Lineage, offset: number): Position {
+  const own = lineages[lineages.length - 1];
+  const before = lineages[lineages.length - 2];
   if (own === undefined) throw new RangeError('a stream without a history');
-  const ancestors = before === undefined ? [] : [{ history: before.history, forkOffset: own.fromOffset }];
-  return { history: own.history, offset, ancestors };
+  const ancestors = before === undefined ? [] : [{ lineage: before.lineage, forkOffset: own.fromOffset }];
+  return { lineage: own.lineage, offset, ancestors };
 }
 
 /** Whether the replica can continue with the stream of its master, without a new copy. */
 export function continues(master: Position, replica: Position): boolean {
   if (replica.offset > master.offset) return false;
-  if (replica.history === master.history) return true;
+  if (replica.lineage === master.lineage) return true;
   const [[older], [masters]] = [replica.ancestors, master.ancestors];
-  if (older?.history === master.history) return replica.offset <= older.forkOffset;
-  return masters?.history === replica.history && replica.offset <= masters.forkOffset;
+  if (older?.lineage === master.lineage) return replica.offset <= older.forkOffset;
+  return masters?.lineage === replica.lineage && replica.offset <= masters.forkOffset;
 }
 
 /** How far two streams are the same: the offset at which one of them ends or branches off. */
 export function common(a: Stream, b: Stream): number {
   let end = 0;
   for (let place = 0; ; place++) {
-    const [one, other] = [a.lineage[place], b.lineage[place]];
-    if (one === undefined || one.history !== other?.history || one.fromOffset !== other.fromOffset) return end;
+    const [one, other] = [a.lineages[place], b.lineages[place]];
+    if (one === undefined || one.lineage !== other?.lineage || one.fromOffset !== other.fromOffset) return end;
     end = Math.min(endOf(a, place), endOf(b, place));
     if (endOf(a, place) !== endOf(b, place)) return end;
   }
@@ -67,10 +67,10 @@ export function common(a: Stream, b: Stream): number {
 
 /** A stream up to its present offset. */
 export interface Stream {
-  readonly lineage: Lineage;
+  readonly lineages: Lineage;
   readonly offset: number;
 }
 
-function endOf({ lineage, offset }: Stream, place: number): number {
-  return lineage[place + 1]?.fromOffset ?? offset;
+function endOf({ lineages, offset }: Stream, place: number): number {
+  return lineages[place + 1]?.fromOffset ?? offset;
 }

@@ -39,7 +39,7 @@ export class ModelServer {
   priority = 100;
   /** As a master it refuses writes if too few replicas have answered lately; null: it has no such rule. */
   replicaRule: ReplicaRule | null = null;
-  /** Refuses writes because its keeper fenced it. */
+  /** Refuses writes because its local monitor fenced it. */
   isFenced = false;
   fault: ProbeResult | null = null;
   /** Refuses writes by itself, because its disk or its memory is full. */
@@ -50,7 +50,7 @@ export class ModelServer {
   streamMs = 0;
   /** Whether it still reports its ancestor after a restart: after a snapshot it does, after an append-only file not. */
   remembersOrigin = true;
-  /** Its configuration makes it refuse writes after a start, until its keeper opens it. */
+  /** Its configuration makes it refuse writes after a start, until its local monitor opens it. */
   startsFenced = false;
   /** How long it needs to carry out a command, in virtual ms. */
   slowMs = 0;
@@ -68,8 +68,8 @@ export class ModelServer {
   /** When the watchdog stops its traffic, except that with its own monitor; infinite while it is not armed. */
   passesUntilMs = Number.POSITIVE_INFINITY;
   now = 0;
-  #lineage: Lineage = [{ history: 'h0', fromOffset: 0 }];
-  #position: Position = positionOf(this.#lineage, 0);
+  #lineages: Lineage = [{ lineage: 'h0', fromOffset: 0 }];
+  #position: Position = positionOf(this.#lineages, 0);
   #heldUntilMs = 0;
   #linkLostAtMs: number | null = null;
   /** Whether this process ever had a link to its master. If not, it cannot say for how long the link is down. */
@@ -99,8 +99,8 @@ export class ModelServer {
     return this.#position;
   }
 
-  get lineage(): Lineage {
-    return this.#lineage;
+  get lineages(): Lineage {
+    return this.#lineages;
   }
 
   get isHeld(): boolean {
@@ -132,7 +132,7 @@ export class ModelServer {
 
   /** All writes that it has at this moment. */
   get stream(): Stream {
-    return { lineage: this.#lineage, offset: this.#position.offset };
+    return { lineages: this.#lineages, offset: this.#position.offset };
   }
 
   /** A client's write. */
@@ -166,24 +166,24 @@ export class ModelServer {
     if (this.role === 'master' && !this.remembersOrigin) this.#position = { ...this.#position, ancestors: [] };
   }
 
-  /** From now on its writes belong to a new history. */
-  #beginHistory(history: string): void {
+  /** From now on its writes belong to a new lineage. */
+  #beginHistory(lineage: string): void {
     const { offset } = this.#position;
-    this.#lineage = [...this.#lineage, { history, fromOffset: offset }];
-    this.#position = positionOf(this.#lineage, offset);
+    this.#lineages = [...this.#lineages, { lineage, fromOffset: offset }];
+    this.#position = positionOf(this.#lineages, offset);
     this.#latest = new LatestWrites();
   }
 
   /** Goes back to a snapshot that was saved at this offset, as a server does that has crashed. */
   goBackTo(offset: number): void {
-    this.#lineage = this.#lineage.filter(({ fromOffset }, place) => place === 0 || fromOffset < offset);
-    this.#position = positionOf(this.#lineage, offset);
+    this.#lineages = this.#lineages.filter(({ fromOffset }, place) => place === 0 || fromOffset < offset);
+    this.#position = positionOf(this.#lineages, offset);
   }
 
-  /** Deletes all data. A master begins a new history. */
+  /** Deletes all data. A master begins a new lineage. */
   lose(): void {
-    this.#lineage = [{ history: `${this.id}/empty${this.#starts}`, fromOffset: 0 }];
-    this.#position = positionOf(this.#lineage, 0);
+    this.#lineages = [{ lineage: `${this.id}/empty${this.#starts}`, fromOffset: 0 }];
+    this.#position = positionOf(this.#lineages, 0);
     this.#latest = new LatestWrites();
     this.hasSynced = this.role === 'master';
   }
@@ -212,14 +212,14 @@ export class ModelServer {
   }
 
   /** Gets the writes of a stream that continues its own. */
-  catchUp({ lineage, offset }: Stream): void {
-    this.#lineage = lineage;
-    this.#position = positionOf(lineage, offset);
+  catchUp({ lineages, offset }: Stream): void {
+    this.#lineages = lineages;
+    this.#position = positionOf(lineages, offset);
   }
 
-  hold(limitMs: number): ActionResult {
+  hold(timeoutMs: number): ActionResult {
     if (this.failsToHold) return { isDone: false, reason: 'ERR unknown command' };
-    this.#heldUntilMs = this.now + limitMs;
+    this.#heldUntilMs = this.now + timeoutMs;
     return this.#done();
   }
 
@@ -295,13 +295,13 @@ export class ModelServer {
     const sentOffset = upstream.#latest.offsetAt(this.now - this.streamMs, upstream.position.offset) - this.lagBytes;
     const offset = isContinued ? Math.max(this.#position.offset, sentOffset) : upstream.position.offset;
     if (offset === upstream.position.offset) {
-      this.#lineage = upstream.lineage;
+      this.#lineages = upstream.lineages;
       this.#position = upstream.position;
-    } else if (offset !== this.#position.offset || this.#position.history !== upstream.position.history) {
-      const last = upstream.lineage.findLastIndex(({ fromOffset }) => fromOffset <= offset);
-      this.#lineage = upstream.lineage.slice(0, Math.max(0, last) + 1);
-      const isLatest = this.#lineage.length === upstream.lineage.length;
-      this.#position = isLatest ? { ...upstream.position, offset } : positionOf(this.#lineage, offset);
+    } else if (offset !== this.#position.offset || this.#position.lineage !== upstream.position.lineage) {
+      const last = upstream.lineages.findLastIndex(({ fromOffset }) => fromOffset <= offset);
+      this.#lineages = upstream.lineages.slice(0, Math.max(0, last) + 1);
+      const isLatest = this.#lineages.length === upstream.lineages.length;
+      this.#position = isLatest ? { ...upstream.position, offset } : positionOf(this.#lineages, offset);
     }
   }
 

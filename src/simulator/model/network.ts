@@ -59,7 +59,7 @@ export class Network {
     for (const other of this.#hosts) if (other !== n) this.breakLink(n, other);
   }
 
-  mendLink(a: number, b: number): void {
+  repairLink(a: number, b: number): void {
     this.#broken.delete(wayOf(a, b));
     this.#broken.delete(wayOf(b, a));
   }

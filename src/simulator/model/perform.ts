@@ -4,7 +4,7 @@ import type { ModelServer } from './model-server.js';
 /** An effect that changes a server. */
 export type ModelAction = Extract<
   Effect,
-  { kind: 'promote' | 'follow' | 'keepHistory' | 'hold' | 'resume' | 'fence' | 'unfence' }
+  { kind: 'promote' | 'follow' | 'saveDivergedWrites' | 'hold' | 'resume' | 'fence' | 'unfence' }
 >;
 
 /** Carries out what a monitor wants of a server. */
@@ -14,10 +14,10 @@ export function perform(server: ModelServer, action: ModelAction): ActionResult 
       return server.promote(action);
     case 'follow':
       return server.follow(action.master);
-    case 'keepHistory':
+    case 'saveDivergedWrites':
       return server.fence(true);
     case 'hold':
-      return server.hold(action.limitMs);
+      return server.hold(action.timeoutMs);
     case 'resume':
       return server.resume();
     case 'fence':

@@ -1,39 +1,39 @@
-import type { DurableRecord, MonitorId, Table } from '../../../sentinel/index.js';
+import type { DurableRecord, MonitorId, GroupState } from '../../../sentinel/index.js';
 import { isAwake, type Host } from './host.js';
 import type { ModelServer } from './model-server.js';
 import type { Site } from './site.js';
 
 /**
- * The sets of voters that decide, by the record of a monitor: the configured ones before the first table, two sets
+ * The sets of voters that decide, by the record of a monitor: the configured ones before the first group state, two sets
  * while the voters change.
  */
 export function electoratesOf(
   site: Site,
-  record: Pick<DurableRecord, 'table'> | null,
+  record: Pick<DurableRecord, 'groupState'> | null,
 ): readonly (readonly MonitorId[])[] {
-  const table = record?.table ?? null;
+  const groupState = record?.groupState ?? null;
   const host = site.hosts.keys().next().value;
   if (host === undefined || site.configOf(host).discovers) return [[...site.hosts.keys()]];
-  if (table === null) return [site.configOf(host).voters];
-  return table.next === null ? [table.voters] : [table.voters, table.next.voters];
+  if (groupState === null) return [site.configOf(host).voters];
+  return groupState.next === null ? [groupState.voters] : [groupState.voters, groupState.next.voters];
 }
 
 /**
- * The newest table on the disks. Null when there is none, or when monitors are discovered: a table does not name all of
+ * The newest group state on the disks. Null when there is none, or when monitors are discovered: a group state does not name all of
  * them then.
  */
-export function newestTable(site: Site): Table | null {
-  let newest: Table | null = null;
+export function newestGroupState(site: Site): GroupState | null {
+  let newest: GroupState | null = null;
   for (const { monitor, disk } of site.hosts.values()) {
     if (site.configOf(monitor).discovers) return null;
-    const table = disk?.table ?? null;
-    if (table !== null && (newest === null || isNewer(table, newest))) newest = table;
+    const groupState = disk?.groupState ?? null;
+    if (groupState !== null && (newest === null || isNewer(groupState, newest))) newest = groupState;
   }
   return newest;
 }
 
 /** Whether `a` is a later version than `b`. */
-export function isNewer(a: Table, b: Table): boolean {
+export function isNewer(a: GroupState, b: GroupState): boolean {
   return a.epoch > b.epoch || (a.epoch === b.epoch && a.version > b.version);
 }
 
@@ -58,18 +58,18 @@ export function holdsForMajority(voters: readonly MonitorId[], holds: (voter: Mo
 }
 
 /** The monitor on the server's host; null when there is none, or when it speaks only the Sentinel protocol. */
-export function keeperOf(site: Site, server: ModelServer): Host | null {
+export function localMonitorOf(site: Site, server: ModelServer): Host | null {
   for (const host of site.hosts.values()) if (host.n === server.n) return host.foreign === null ? host : null;
   return null;
 }
 
-/** Whether a majority of the voters runs and can reach the server. The keeper of the server knows who votes. */
+/** Whether a majority of the voters runs and can reach the server. The local monitor of the server knows who votes. */
 export function isSeenByMajority(site: Site, server: ModelServer): boolean {
   const sees = (voter: MonitorId): boolean => {
     const host = site.hosts.get(voter);
     return host !== undefined && isAwake(host) && site.network.reaches(host.n, server.n);
   };
-  const disk = keeperOf(site, server)?.disk ?? null;
+  const disk = localMonitorOf(site, server)?.disk ?? null;
   return electoratesOf(site, disk).every((voters) => holdsForMajority(voters, sees));
 }
 

@@ -162,7 +162,7 @@ function blindOne(random: SeededRandom, size: GroupSize): readonly PlannedFault[
   ];
 }
 
-/** One monitor cannot reach one server or its keeper, and an operator asks it for another master. */
+/** One monitor cannot reach one server or its local monitor, and an operator asks it for another master. */
 function moveWhileBlind(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const n = anyHost(random, size);
   return [
@@ -244,8 +244,8 @@ function lagAndLose(random: SeededRandom, size: GroupSize): readonly PlannedFaul
 /** Starts and connects everything, and waits. So the next fault meets a healthy group. */
 export function calm(size: GroupSize, ms: number): readonly PlannedFault[] {
   const kinds = ['wakeMonitor', 'emptyDisk', 'startMonitor', 'wakeServer', 'restartServer'] as const;
-  const mended = hostsOf(size).flatMap((n) => kinds.map((kind): PlannedFault => ({ fault: { kind, n }, thenMs: 0 })));
-  return [...mended, { fault: { kind: 'heal' }, thenMs: ms }];
+  const repaired = hostsOf(size).flatMap((n) => kinds.map((kind): PlannedFault => ({ fault: { kind, n }, thenMs: 0 })));
+  return [...repaired, { fault: { kind: 'heal' }, thenMs: ms }];
 }
 
 function hostsOf({ monitors }: GroupSize): readonly number[] {

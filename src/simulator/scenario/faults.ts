@@ -263,7 +263,7 @@ function flap(world: World, n: number, m: number): void {
   world.processes.unlink(b, a, false);
   world.network.breakLink(n, m);
   world.agenda.later(FLAP_MS, () => {
-    world.network.mendLink(n, m);
+    world.network.repairLink(n, m);
     world.processes.link(a, b);
   });
 }
@@ -283,18 +283,18 @@ function changeMembers(world: World, fault: Extract<Fault, { kind: 'add' | 'remo
   world.request(fault.n, `request ${place}`, change);
 }
 
-/** A faulty monitor asks for a vote, or writes the table, in an impossible epoch. */
+/** A faulty monitor asks for a vote, or writes the group state, in an impossible epoch. */
 function sendImpossibleEpoch(world: World, { n, m, epoch: value }: Extract<Fault, { kind: 'impossibleEpoch' }>): void {
   const { disk, state } = world.host(n);
   if (n === m || disk === null || disk.promised === 0) return;
   // What several monitors claim at the same time is believed. Only one of them may be faulty.
   if ([...(state?.peers.values() ?? [])].some(({ claimed }) => (claimed ?? 0) > disk.promised + FAR_EPOCHS)) return;
   const epoch = epochOf(value);
-  const { table } = disk;
+  const { groupState } = disk;
   const message: Message =
-    table === null || value % 2 === 0
-      ? { kind: 'voteRequest', epoch, purpose: 'failover', table: null }
-      : { kind: 'write', epoch, table: { ...table, epoch, version: table.version + 1 } };
+    groupState === null || value % 2 === 0
+      ? { kind: 'voteRequest', epoch, purpose: 'failover', groupState: null }
+      : { kind: 'write', epoch, groupState: { ...groupState, epoch, version: groupState.version + 1 } };
   world.feed(n, { kind: 'received', from: world.monitor(m), message });
 }
 

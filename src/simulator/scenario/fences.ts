@@ -23,6 +23,6 @@ export function withFence<T extends Drawn>(scenario: T, fence: Fence): T & { rea
     ...scenario.faults,
   ];
   if (fence === 'watchdog') return { ...scenario, faults, hasWatchdog: true };
-  // The time limits of lasting trouble have no room for a power switch.
+  // The timeouts of lasting trouble have no room for a power switch.
   return { ...scenario, faults, settings: { ...scenario.settings, hasPowerFence: true }, lastingTrouble: null };
 }

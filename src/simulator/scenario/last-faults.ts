@@ -25,7 +25,7 @@ interface Roles {
 function strikeKnownRoles(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
   const order = random.shuffle(serversOf(size));
   const [master = 5, successor = master, third = successor] = order;
-  const chains = [cutUnguarded, reorderAfterSlowLinks, delayLeader, forgetFailover, returnAfterVote, closeSlowMaster];
+  const chains = [cutUnfenceable, reorderAfterSlowLinks, delayLeader, forgetFailover, returnAfterVote, closeSlowMaster];
   return [
     ...calm(size, random.between(1000, 3000)),
     { fault: { kind: 'order', n: master, order }, thenMs: 1000 },
@@ -34,7 +34,7 @@ function strikeKnownRoles(random: SeededRandom, size: GroupSize): readonly Plann
 }
 
 /**
- * Two monitors cannot reach each other, but reach all others. One of them leads, the other is the keeper of the master,
+ * Two monitors cannot reach each other, but reach all others. One of them leads, the other is the local monitor of the master,
  * and the leader must move the master. No single fault causes that.
  */
 function moveWhileUnheard(random: SeededRandom, size: GroupSize): readonly PlannedFault[] {
@@ -68,15 +68,15 @@ function forsakeMaster(random: SeededRandom, size: GroupSize): readonly PlannedF
   ];
 }
 
-/** The keeper of the master ends. When the others know that, its host is cut off. */
-function cutUnguarded(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
+/** The local monitor of the master ends. When the others know that, its host is cut off. */
+function cutUnfenceable(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
   return [
     { fault: { kind: 'killMonitor', n }, thenMs: size.lengthMs + random.between(1500, 2500) },
     { fault: { kind: 'cut', n }, thenMs: size.downAfterMs + 1000 },
   ];
 }
 
-/** Slow links make the lease long. While it becomes short again, the table changes and the master stays. */
+/** Slow links make the lease long. While it becomes short again, the group state changes and the master stays. */
 function reorderAfterSlowLinks(random: SeededRandom, size: GroupSize, roles: Roles): readonly PlannedFault[] {
   const { master: n, replicas } = roles;
   const slow = { delayMs: random.pick([100, 200]), jitterMs: 0, lossPerMille: 0, doublePerMille: 0 };
@@ -98,7 +98,7 @@ function delayLeader(random: SeededRandom, size: GroupSize, { master, successor 
   ];
 }
 
-/** A voter loses its disk after a failover. Then it hears only the keeper of the old master, and may restart again. */
+/** A voter loses its disk after a failover. Then it hears only the local monitor of the old master, and may restart again. */
 function forgetFailover(random: SeededRandom, size: GroupSize, { master, third }: Roles): readonly PlannedFault[] {
   return [
     { fault: { kind: 'cut', n: master }, thenMs: Math.max(size.downAfterMs, size.lengthMs) * 1.3 + 500 },
@@ -111,7 +111,7 @@ function forgetFailover(random: SeededRandom, size: GroupSize, { master, third }
   ];
 }
 
-/** The keeper votes to replace its master. Then the master returns, and so does a voter that missed the election. */
+/** The local monitor votes to replace its master. Then the master returns, and so does a voter that missed the election. */
 function returnAfterVote(random: SeededRandom, size: GroupSize, roles: Roles): readonly PlannedFault[] {
   const { master, successor, third } = roles;
   return [
@@ -124,7 +124,7 @@ function returnAfterVote(random: SeededRandom, size: GroupSize, roles: Roles): r
   ];
 }
 
-/** Only its keeper reaches the master, and the master obeys the fence late. */
+/** Only its local monitor reaches the master, and the master obeys the fence late. */
 function closeSlowMaster(random: SeededRandom, size: GroupSize, { master: n }: Roles): readonly PlannedFault[] {
   return [
     { fault: { kind: 'slowServer', n, ms: random.roll(size.lengthMs / 5) }, thenMs: 0 },

@@ -4,7 +4,7 @@ import type { ModelServer } from '../model/model-server.js';
 import { writableServers } from '../model/group-health.js';
 import { Violation } from '../model/violation.js';
 import { isAwake } from '../model/host.js';
-import { isSeenByMajority, keeperOf } from '../model/voters.js';
+import { isSeenByMajority, localMonitorOf } from '../model/voters.js';
 import type { World } from '../world/world.js';
 
 /** Trouble that does not end. The master is lost during it, and must still be replaced. */
@@ -18,7 +18,7 @@ export interface LastingTrouble {
   readonly onsetMs: number | null;
 }
 
-/** What all hosts suffer from, in virtual ms, and whether another monitor than the master's keeper is lost, too. */
+/** What all hosts suffer from, in virtual ms, and whether another monitor than the master's local monitor is lost, too. */
 export interface Conditions {
   readonly diskMs: number;
   readonly diskJitterMs: number;
@@ -42,8 +42,8 @@ const LOSSES = [
 
 type Loss = (typeof LOSSES)[number];
 
-/** Losses in which the master's keeper is lost, too, or still finds the master healthy. */
-const WITHOUT_KEEPER: ReadonlySet<Loss> = new Set<Loss>([
+/** Losses in which the master's local monitor is lost, too, or still finds the master healthy. */
+const WITHOUT_LOCAL_MONITOR: ReadonlySet<Loss> = new Set<Loss>([
   'closePort',
   'closeMonitorPort',
   'losePower',
@@ -51,9 +51,9 @@ const WITHOUT_KEEPER: ReadonlySet<Loss> = new Set<Loss>([
   'pauseHost',
 ]);
 
-/** Whether the master's keeper is out of reach in the end, and the monitor of a replica can store no plan either. */
+/** Whether the master's local monitor is out of reach in the end, and the monitor of a replica can store no plan either. */
 export function losesTwoMonitors({ conditions, loss }: LastingTrouble): boolean {
-  return conditions.misses !== 'nobody' && WITHOUT_KEEPER.has(loss) && loss !== 'closePort';
+  return conditions.misses !== 'nobody' && WITHOUT_LOCAL_MONITOR.has(loss) && loss !== 'closePort';
 }
 
 const NORMAL: Conditions = { diskMs: 1, diskJitterMs: 0, delayMs: 1, jitterMs: 0, lossPerMille: 0, misses: 'nobody' };
@@ -61,8 +61,8 @@ const NORMAL: Conditions = { diskMs: 1, diskJitterMs: 0, delayMs: 1, jitterMs: 0
 /** Chooses one kind of trouble, and a loss that leaves a majority of the monitors. */
 export function drawLastingTrouble(random: SeededRandom, monitors: number): LastingTrouble {
   const dispensable = Math.floor((monitors - 1) / 2);
-  const loss = random.pick(LOSSES.filter((each) => dispensable > 0 || !WITHOUT_KEEPER.has(each)));
-  const spare = dispensable - Number(WITHOUT_KEEPER.has(loss));
+  const loss = random.pick(LOSSES.filter((each) => dispensable > 0 || !WITHOUT_LOCAL_MONITOR.has(each)));
+  const spare = dispensable - Number(WITHOUT_LOCAL_MONITOR.has(loss));
   const kinds: readonly Partial<Conditions>[] = [
     { diskMs: random.pick([100, 250, 1000, 3000]) },
     { diskMs: random.between(20, 400), diskJitterMs: random.between(20, 400) },
@@ -76,22 +76,22 @@ export function drawLastingTrouble(random: SeededRandom, monitors: number): Last
 
 /** Loses the master during the trouble. Returns the time until clients could write again. */
 export function endure(world: World, { conditions, loss, onsetMs }: LastingTrouble): number {
-  const limitMs = boundMs(world, conditions);
+  const timeoutMs = boundMs(world, conditions);
   // Long enough for restarted monitors: no lease that they may have promised still runs.
   const restMs = SETTLE_MS + longestLeaseMs(world);
   if (onsetMs !== null) world.run(restMs);
   for (const fault of faultsOf(world, conditions, masterIn(world)?.n)) happen(world, fault, 0);
   world.run(onsetMs ?? restMs + 4 * (conditions.diskMs + conditions.delayMs));
-  const master = settled(world, conditions, limitMs);
+  const master = settled(world, conditions, timeoutMs);
   const isProven = loss === 'killServer' && isAgreed(world) && isSteady(conditions);
   // Just after the onset the monitors have not measured the links yet, and can lose an election to that.
-  const mostMs = isProven && onsetMs === null ? provenMs(conditions) : limitMs;
+  const maxMs = isProven && onsetMs === null ? provenMs(conditions) : timeoutMs;
   const isCounted = isProven && conditions.diskMs > NORMAL.diskMs && areDisksIdle(world);
   happen(world, { kind: loss, n: master.n }, 0);
   const beganMs = world.now;
   while (!isServed(world)) {
-    if (world.now - beganMs > mostMs) {
-      const text = `${loss} of ${master.id} in ${JSON.stringify(conditions)}: nobody can write after ${mostMs} ms`;
+    if (world.now - beganMs > maxMs) {
+      const text = `${loss} of ${master.id} in ${JSON.stringify(conditions)}: nobody can write after ${maxMs} ms`;
       throw new Violation('recovery', text);
     }
     if (isCounted) checkRecords(world, master, Math.floor((world.now - beganMs) / conditions.diskMs));
@@ -103,7 +103,7 @@ export function endure(world: World, { conditions, loss, onsetMs }: LastingTroub
 const SETTLE_MS = 2000;
 
 /**
- * The limit for the replacement of a server that has ended, as its keeper can prove, while disks or links are only slow:
+ * The limit for the replacement of a server that has ended, as its local monitor can prove, while disks or links are only slow:
  * four records, and fifteen messages or 0.9 s. That is at most 3 s if a message takes 200 ms or a record 250 ms, and at
  * most 15 s if either takes 1 s. Two records are enough if no disk is at work when the server ends.
  */
@@ -117,11 +117,11 @@ function areDisksIdle(world: World): boolean {
 }
 
 /** How many records may be written one after the other before the successor is opened: the votes, and the plan. */
-const MOST_RECORDS = 2;
+const MAX_RECORDS = 2;
 
 /** `records`: for how many there was time. Everything but the disks is fast, so the successor has waited for them. */
 function checkRecords(world: World, lost: ModelServer, records: number): void {
-  if (records <= MOST_RECORDS) return;
+  if (records <= MAX_RECORDS) return;
   const isOpen = [...world.servers.values()].some((each) => each !== lost && each.role === 'master' && !each.isFenced);
   if (!isOpen) throw new Violation('two-records', `no successor is open after the time for ${records} records`);
 }
@@ -136,7 +136,7 @@ function isAgreed(world: World): boolean {
     const { downAfterMs, lease } = world.configOf(monitor);
     return JSON.stringify([downAfterMs, lease]);
   });
-  const isLed = [...world.hosts.values()].every(({ disk }) => disk?.promised === disk?.table?.epoch);
+  const isLed = [...world.hosts.values()].every(({ disk }) => disk?.promised === disk?.groupState?.epoch);
   return isLed && new Set(times).size === 1;
 }
 
@@ -147,8 +147,8 @@ function isSteady(conditions: Conditions): boolean {
 }
 
 /** The master, as soon as all others follow it. The trouble itself may have caused a move. */
-function settled(world: World, conditions: Conditions, limitMs: number): ModelServer {
-  const untilMs = world.now + 10 * limitMs;
+function settled(world: World, conditions: Conditions, timeoutMs: number): ModelServer {
+  const untilMs = world.now + 10 * timeoutMs;
   while (world.now < untilMs) {
     const master = masterIn(world);
     if (master !== undefined && hasSuccessors(world, master)) return master;
@@ -199,8 +199,8 @@ function hasSuccessors(world: World, master: ModelServer): boolean {
 
 /** Where only its own monitor acts on a server, a server without one keeps the master that it had before a move. */
 function canBeRedirected(world: World, server: ModelServer): boolean {
-  const keeper = keeperOf(world, server);
-  return keeper === null || isAwake(keeper) || world.configOf(keeper.monitor).actsFrom !== 'own-host';
+  const localMonitor = localMonitorOf(world, server);
+  return localMonitor === null || isAwake(localMonitor) || world.configOf(localMonitor.monitor).actsFrom !== 'own-host';
 }
 
 /** Whether a server takes writes that a majority of the monitors can reach, and so most clients. */

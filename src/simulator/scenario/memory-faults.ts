@@ -14,7 +14,7 @@ export function loseDisk(world: World, n: number): void {
 export function restoreDisk(world: World, n: number): void {
   const host = world.host(n);
   if (host.backup === null || host.foreign !== null) return;
-  host.forgotten = host.disk?.table ?? null;
+  host.forgotten = host.disk?.groupState ?? null;
   world.processes.loseDisk(host, host.backup);
 }
 

@@ -14,7 +14,7 @@ const RESTORE_LEASES = 3;
 
 /**
  * In some worlds the state file of a monitor is replaced by an old copy, which was made before the other faults. This
- * monitor has forgotten votes and tables. The monitors that remember them run all the time, and it can reach them.
+ * monitor has forgotten votes and group states. The monitors that remember them run all the time, and it can reach them.
  */
 export function withOldState({ seed, monitors, servers, settings, faults }: Drawn): readonly PlannedFault[] {
   const random = createSeededRandom(seed + OLD_STATE_DICE);

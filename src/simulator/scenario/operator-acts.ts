@@ -1,5 +1,5 @@
 import { ownTime } from '../model/host.js';
-import { newestTable } from '../model/voters.js';
+import { newestGroupState } from '../model/voters.js';
 import type { World } from '../world/world.js';
 
 /** What an operator does on host `n`, besides changes of the order and of the members. */
@@ -28,9 +28,10 @@ export function operate(world: World, act: OperatorAct, id: string): void {
 
 /** The operator brings a failed master back: it goes to the end of the order. */
 export function rejoinFailed(world: World): void {
-  const table = newestTable(world);
-  const master = table?.phase === 'stable' ? world.servers.get(table.master) : undefined;
-  if (table?.failed === undefined || master === undefined || world.host(master.n).state?.requests.size !== 0) return;
-  const rest = table.order.filter((server) => server !== master.id).toReversed();
+  const groupState = newestGroupState(world);
+  const master = groupState?.phase === 'stable' ? world.servers.get(groupState.master) : undefined;
+  if (groupState?.failed === undefined || master === undefined || world.host(master.n).state?.requests.size !== 0)
+    return;
+  const rest = groupState.order.filter((server) => server !== master.id).toReversed();
   world.request(master.n, `rejoin ${Math.round(world.now)}`, { kind: 'order', order: [master.id, ...rest] });
 }

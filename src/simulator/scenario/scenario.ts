@@ -134,10 +134,10 @@ function drawWorld(seed: number, options: ScenarioOptions): Scenario {
     random.pick(options.hasArbiters || options.hasForeign ? SIZES.filter((size) => size > 2) : SIZES);
   const servers = Math.min(monitors, options.servers ?? drawServers(random, monitors, options.hasArbiters));
   const foreign = options.hasForeign ? random.between(1, Math.floor((monitors - 1) / 2)) : 0;
-  const { downAfterMs, rebootAfterMs, lengthMs, replicaLimitMs } = drawTimes(random, seed);
+  const { downAfterMs, rebootAfterMs, lengthMs, replicaTimeoutMs } = drawTimes(random, seed);
   const marginMs = Math.max(100, lengthMs / 10);
   const lease =
-    options.hasLeases && !options.hasForeign ? { lengthMs, marginMs, unguardedMs: replicaLimitMs + 500 } : null;
+    options.hasLeases && !options.hasForeign ? { lengthMs, marginMs, unfenceableMs: replicaTimeoutMs + 500 } : null;
   const majority = Math.floor(monitors / 2) + 1;
   const minHealthyReplicas = lease === null || servers < 3 ? 0 : Math.floor(servers / 2);
   const size = { monitors, servers, lengthMs, downAfterMs };
@@ -159,7 +159,7 @@ function drawWorld(seed: number, options: ScenarioOptions): Scenario {
       minHealthyReplicas: lease === null ? 0 : null,
     },
     ownSettings: drawOwnSettings(random, { monitors, downAfterMs, lease }),
-    replicaRule: lease === null ? null : { least: minHealthyReplicas, withinMs: replicaLimitMs },
+    replicaRule: lease === null ? null : { least: minHealthyReplicas, withinMs: replicaTimeoutMs },
     streamMs: Array.from({ length: servers }, () => random.pick([0, 0, 2, 20])),
     remembersOrigin: random.chance(300),
     clocks: drawClocks(random, monitors, options.hasWildClocks),
@@ -177,11 +177,11 @@ interface Times {
   /** How long a lease is. */
   readonly lengthMs: number;
   /** How long a master without replicas takes writes. */
-  readonly replicaLimitMs: number;
+  readonly replicaTimeoutMs: number;
 }
 
 /** The default times, which most groups have. */
-const DEFAULT_TIMES: Times = { downAfterMs: 5000, rebootAfterMs: 50_000, lengthMs: 5000, replicaLimitMs: 10_000 };
+const DEFAULT_TIMES: Times = { downAfterMs: 5000, rebootAfterMs: 50_000, lengthMs: 5000, replicaTimeoutMs: 10_000 };
 
 /** Short times in most worlds, because more happens in them. One world of seven has the default times. */
 function drawTimes(random: SeededRandom, seed: number): Times {
@@ -189,7 +189,7 @@ function drawTimes(random: SeededRandom, seed: number): Times {
     downAfterMs: random.pick([500, 1000, 1000, 2000]),
     rebootAfterMs: 10_000,
     lengthMs: random.pick([500, 1000, 1000, 2000, 3000]),
-    replicaLimitMs: random.pick([1000, 2000]),
+    replicaTimeoutMs: random.pick([1000, 2000]),
   };
   return createSeededRandom(seed + TIMES_DICE).chance(150) ? DEFAULT_TIMES : short;
 }

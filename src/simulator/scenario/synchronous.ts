@@ -7,7 +7,7 @@ import { losesTwoMonitors } from './lasting-trouble.js';
 const SYNC_DICE = 32_452_843;
 
 /** As for PostgreSQL. A promotion asks the witnesses within this time, in ms. */
-const ACTION_LIMIT_MS = 5000;
+const ACTION_TIMEOUT_MS = 5000;
 
 /** The same scenario with synchronous commits, and with the faults that are dangerous for them. */
 export function synchronous<T extends Drawn>(scenario: T): T {
@@ -21,12 +21,12 @@ export function synchronous<T extends Drawn>(scenario: T): T {
     size,
     acknowledgements,
     order: random.shuffle(serversOf(size)),
-    unguardedMs: settings.lease?.unguardedMs ?? 0,
+    unfenceableMs: settings.lease?.unfenceableMs ?? 0,
   };
   const chain = members === undefined ? commitUnseen : removeAcknowledger;
   return {
     ...scenario,
-    settings: { ...settings, acknowledgements, actionLimitMs: ACTION_LIMIT_MS },
+    settings: { ...settings, acknowledgements, actionTimeoutMs: ACTION_TIMEOUT_MS },
     remembersOrigin: true,
     faults: [...scenario.faults.map(asPostgres), ...(random.chance(600) ? chain(random, plot) : [])],
   };
@@ -44,18 +44,18 @@ interface Plot {
   readonly acknowledgements: number;
   /** The hosts with a server; the first one is made the master. */
   readonly order: readonly number[];
-  readonly unguardedMs: number;
+  readonly unfenceableMs: number;
 }
 
-/** The keeper of the master ends, and no probe reaches the master. Its replicas go on acknowledging its commits. */
-function commitUnseen(random: SeededRandom, { size, order, unguardedMs }: Plot): readonly PlannedFault[] {
+/** The local monitor of the master ends, and no probe reaches the master. Its replicas go on acknowledging its commits. */
+function commitUnseen(random: SeededRandom, { size, order, unfenceableMs }: Plot): readonly PlannedFault[] {
   const [n = 5] = order;
   return [
     ...calm(size, random.between(1000, 3000)),
     { fault: { kind: 'order', n, order }, thenMs: 1000 },
     { fault: { kind: 'slowDisks', ms: random.pick([1, 20, 100]), jitterMs: 0 }, thenMs: 0 },
     { fault: { kind: 'killMonitor', n }, thenMs: random.roll(2 * size.lengthMs) },
-    { fault: { kind: 'jamPort', n }, thenMs: size.downAfterMs + unguardedMs + random.roll(2000) },
+    { fault: { kind: 'jamPort', n }, thenMs: size.downAfterMs + unfenceableMs + random.roll(2000) },
   ];
 }
 

@@ -1,6 +1,6 @@
 import {
-  actionLimitMs,
-  leastReplicas,
+  actionTimeoutMs,
+  minReplicas,
   type ActionResult,
   type Asker,
   type Effect,
@@ -26,7 +26,7 @@ export interface ActionContext {
 type ProbeEffect = Extract<Effect, { kind: 'probe' }>;
 
 /** A monitor probes a server. The report is made when the question arrives; the answer takes as long again. */
-export function probe(host: Host, { server: id, depth, limitMs }: ProbeEffect, context: ActionContext): void {
+export function probe(host: Host, { server: id, depth, timeoutMs }: ProbeEffect, context: ActionContext): void {
   const { site } = context;
   const server = serverOf(site, id);
   let isOver = false;
@@ -37,7 +37,7 @@ export function probe(host: Host, { server: id, depth, limitMs }: ProbeEffect, c
   };
   const { life } = host;
   const wayMs = passageMs(site, host, server);
-  const giveUp = (): void => context.later(host, limitMs, () => tell({ kind: 'silent' }));
+  const giveUp = (): void => context.later(host, timeoutMs, () => tell({ kind: 'silent' }));
   const report = (): void => {
     if (host.life !== life) return;
     const result = answerOf(host, server, { depth, whole: server.report(replicasOf(site, server)) });
@@ -72,7 +72,7 @@ function answerOf(
 export function act(host: Host, action: ModelAction, context: ActionContext, asker: Asker | null = null): void {
   const { site } = context;
   const server = serverOf(site, action.server);
-  const limitMs = limitOf(host, action);
+  const timeoutMs = limitOf(host, action);
   const wayMs = passageMs(site, host, server);
   let isOver = false;
   const end = (result: ActionResult): void => {
@@ -83,9 +83,9 @@ export function act(host: Host, action: ModelAction, context: ActionContext, ask
     else context.feed(host, { kind: 'performedFor', asker, server: acted, result });
   };
   const { instance } = server;
-  context.later(host, limitMs, () => {
+  context.later(host, timeoutMs, () => {
     if (isOver) return;
-    // The last rung of the ladder: a server that cannot be fenced is killed, unless it is a replica or was restarted
+    // The last fencing method of the escalation: a server that cannot be fenced is killed, unless it is a replica or was restarted
     // meanwhile.
     const isStopped = action.kind === 'fence' && !action.keepsClients && server.instance === instance;
     if (isStopped) {
@@ -107,13 +107,13 @@ export function act(host: Host, action: ModelAction, context: ActionContext, ask
       else carryOut();
     });
   const witnesses = action.kind === 'promote' ? (action.witnesses ?? 0) : 0;
-  const { table = null, promised: epoch } = host.state?.record ?? {};
-  if (witnesses === 0 || table === null || epoch === undefined) return send();
-  const lost = serverOf(site, table.master);
+  const { groupState = null, promised: epoch } = host.state?.record ?? {};
+  if (witnesses === 0 || groupState === null || epoch === undefined) return send();
+  const lost = serverOf(site, groupState.master);
   const gathering = { site, host, successor: server, epoch, lost, covered: new Set<ModelServer>() };
   gather(gathering, context, {
     witnesses,
-    untilMs: site.agenda.now + limitMs / 2,
+    untilMs: site.agenda.now + timeoutMs / 2,
     onEnd: (isSure) => (isSure ? send() : end(UNCONFIRMED)),
   });
 }
@@ -142,7 +142,7 @@ function gather(gathering: Gathering, context: ActionContext, goal: Goal): void 
 
 const always = (): boolean => true;
 
-/** As in src/host/fence/, a server is not opened if its keeper has asked for a fence meanwhile. */
+/** As in src/host/fence/, a server is not opened if its local monitor has asked for a fence meanwhile. */
 function newWish(host: Host, { kind }: ModelAction): () => boolean {
   if (kind !== 'fence' && kind !== 'unfence') return always;
   const { life } = host;
@@ -155,7 +155,7 @@ function carried(host: Host, server: ModelServer, action: ModelAction, site: Sit
   if (host.n !== server.n && site.configOf(host.monitor).actsFrom === 'own-host') return TOO_FAR;
   const { replicaRule } = server;
   if (action.kind === 'unfence' && replicaRule !== null && host.state !== null)
-    server.replicaRule = { ...replicaRule, least: leastReplicas(host.state) };
+    server.replicaRule = { ...replicaRule, least: minReplicas(host.state) };
   const result = perform(server, action);
   site.observers.onAction(server, action, host);
   return result;
@@ -173,7 +173,7 @@ const OVERTAKEN: ActionResult = { isDone: false, reason: 'overtaken by a fence' 
 const GONE: Readonly<Record<ModelAction['kind'], ActionResult>> = {
   promote: { isDone: false, reason: 'nobody listens' },
   follow: { isDone: false, reason: 'nobody listens' },
-  keepHistory: { isDone: false, reason: 'nobody listens' },
+  saveDivergedWrites: { isDone: false, reason: 'nobody listens' },
   hold: { isDone: false, reason: 'nobody listens' },
   resume: { isDone: false, reason: 'nobody listens' },
   unfence: { isDone: false, reason: 'nobody listens' },
@@ -182,8 +182,8 @@ const GONE: Readonly<Record<ModelAction['kind'], ActionResult>> = {
 
 /** The monitor measures its limits with its own clock. */
 function limitOf(host: Host, action: ModelAction): number {
-  const usualMs = host.state === null ? 0 : actionLimitMs(host.state, action.server);
-  const ownMs = action.kind === 'fence' ? action.limitMs : usualMs;
+  const usualMs = host.state === null ? 0 : actionTimeoutMs(host.state, action.server);
+  const ownMs = action.kind === 'fence' ? action.timeoutMs : usualMs;
   return worldTime(host, ownMs) - worldTime(host, 0);
 }
 

@@ -3,21 +3,21 @@ import { isAwake } from '../model/host.js';
 import { common } from '../model/lineage.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Site } from '../model/site.js';
-import { keeperOf } from '../model/voters.js';
+import { localMonitorOf } from '../model/voters.js';
 
 /** Time between two rounds of the agents, in virtual ms. */
 const ROUND_MS = 15;
 
 /**
- * Synchronous replication, as with PostgreSQL. An agent beside each server sets what the keeper tells it: which replicas
- * may acknowledge writes, and whether the server is detached. Without a keeper the settings stay, and commits go on.
+ * Synchronous replication, as with PostgreSQL. An agent beside each server sets what the local monitor tells it: which replicas
+ * may acknowledge writes, and whether the server is detached. Without a local monitor the settings stay, and commits go on.
  */
 export function startAgents(site: Site, acknowledgements: number): void {
   const round = (): void => {
     for (const server of site.servers.values()) {
       if (!server.isUp || server.isHung) continue;
       if (server.role === 'master') commit(site, server, acknowledgements);
-      obeyKeeper(site, server);
+      obeyLocalMonitor(site, server);
     }
     site.agenda.later(ROUND_MS, round);
   };
@@ -32,18 +32,18 @@ function commit(site: Site, master: ModelServer, acknowledgements: number): void
     .map(({ stream }) => common(stream, master.stream));
   const offset = offsets.toSorted((a, b) => b - a)[acknowledgements - 1];
   master.isSyncAssured = offset !== undefined;
-  if (offset === undefined || master.isFenced || offset <= (master.lineage.at(-1)?.fromOffset ?? 0)) return;
-  site.observers.onCommit(master, { history: master.position.history, offset });
+  if (offset === undefined || master.isFenced || offset <= (master.lineages.at(-1)?.fromOffset ?? 0)) return;
+  site.observers.onCommit(master, { lineage: master.position.lineage, offset });
 }
 
-function obeyKeeper(site: Site, server: ModelServer): void {
-  const keeper = keeperOf(site, server);
-  if (keeper === null || keeper.state === null || !isAwake(keeper)) return;
-  const leaving = leavingServer(keeper.state);
-  server.acknowledgers = serversOf(keeper.state).filter((each) => each !== server.id && each !== leaving);
-  const detachment = detachmentHere(keeper.state);
+function obeyLocalMonitor(site: Site, server: ModelServer): void {
+  const localMonitor = localMonitorOf(site, server);
+  if (localMonitor === null || localMonitor.state === null || !isAwake(localMonitor)) return;
+  const leaving = leavingServer(localMonitor.state);
+  server.acknowledgers = serversOf(localMonitor.state).filter((each) => each !== server.id && each !== leaving);
+  const detachment = detachmentHere(localMonitor.state);
   server.detachedInEpoch = detachment?.epoch ?? null;
   if (detachment === null || server.master !== detachment.master || server.isDetached) return;
-  site.note(keeper, () => `detaches ${server.id}`);
+  site.note(localMonitor, () => `detaches ${server.id}`);
   server.isDetached = true;
 }

@@ -1,7 +1,7 @@
 import type { World } from './world.js';
 
 /** Largest write, in bytes of the stream. */
-const MOST_BYTES = 120;
+const MAX_BYTES = 120;
 
 /**
  * Clients on every host write all the time, to every server that takes writes. What they send to a stopped server
@@ -11,7 +11,7 @@ export function startClients(world: World, periodMs: number): void {
   const { agenda, random, servers } = world;
   const write = (): void => {
     for (const server of servers.values()) {
-      const bytes = random.between(20, MOST_BYTES);
+      const bytes = random.between(20, MAX_BYTES);
       const deliver = (): void => {
         if (server.isWritable) world.write(server, bytes);
       };

@@ -34,7 +34,7 @@ function deliver(to: Host, from: Host, message: Message, context: ActionContext)
   });
 }
 
-/** A foreign Sentinel votes once per epoch, for the first candidate that asks. It has no table. */
+/** A foreign Sentinel votes once per epoch, for the first candidate that asks. It has no group state. */
 function answerAsSentinel(voter: Host, candidate: Host, message: Message, context: ActionContext): void {
   const { foreign } = voter;
   if (foreign === null || message.kind !== 'voteRequest') return;
@@ -47,8 +47,8 @@ function answerAsSentinel(voter: Host, candidate: Host, message: Message, contex
     refusal: isGranted ? null : { kind: 'epochPromised', epoch: foreign.epoch, to: foreign.votedFor },
     freeInMs: 0,
     promised: foreign.epoch,
-    table: null,
-    floor: null,
+    groupState: null,
+    highWaterMark: null,
   };
   const envelope = { to: candidate.monitor, message: answer };
   context.site.observers.onEffect(voter, { kind: 'send', ...envelope });

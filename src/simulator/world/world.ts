@@ -182,11 +182,11 @@ export class World implements Site {
   }
 
   /** Runs until the condition holds, and returns how long that took. Throws after the limit. */
-  runUntil(what: string, condition: () => boolean, limitMs = 20_000): number {
+  runUntil(what: string, condition: () => boolean, timeoutMs = 20_000): number {
     const begin = this.now;
     while (!condition()) {
-      if (this.now - begin > limitMs)
-        throw new Error(`${what}: not within ${limitMs} ms\n${this.log.slice(-60).join('\n')}`);
+      if (this.now - begin > timeoutMs)
+        throw new Error(`${what}: not within ${timeoutMs} ms\n${this.log.slice(-60).join('\n')}`);
       this.run(this.now - begin < 500 ? 1 : 20);
     }
     return this.now - begin;

@@ -10,7 +10,7 @@ import { runCommand } from '../../kit/run-command.js';
 /** The kernel is kept here between runs. */
 const KERNEL = '/var/cache/quorate-test/kernel';
 const PROGRAM = fileURLToPath(new URL('../../../bin/quorate-watchdog', import.meta.url));
-const LIMIT_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 
 const FETCH_KERNEL = `set -e; cd "$0"
 apt-get -qq download $(apt-cache depends linux-image-amd64 | sed -n 's/.*Depends: //p' | head -1)
@@ -39,7 +39,7 @@ echo survived; poweroff -f
 /** Boots the machine, runs the shell script in it, and returns the lines of its console. A reset ends the machine. */
 export async function runInMachine(dir: string, script: string, driver = ''): Promise<readonly string[]> {
   await fetchKernel();
-  await runCommand('sh', ['-c', PACK, dir, PROGRAM, initOf(driver, script)], LIMIT_MS);
+  await runCommand('sh', ['-c', PACK, dir, PROGRAM, initOf(driver, script)], TIMEOUT_MS);
   const hardware = ['-nodefaults', '-nographic', '-no-reboot', '-serial', 'stdio', '-m', '256', '-device', 'i6300esb'];
   const system = ['-kernel', join(KERNEL, 'vmlinuz'), '-initrd', join(dir, 'initrd')];
   const machine = spawn(
@@ -47,7 +47,7 @@ export async function runInMachine(dir: string, script: string, driver = ''): Pr
     [...hardware, ...system, '-append', 'console=ttyS0 loglevel=0 panic=-1'],
     {
       stdio: ['ignore', 'pipe', 'inherit'],
-      timeout: LIMIT_MS,
+      timeout: TIMEOUT_MS,
     },
   );
   const lines: string[] = [];
@@ -61,7 +61,7 @@ async function fetchKernel(): Promise<void> {
   const unfinished = `${KERNEL}.${process.pid}`;
   mkdirSync(unfinished, { recursive: true });
   try {
-    await runCommand('sh', ['-c', FETCH_KERNEL, unfinished], LIMIT_MS);
+    await runCommand('sh', ['-c', FETCH_KERNEL, unfinished], TIMEOUT_MS);
     renameSync(unfinished, KERNEL);
   } finally {
     rmSync(unfinished, { recursive: true, force: true });

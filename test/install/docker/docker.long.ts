@@ -5,13 +5,13 @@ import { waitFor } from '../../kit/wait-for.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { startEngine, type Engine } from './engine.js';
 
-const HOOK_LIMIT_MS = 1_200_000;
+const HOOK_TIMEOUT_MS = 1_200_000;
 const [UP = '', SHOW = '', KILL = '', START = '', REMOVE = ''] = fencedBlocks(readText('docker/README.md'), '').filter(
   (block) => block.startsWith('docker compose '),
 );
 
 describe('three hosts in containers, started as docker/README.md says', function () {
-  this.timeout(HOOK_LIMIT_MS);
+  this.timeout(HOOK_TIMEOUT_MS);
   let engine: Engine;
 
   before(async function () {

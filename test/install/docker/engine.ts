@@ -7,8 +7,8 @@ import { runCommand } from '../../kit/run-command.js';
 import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-const MAKE_LIMIT_MS = 900_000;
-const RUN_LIMIT_MS = 180_000;
+const MAKE_TIMEOUT_MS = 900_000;
+const RUN_TIMEOUT_MS = 180_000;
 
 /** A container engine of its own, with the images that `docker/compose.yaml` names. */
 export interface Engine {
@@ -35,13 +35,13 @@ export async function startEngine(): Promise<Engine> {
     rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
   };
   try {
-    await waitFor('the engine', () => existsSync(join(dir, 'docker.sock')), RUN_LIMIT_MS);
+    await waitFor('the engine', () => existsSync(join(dir, 'docker.sock')), RUN_TIMEOUT_MS);
     await makeImages(dir, engine.pid ?? 0);
   } catch (error) {
     await close();
     throw error;
   }
-  return { run: (typed) => runCommand('sh', [script('compose.sh'), dir, ROOT, typed], RUN_LIMIT_MS), close };
+  return { run: (typed) => runCommand('sh', [script('compose.sh'), dir, ROOT, typed], RUN_TIMEOUT_MS), close };
 }
 
 async function makeImages(dir: string, engine: number): Promise<void> {
@@ -49,7 +49,7 @@ async function makeImages(dir: string, engine: number): Promise<void> {
   const first = readFileSync(`/proc/${engine}/task/${engine}/children`, 'latin1').trim();
   const inside = ['--target', first, '--net', '--mount', '--pid'];
   const make = ['sh', script('make-images.sh'), dir, ROOT, process.execPath, npm];
-  await runCommand('nsenter', [...inside, ...make], MAKE_LIMIT_MS);
+  await runCommand('nsenter', [...inside, ...make], MAKE_TIMEOUT_MS);
 }
 
 function script(name: string): string {

@@ -23,9 +23,9 @@ export interface EngineFixture {
   stopAll(): Promise<void>;
 }
 
-const LIMIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 /** The options for a group without fences. */
-const PROMOTE = { limitMs: LIMIT_MS, opens: true, limits: null };
+const PROMOTE = { timeoutMs: TIMEOUT_MS, opens: true, limits: null };
 
 /** The behaviour that the core needs from every engine, tested with real servers. */
 export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: EngineFixture): void {
@@ -42,7 +42,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       const pair = { master, replica, toMaster: attach(master.id), toReplica: attach(replica.id) };
       await waitFor(
         'the replica is linked',
-        async () => answered(await pair.toReplica.probe(LIMIT_MS)).upstream?.isLinked === true,
+        async () => answered(await pair.toReplica.probe(TIMEOUT_MS)).upstream?.isLinked === true,
       );
       return pair;
     };
@@ -56,7 +56,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
     describe('probe', () => {
       it('reports a master and its replicas', async () => {
         const { master, replica, toMaster } = await startPair();
-        const report = answered(await toMaster.probe(LIMIT_MS));
+        const report = answered(await toMaster.probe(TIMEOUT_MS));
         expect(report.role).to.equal('master');
         expect(report.upstream).to.equal(null);
         // Servers without data do not connect to their master.
@@ -67,11 +67,11 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
 
       it('reports a replica, its master, and the same history', async () => {
         const { master, toMaster, toReplica } = await startPair();
-        const report = answered(await toReplica.probe(LIMIT_MS));
+        const report = answered(await toReplica.probe(TIMEOUT_MS));
         expect(report.role).to.equal('replica');
         expect(report.upstream).to.deep.include({ master: master.id, isLinked: true, downMs: 0, isSyncing: false });
         expect(report.replicas).to.deep.equal([]);
-        expect(report.position?.history).to.equal(answered(await toMaster.probe(LIMIT_MS)).position?.history);
+        expect(report.position?.lineage).to.equal(answered(await toMaster.probe(TIMEOUT_MS)).position?.lineage);
       });
 
       if (hasData) {
@@ -79,7 +79,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
           const master = await fixture.startMaster();
           await master.kill('SIGKILL');
           const replica = attach((await fixture.startReplica(master)).id);
-          const report = answered(await replica.probe(LIMIT_MS));
+          const report = answered(await replica.probe(TIMEOUT_MS));
           expect(report.upstream).to.deep.include({ master: master.id, isLinked: false, downMs: null });
         });
       }
@@ -87,50 +87,50 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       it('reports `refused` if no process listens', async () => {
         const master = await fixture.startMaster();
         await master.kill('SIGKILL');
-        expect(await attach(master.id).probe(LIMIT_MS)).to.deep.equal({ kind: 'refused' });
+        expect(await attach(master.id).probe(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
       });
 
       it('reports `silent` for a stopped process within the limit, and a normal answer when the process continues', async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
-        answered(await server.probe(LIMIT_MS));
+        answered(await server.probe(TIMEOUT_MS));
         await master.kill('SIGSTOP');
         const beganMs = systemTimers.nowMs();
         expect(await server.probe(200)).to.deep.equal({ kind: 'silent' });
         expect(systemTimers.nowMs() - beganMs).to.be.within(190, 400);
         await master.kill('SIGCONT');
-        answered(await server.probe(LIMIT_MS));
+        answered(await server.probe(TIMEOUT_MS));
       });
 
       it('answers a pulse with a full report until one was made, and again for a new process', async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
-        const { instance } = answered(await server.pulse(LIMIT_MS));
-        expect(await server.pulse(LIMIT_MS)).to.deep.equal({ kind: 'alive' });
+        const { instance } = answered(await server.pulse(TIMEOUT_MS));
+        expect(await server.pulse(TIMEOUT_MS)).to.deep.equal({ kind: 'alive' });
         await master.kill('SIGKILL');
-        expect(await server.pulse(LIMIT_MS)).to.deep.equal({ kind: 'refused' });
+        expect(await server.pulse(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
         await master.restart();
-        const again = answered(await server.pulse(LIMIT_MS));
+        const again = answered(await server.pulse(TIMEOUT_MS));
         expect(again.instance).to.not.equal(instance);
       });
 
       it('reports a lost connection at once when the process is killed', async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
-        answered(await server.probe(LIMIT_MS));
+        answered(await server.probe(TIMEOUT_MS));
         const lostAtMs = new Promise<number>((resolve) => server.onConnectionLost(() => resolve(systemTimers.nowMs())));
         const killedAtMs = systemTimers.nowMs();
         await master.kill('SIGKILL');
         expect((await lostAtMs) - killedAtMs).to.be.below(100);
-        expect(await server.probe(LIMIT_MS)).to.deep.equal({ kind: 'refused' });
+        expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
       });
 
       it('reports `refused`, not `silent`, for a process that is killed during the probe', async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
-        answered(await server.probe(LIMIT_MS));
+        answered(await server.probe(TIMEOUT_MS));
         await master.kill('SIGSTOP');
-        const probed = server.probe(LIMIT_MS);
+        const probed = server.probe(TIMEOUT_MS);
         await master.kill('SIGKILL');
         expect(await probed).to.deep.equal({ kind: 'refused' });
       });
@@ -138,15 +138,15 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       it('gives a restarted process another instance', async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
-        const before = answered(await server.probe(LIMIT_MS));
+        const before = answered(await server.probe(TIMEOUT_MS));
         await master.restart();
-        const after = answered(await server.probe(LIMIT_MS));
+        const after = answered(await server.probe(TIMEOUT_MS));
         expect(after.instance).to.not.equal(before.instance);
       });
 
       it('reports a fault for a server of another kind', async () => {
         const stub = await listenAs((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
-        const result = await attach(stub.id).probe(LIMIT_MS);
+        const result = await attach(stub.id).probe(TIMEOUT_MS);
         await stub.close();
         expect(result).to.deep.include({ kind: 'faulty', fault: 'other-engine' });
       });
@@ -154,11 +154,11 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       it('reports `silent` when the server is closed during the probe', async () => {
         const stub = await listenAs(() => undefined);
         const server = attach(stub.id);
-        const probed = server.probe(LIMIT_MS);
+        const probed = server.probe(TIMEOUT_MS);
         await server.close();
         await stub.close();
         expect(await probed).to.deep.equal({ kind: 'silent' });
-        expect(await server.probe(LIMIT_MS)).to.deep.equal({ kind: 'silent' });
+        expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'silent' });
       });
     });
 
@@ -166,8 +166,8 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       it('makes a replica a master, and does nothing the second time', async () => {
         const { toReplica } = await startPair();
         const first = done(await toReplica.promote(PROMOTE));
-        expect(answered(await toReplica.probe(LIMIT_MS)).role).to.equal('master');
-        expect(done(await toReplica.promote(PROMOTE))?.history).to.equal(first?.history);
+        expect(answered(await toReplica.probe(TIMEOUT_MS)).role).to.equal('master');
+        expect(done(await toReplica.promote(PROMOTE))?.lineage).to.equal(first?.lineage);
       });
 
       it('fails with a reason that names the server if no process listens', async () => {
@@ -179,7 +179,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       it('fails within its limit when the server does not answer', async () => {
         const { replica, toReplica } = await startPair();
         await replica.kill('SIGSTOP');
-        expect(notDone(await toReplica.promote({ ...PROMOTE, limitMs: 150 }))).to.include('150 ms');
+        expect(notDone(await toReplica.promote({ ...PROMOTE, timeoutMs: 150 }))).to.include('150 ms');
       });
     });
 
@@ -187,12 +187,12 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       it('makes a replica follow another master, and does nothing the second time', async () => {
         const { master, replica, toReplica } = await startPair();
         const other = await fixture.startMaster();
-        const order = { keepsClients: false, limitMs: LIMIT_MS };
+        const order = { keepsClients: false, timeoutMs: TIMEOUT_MS };
         done(await toReplica.follow(other.id, order));
         await other.write('from-the-other');
         await waitFor('the write arrives', () => replica.has('from-the-other'));
         done(await toReplica.follow(other.id, order));
-        const report = answered(await toReplica.probe(LIMIT_MS));
+        const report = answered(await toReplica.probe(TIMEOUT_MS));
         expect(report.upstream).to.deep.include({ master: other.id, isLinked: true });
         expect(await replica.has('never-written')).to.equal(false);
         expect(master.id).to.not.equal(other.id);
@@ -202,8 +202,8 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         const first = await fixture.startMaster();
         const second = await fixture.startMaster();
         const server = attach(second.id);
-        done(await server.follow(first.id, { keepsClients: false, limitMs: LIMIT_MS }));
-        expect(answered(await server.probe(LIMIT_MS)).role).to.equal('replica');
+        done(await server.follow(first.id, { keepsClients: false, timeoutMs: TIMEOUT_MS }));
+        expect(answered(await server.probe(TIMEOUT_MS)).role).to.equal('replica');
       });
     });
 
@@ -211,12 +211,12 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       it(`lets writes ${heldWrites} until resume`, async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
-        const position = done(await server.hold(LIMIT_MS, LIMIT_MS));
+        const position = done(await server.hold(TIMEOUT_MS, TIMEOUT_MS));
         const written = master.write('held');
-        expect(done(await server.hold(LIMIT_MS, LIMIT_MS))?.offset).to.equal(position?.offset);
+        expect(done(await server.hold(TIMEOUT_MS, TIMEOUT_MS))?.offset).to.equal(position?.offset);
         expect(await master.has('held')).to.equal(false);
         if (heldWrites === 'fail') expect(await written).to.equal(false);
-        done(await server.resume({ dismissesClients: false, limitMs: LIMIT_MS }));
+        done(await server.resume({ dismissesClients: false, timeoutMs: TIMEOUT_MS }));
         expect(await written).to.equal(heldWrites === 'wait');
         expect(await master.has('held')).to.equal(heldWrites === 'wait');
         expect(await master.write('after')).to.equal(true);
@@ -224,7 +224,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
 
       it('ends automatically', async () => {
         const master = await fixture.startMaster();
-        done(await attach(master.id).hold(50, LIMIT_MS));
+        done(await attach(master.id).hold(50, TIMEOUT_MS));
         await waitFor('the server takes writes again', () => master.write('held'));
       });
     });
@@ -232,19 +232,19 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
     it('allows a move of the role step by step without a lost write', async () => {
       const { master, replica, toMaster, toReplica } = await startPair();
       await master.write('before');
-      const held = done(await toMaster.hold(LIMIT_MS, LIMIT_MS));
+      const held = done(await toMaster.hold(TIMEOUT_MS, TIMEOUT_MS));
       const waiting = master.write('waiting');
       await waitFor('the replica holds everything', async () => {
-        return (answered(await toReplica.probe(LIMIT_MS)).position?.offset ?? -1) >= (held?.offset ?? 0);
+        return (answered(await toReplica.probe(TIMEOUT_MS)).position?.offset ?? -1) >= (held?.offset ?? 0);
       });
-      done(await toMaster.follow(replica.id, { keepsClients: true, limitMs: LIMIT_MS }));
+      done(await toMaster.follow(replica.id, { keepsClients: true, timeoutMs: TIMEOUT_MS }));
       done(await toReplica.promote(PROMOTE));
-      done(await toMaster.resume({ dismissesClients: true, limitMs: LIMIT_MS }));
+      done(await toMaster.resume({ dismissesClients: true, timeoutMs: TIMEOUT_MS }));
       expect(await waiting).to.equal(false);
       expect(await replica.has('before')).to.equal(true);
       expect(await replica.write('after')).to.equal(true);
       await waitFor('the former master follows', () => master.has('after'));
-      expect(answered(await toMaster.probe(LIMIT_MS)).upstream?.master).to.equal(replica.id);
+      expect(answered(await toMaster.probe(TIMEOUT_MS)).upstream?.master).to.equal(replica.id);
     });
   });
 }

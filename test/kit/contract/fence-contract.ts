@@ -5,7 +5,7 @@ import type { ServerId } from '../../../sentinel/index.js';
 import { waitFor } from '../wait-for.js';
 import { answered, done, type EngineFixture } from './engine-contract.js';
 
-const LIMIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 
 /** The behaviour that the core needs from every engine with fences, tested with real servers. */
 export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
@@ -28,22 +28,22 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       const master = await fixture.startMaster();
       const server = attach(master.id);
       await master.write('before');
-      expect(answered(await server.probe(LIMIT_MS)).isFenced).to.equal(false);
-      expect(await server.fence({ limitMs: LIMIT_MS })).to.deep.include({ isDone: true, doubt: null });
+      expect(answered(await server.probe(TIMEOUT_MS)).isFenced).to.equal(false);
+      expect(await server.fence({ timeoutMs: TIMEOUT_MS })).to.deep.include({ isDone: true, doubt: null });
       expect(await master.write('meanwhile')).to.equal(false);
       expect(await master.has('before')).to.equal(true);
-      expect(answered(await server.probe(LIMIT_MS)).isFenced).to.equal(true);
-      done(await server.unfence({ limitMs: LIMIT_MS, limits }));
+      expect(answered(await server.probe(TIMEOUT_MS)).isFenced).to.equal(true);
+      done(await server.unfence({ timeoutMs: TIMEOUT_MS, limits }));
       expect(await master.write('after')).to.equal(true);
       expect(await master.has('meanwhile')).to.equal(false);
-      expect(answered(await server.probe(LIMIT_MS)).isFenced).to.equal(false);
+      expect(answered(await server.probe(TIMEOUT_MS)).isFenced).to.equal(false);
     });
 
     it('can be requested twice, and removed twice', async () => {
       const master = await fixture.startMaster();
       const server = attach(master.id);
-      for (let times = 0; times < 2; times += 1) done(await server.fence({ limitMs: LIMIT_MS }));
-      for (let times = 0; times < 2; times += 1) done(await server.unfence({ limitMs: LIMIT_MS, limits }));
+      for (let times = 0; times < 2; times += 1) done(await server.fence({ timeoutMs: TIMEOUT_MS }));
+      for (let times = 0; times < 2; times += 1) done(await server.unfence({ timeoutMs: TIMEOUT_MS, limits }));
       expect(await master.write('after')).to.equal(true);
     });
 
@@ -52,23 +52,23 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       const replica = await fixture.startReplica(master);
       const toReplica = attach(replica.id);
       await waitFor('the replica is linked', async () => {
-        return answered(await toReplica.probe(LIMIT_MS)).upstream?.isLinked === true;
+        return answered(await toReplica.probe(TIMEOUT_MS)).upstream?.isLinked === true;
       });
-      done(await toReplica.promote({ limitMs: LIMIT_MS, opens: false, limits }));
-      expect(answered(await toReplica.probe(LIMIT_MS))).to.deep.include({ role: 'master', isFenced: true });
+      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, opens: false, limits }));
+      expect(answered(await toReplica.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
       expect(await replica.write('early')).to.equal(false);
-      done(await toReplica.promote({ limitMs: LIMIT_MS, opens: true, limits }));
+      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, opens: true, limits }));
       expect(await replica.write('late')).to.equal(true);
     });
 
     it('distinguishes a server that hangs from one that is gone', async () => {
       const master = await fixture.startMaster();
       const server = attach(master.id);
-      answered(await server.probe(LIMIT_MS));
+      answered(await server.probe(TIMEOUT_MS));
       await master.kill('SIGSTOP');
-      expect(await server.fence({ limitMs: 150 })).to.deep.include({ isDone: false, server: 'silent' });
+      expect(await server.fence({ timeoutMs: 150 })).to.deep.include({ isDone: false, server: 'silent' });
       await master.kill('SIGKILL');
-      expect(await server.fence({ limitMs: LIMIT_MS })).to.deep.include({ isDone: false, server: 'gone' });
+      expect(await server.fence({ timeoutMs: TIMEOUT_MS })).to.deep.include({ isDone: false, server: 'gone' });
     });
 
     it('gets the process that would have to be killed', async () => {
@@ -76,8 +76,8 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       const server = attach(master.id);
       const told: number[] = [];
       server.onProcess((processId) => told.push(processId));
-      await server.probe(LIMIT_MS);
-      await server.probe(LIMIT_MS);
+      await server.probe(TIMEOUT_MS);
+      await server.probe(TIMEOUT_MS);
       expect(told).to.have.length(1);
       expect(told[0]).to.be.above(1);
     });

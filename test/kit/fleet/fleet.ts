@@ -161,12 +161,12 @@ export class Fleet {
   }
 
   /** Waits until the state and the table of the group match. Its columns are parted by one space, and hosts are `.5`. */
-  async shows(n: number, name: string, pattern: RegExp, limitMs = 30_000): Promise<void> {
+  async shows(n: number, name: string, pattern: RegExp, timeoutMs = 30_000): Promise<void> {
     const missing = async (): Promise<string | null> => {
       const text = await this.table(n, name).catch(String);
       return pattern.test(text) ? null : `\n${text}`;
     };
-    await waitUntil({ what: `a table of ${name} with ${pattern}`, limitMs, timers, missing, everyMs: 100 });
+    await waitUntil({ what: `a table of ${name} with ${pattern}`, timeoutMs, timers, missing, everyMs: 100 });
   }
 
   async table(n: number, name: string): Promise<string> {
@@ -177,8 +177,8 @@ export class Fleet {
   }
 
   /** Waits until all monitors find the group well. @returns the host of its master; 0 without one */
-  async settle(name: string, limitMs?: number): Promise<number> {
-    for (const n of this.monitors.keys()) await this.shows(n, name, /^ok\n/, limitMs);
+  async settle(name: string, timeoutMs?: number): Promise<number> {
+    for (const n of this.monitors.keys()) await this.shows(n, name, /^ok\n/, timeoutMs);
     return this.masterOf(name, 1);
   }
 

@@ -24,7 +24,7 @@ interface Client {
   readonly sinceUnixMs: number;
 }
 
-const SETTLE_LIMIT_MS = 30_000;
+const SETTLE_TIMEOUT_MS = 30_000;
 /** Interval between two writes of a client. */
 const WRITE_EVERY_MS = 5;
 
@@ -127,13 +127,13 @@ export class Lab {
     await this.host(host).monitor.restart();
   }
 
-  /** Adds an action that the next `mend` carries out. */
-  untilMended(remedy: () => Promise<void> | void): void {
+  /** Adds an action that the next `repair` carries out. */
+  untilRepaired(remedy: () => Promise<void> | void): void {
     this.#remedies.push(remedy);
   }
 
   /** Ends every fault: cuts, dead links, and processes that were stopped or ended. */
-  async mend(): Promise<void> {
+  async repair(): Promise<void> {
     for (const remedy of this.#remedies.splice(0)) await remedy();
     this.network.cut([]);
     for (const { number, monitor, server } of this.hosts) {
@@ -149,21 +149,25 @@ export class Lab {
   async restore(): Promise<void> {
     await this.#stopClients();
     this.#clients.length = 0;
-    await this.mend();
+    await this.repair();
   }
 
   /** Waits until all running monitors find everything healthy and agree. */
-  async settle(limitMs = SETTLE_LIMIT_MS): Promise<void> {
+  async settle(timeoutMs = SETTLE_TIMEOUT_MS): Promise<void> {
     const missing = async () => {
       await this.#restartServers();
       return await obstacleOf(this.hosts, this.#parts.program);
     };
-    await this.waitFor('the group to be well', missing, limitMs);
+    await this.waitFor('the group to be well', missing, timeoutMs);
   }
 
   /** Polls until nothing is missing. */
-  async waitFor(what: string, missing: () => Promise<string | null> | string | null, limitMs = 20_000): Promise<void> {
-    await waitUntil({ what, limitMs, timers, missing, everyMs: 20 });
+  async waitFor(
+    what: string,
+    missing: () => Promise<string | null> | string | null,
+    timeoutMs = 20_000,
+  ): Promise<void> {
+    await waitUntil({ what, timeoutMs, timers, missing, everyMs: 20 });
   }
 
   /** Starts a client on a host. It sticks to the server of host `to`; without `to` it asks all monitors for the master. */
@@ -198,7 +202,7 @@ export class Lab {
   async waitForAcknowledged(
     client: string,
     { by, sinceMs = 0 }: { by?: number; sinceMs?: number } = {},
-    limitMs = 20_000,
+    timeoutMs = 20_000,
   ) {
     const isWanted = ({ outcome, endedMs, server }: Write) =>
       outcome === 'acknowledged' && endedMs > sinceMs && (by === undefined || server === this.serverName(by));
@@ -207,7 +211,7 @@ export class Lab {
       const last = writes.at(-1);
       return writes.some(isWanted) ? null : `the last was ${last?.outcome} by ${last?.server} ${last?.code}`;
     };
-    await this.waitFor(`an acknowledged write of ${client}${by === undefined ? '' : ` by ${by}`}`, missing, limitMs);
+    await this.waitFor(`an acknowledged write of ${client}${by === undefined ? '' : ` by ${by}`}`, missing, timeoutMs);
   }
 
   /**

@@ -9,7 +9,7 @@ import { runTool, TOOL_PATH } from './hosts/system-tool.js';
 /** How much longer a flush takes on a busy hard disk or a throttled volume. */
 const SLOW_FLUSH_MS = 150;
 
-/** Makes each flush of all monitors slower, until `mend` or the end of the monitor. */
+/** Makes each flush of all monitors slower, until `repair` or the end of the monitor. */
 export function slowDisks(lab: Lab): void {
   for (const { number } of lab.hosts) slowDisk(lab, number, SLOW_FLUSH_MS);
 }
@@ -18,7 +18,7 @@ export function slowDisks(lab: Lab): void {
 export function slowDisk(lab: Lab, host: number, delayMs: number): void {
   const calls = ['-e', 'trace=fsync,fdatasync', '-e', `inject=fsync,fdatasync:delay_enter=${delayMs}ms`];
   const args = ['-f', '-qq', '-o', '/dev/null', ...calls, '-p', String(lab.host(host).monitor.pid())];
-  runUntilMended(lab, findProgram({ name: 'strace', path: TOOL_PATH }), args);
+  runUntilRepaired(lab, findProgram({ name: 'strace', path: TOOL_PATH }), args);
 }
 
 /** Makes a firewall drop all packets of other hosts to the server of this host. Its monitor can still be reached. */
@@ -35,7 +35,7 @@ export function closeServerPort(lab: Lab, host: number): void {
   const inHost = ['netns', 'exec', lab.network.name(host), 'nft'];
   lab.noteLapse(host);
   runTool('ip', [...inHost, '-f', '-'], lines.join('\n'));
-  lab.untilMended(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
+  lab.untilRepaired(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
 }
 
 /** Sends requests to all monitors without a pause and without a password. Costly requests are among them. */
@@ -43,7 +43,7 @@ export function sendCostlyQuestions(lab: Lab): void {
   const script = join(import.meta.dirname, '../../../tools/bench/flooder.ts');
   const targets = lab.hosts.map(({ address }) => `${address}:${PORTS.resp}`);
   const command = [process.execPath, '--import', 'tsx', script, ...targets];
-  runUntilMended(lab, findProgram({ name: 'ip', path: TOOL_PATH }), [
+  runUntilRepaired(lab, findProgram({ name: 'ip', path: TOOL_PATH }), [
     ...lab.network.inside(lab.clientHost),
     ...command,
   ]);
@@ -56,7 +56,7 @@ export async function stopSaving(lab: Lab, host: number): Promise<void> {
   const file = join(server.dir, 'dump.rdb');
   rmSync(file, { force: true });
   mkdirSync(file);
-  lab.untilMended(async () => {
+  lab.untilRepaired(async () => {
     rmSync(file, { recursive: true });
     try {
       await server.ask('redis', 'CONFIG', 'SET', 'save', '');
@@ -70,7 +70,7 @@ export async function stopSaving(lab: Lab, host: number): Promise<void> {
   await server.ask('redis', 'BGSAVE', 'SCHEDULE');
 }
 
-function runUntilMended(lab: Lab, command: string, args: readonly string[]): void {
+function runUntilRepaired(lab: Lab, command: string, args: readonly string[]): void {
   const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'inherit'] });
-  lab.untilMended(() => void child.kill());
+  lab.untilRepaired(() => void child.kill());
 }

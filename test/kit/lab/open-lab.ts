@@ -4,7 +4,7 @@ import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { Lab } from './lab.js';
-import { SOCKET_LIMIT_MS, startMonitor, startServer, type HostPlan } from './hosts/lab-host.js';
+import { SOCKET_TIMEOUT_MS, startMonitor, startServer, type HostPlan } from './hosts/lab-host.js';
 import { beginLab } from './hosts/lab-life.js';
 import { LAB_GROUP, type MonitorProgram } from './hosts/monitor-program.js';
 import { createNetwork } from './hosts/network.js';
@@ -58,6 +58,6 @@ async function waitForReplication(plans: readonly HostPlan[]): Promise<void> {
   const replicas = plans.filter(({ hasServer }) => hasServer).length - 1;
   const path = join(plans[0]?.site.dir ?? '', 'redis.sock');
   const missing = () =>
-    replicationObstacle(askRedis({ path, command: ['INFO', 'replication'], limitMs: SOCKET_LIMIT_MS }), replicas);
-  await waitUntil({ what: 'replication between the servers', limitMs: 20_000, timers, missing });
+    replicationObstacle(askRedis({ path, command: ['INFO', 'replication'], timeoutMs: SOCKET_TIMEOUT_MS }), replicas);
+  await waitUntil({ what: 'replication between the servers', timeoutMs: 20_000, timers, missing });
 }

@@ -9,7 +9,7 @@ const PLAIN = namesOf<PlainStatus>({
   claimsMaster: 1,
   beingPromoted: 1,
   notMaster: 1,
-  unguarded: 1,
+  unfenceable: 1,
   degraded: 1,
   syncLost: 1,
   failed: 1,
@@ -18,7 +18,7 @@ const PLAIN = namesOf<PlainStatus>({
   syncing: 1,
   unknownAge: 1,
   linkDown: 1,
-  historyNotKept: 1,
+  divergedWritesNotSaved: 1,
 });
 const FAULTS = namesOf<Fault>({
   'wrong-password': 1,
@@ -64,7 +64,7 @@ export const EVERY_STATUS: readonly Status[] = [
   ...FAULTS.map((fault) => ({ kind: 'faulty', fault }) as const),
   ...DOUBTS.flatMap((evidence) => [{ kind: 'down', evidence } as const, { kind: 'suspect', evidence } as const]),
   ...Object.values(STOPS).map((stop) => ({ kind: 'writesRefused', stop }) as const),
-  { kind: 'keepingHistory', percent: null },
+  { kind: 'savingDivergedWrites', percent: null },
   { kind: 'copying', way: 'cloning', percent: 40 },
   { kind: 'copying', way: 'rewinding', percent: 40 },
 ];

@@ -1,13 +1,13 @@
-import { epoch, type Change, type GroupPicture, type Happening, type ServerId } from '../../../sentinel/index.js';
+import { epoch, type Change, type GroupSnapshot, type Happening, type ServerId } from '../../../sentinel/index.js';
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
 import { createEventIds } from '../../../src/api/documents/events/told-event.js';
 import type { Answer } from '../../../src/texts/refusals.js';
-import { NOW_UNIX_MS, samplePicture } from './sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot } from './sample-snapshot.js';
 
 /** A supervisor without servers. The test sets its answers. */
 export interface FakeSupervisor extends Supervisor {
   /** The groups that it shows. Tests replace them. */
-  pictures: GroupPicture[];
+  snapshots: GroupSnapshot[];
   /** Every request that arrived. */
   readonly requests: { readonly group: string; readonly change: Change }[];
   /** How requests end. */
@@ -18,14 +18,14 @@ export interface FakeSupervisor extends Supervisor {
 }
 
 export function createFakeSupervisor(
-  pictures: GroupPicture[] = [samplePicture()],
+  snapshots: GroupSnapshot[] = [sampleSnapshot()],
   changes: Partial<Supervisor> = {},
 ): FakeSupervisor {
-  const withId = createEventIds(samplePicture().self);
+  const withId = createEventIds(sampleSnapshot().self);
   const listeners = new Set<Parameters<Supervisor['listen']>[0]>();
-  const find = (group: string) => fake.pictures.find((picture) => picture.group === group);
+  const find = (group: string) => fake.snapshots.find((snapshot) => snapshot.group === group);
   const fake: FakeSupervisor = {
-    pictures,
+    snapshots,
     requests: [],
     answer: { isDone: true, text: 'the order is set' },
     crashPoints: [],
@@ -35,13 +35,13 @@ export function createFakeSupervisor(
       const event = withId(group, { atUnixMs: NOW_UNIX_MS, version, master: null, ...happening });
       listeners.forEach((listener) => listener(group, event));
     },
-    monitor: samplePicture().self,
+    monitor: sampleSnapshot().self,
     name: 'ts01',
     runId: 'c'.repeat(40),
     version: '0.1.0',
     startedUnixMs: NOW_UNIX_MS - 3_600_000,
-    groupNames: () => fake.pictures.map(({ group }) => group),
-    picture: find,
+    groupNames: () => fake.snapshots.map(({ group }) => group),
+    snapshot: find,
     forecast: () => null,
     preview: () => ({ kind: 'answered', outcome: { kind: 'noMaster' } }),
     cautions: async () => [],
@@ -60,7 +60,7 @@ export function createFakeSupervisor(
       rebalance: async () => fake.answer,
     },
     reset: () => undefined,
-    listenToRungs: () => () => undefined,
+    listenToFenceAttempts: () => () => undefined,
     listen: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
@@ -70,7 +70,7 @@ export function createFakeSupervisor(
     testNotifications: async () => [],
     recordRequest: () => undefined,
     lost: () => null,
-    giveUpHistory: () => false,
+    discardDivergedWrites: () => false,
     addresses: async () => [],
     simulateFailure: (points) => {
       fake.crashPoints = points;

@@ -5,7 +5,7 @@ import type { Turns } from '../../../src/net/client-limits/turns.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { createFakeSupervisor, type FakeSupervisor } from './fake-supervisor.js';
 import { createReception, type Reception } from './reception.js';
-import { NOW_UNIX_MS } from './sample-picture.js';
+import { NOW_UNIX_MS } from './sample-snapshot.js';
 
 export interface HttpBed {
   readonly supervisor: FakeSupervisor;

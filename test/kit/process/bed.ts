@@ -39,7 +39,7 @@ export class Bed extends Site {
 
   /** Asks a second time if the connection was closed: monitors disconnect the clients of a server that changes its role. */
   async redis(n: number, ...command: [string, ...string[]]): Promise<unknown> {
-    const ask = () => askRedis({ address: this.address(n), port: PORTS.redis, command, limitMs: 2000 });
+    const ask = () => askRedis({ address: this.address(n), port: PORTS.redis, command, timeoutMs: 2000 });
     return await ask().catch((error: unknown) => {
       if (String(error).includes('Connection is closed')) return ask();
       throw error;
@@ -47,12 +47,12 @@ export class Bed extends Site {
   }
 
   sentinel(n: number, ...command: [string, ...string[]]): Promise<unknown> {
-    return askRedis({ address: this.address(n), port: PORTS.resp, command, limitMs: 15_000 });
+    return askRedis({ address: this.address(n), port: PORTS.resp, command, timeoutMs: 15_000 });
   }
 
   /** Sends a command to the RESP port of monitor n, after a login. */
   operator(n: number, ...command: [string, ...string[]]): Promise<unknown> {
-    return askRedis({ address: this.address(n), port: PORTS.resp, password: PASSWORD, command, limitMs: 15_000 });
+    return askRedis({ address: this.address(n), port: PORTS.resp, password: PASSWORD, command, timeoutMs: 15_000 });
   }
 
   writer(keyPrefix = 'w:'): Writer {

@@ -46,7 +46,7 @@ export class Site {
     await this.startServer(1, given);
     for (let n = 2; n <= this.addresses.length; n++) await this.startServer(n, { ...given, follows: 1 });
     const missing = () => replicationObstacle(this.server(1).cli('INFO', 'replication'), this.addresses.length - 1);
-    await waitUntil({ what: 'replication between the servers', limitMs: 30_000, timers, missing });
+    await waitUntil({ what: 'replication between the servers', timeoutMs: 30_000, timers, missing });
   }
 
   server(n: number): RedisProcess {

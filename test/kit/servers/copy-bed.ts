@@ -1,10 +1,10 @@
 import { completed, forkOf, serverId, type Position, type ServerId } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
-import type { CopyResult } from '../../../src/engines/contract/history-copy.js';
+import type { CopyResult } from '../../../src/engines/contract/diverged-writes.js';
 import { answered } from '../contract/engine-contract.js';
 import type { RedisProcess } from './redis-server.js';
 import { waitFor } from '../wait-for.js';
-import { LIMIT_MS } from './redis-engine.js';
+import { TIMEOUT_MS } from './redis-engine.js';
 
 /** The files of a copy, by name. */
 export type Copied = Map<string, Buffer>;
@@ -26,7 +26,7 @@ export async function copyInto(
 ): Promise<CopyResult> {
   const { reference = null, refusal = null, isLocal = true, mayCopyAll = true, onProgress = () => undefined } = given;
   const { known } = given;
-  const result = await server.copyHistory?.({
+  const result = await server.copyDivergedWrites?.({
     master: given.master ?? serverId('127.0.0.1:1'),
     forkOf: (position) => reference && forkOf(reference, known ? completed(position, known) : position),
     isOnThisHost: isLocal,
@@ -46,7 +46,7 @@ export async function copyInto(
 }
 
 export async function positionOf(server: EngineServer): Promise<Position> {
-  const { position } = answered(await server.probe(LIMIT_MS));
+  const { position } = answered(await server.probe(TIMEOUT_MS));
   if (position === null) throw new Error('the server has no position');
   return position;
 }

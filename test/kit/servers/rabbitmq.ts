@@ -19,7 +19,7 @@ export interface RabbitMq {
 
 /** Erlang's own ports. They are open on all loopback addresses, so only one RabbitMQ can run at a time. */
 const ERLANG_PORTS = { names: '24369', nodes: '24370' };
-const STOP_LIMIT_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 
 /** Starts it at this address, at the usual port, and waits until it answers. */
 export async function startRabbitMq(host: string): Promise<RabbitMq> {
@@ -65,14 +65,14 @@ export async function startRabbitMq(host: string): Promise<RabbitMq> {
   return {
     url,
     ask,
-    stop: () => server.stop(STOP_LIMIT_MS),
+    stop: () => server.stop(STOP_TIMEOUT_MS),
     restart: async () => {
       await server.restart();
       await isReady();
     },
     close: async () => {
-      await server.stop(STOP_LIMIT_MS);
-      await names.stop(STOP_LIMIT_MS);
+      await server.stop(STOP_TIMEOUT_MS);
+      await names.stop(STOP_TIMEOUT_MS);
       rmSync(dir, { recursive: true });
     },
   };

@@ -3,9 +3,9 @@ import { createRedisEngine, type RedisEngineOptions } from '../../../src/engines
 import type { ServerId } from '../../../sentinel/index.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 
-export const LIMIT_MS = 5000;
+export const TIMEOUT_MS = 5000;
 /** The options for a group without fences. */
-export const PROMOTE = { limitMs: LIMIT_MS, opens: true, limits: null };
+export const PROMOTE = { timeoutMs: TIMEOUT_MS, opens: true, limits: null };
 
 const attached = new Set<EngineServer>();
 

@@ -8,7 +8,7 @@ import type { DurableRecord } from '../../../sentinel/model/record.js';
 import { healthyReport, type Position, type ProbeResult, type ServerReport } from '../../../sentinel/model/report.js';
 import type { Change } from '../../../sentinel/model/request.js';
 import type { State } from '../../../sentinel/state/state.js';
-import type { Table } from '../../../sentinel/model/table.js';
+import type { GroupState } from '../../../sentinel/model/group-state.js';
 import { noteText } from '../../../src/texts/notes.js';
 import { statusText } from '../../../src/texts/status-text.js';
 import { answerOf, type Answer } from '../../../src/texts/refusals.js';
@@ -17,13 +17,13 @@ export const M = (n: number): MonitorId => monitorId(`10.0.0.${n}:26379`);
 export const S = (n: number): ServerId => serverId(`10.0.0.${n}:6379`);
 export const E = (value: number): Epoch => epoch(value);
 
-/** A position in a history. `ancestors` are the older histories, the nearest first. */
-export function at(offset: number, history = 'h0', ...ancestors: Position['ancestors']): Position {
-  return { history, offset, ancestors };
+/** A position in a lineage. `ancestors` are the older histories, the nearest first. */
+export function at(offset: number, lineage = 'h0', ...ancestors: Position['ancestors']): Position {
+  return { lineage, offset, ancestors };
 }
 
-/** A stable table of epoch 1: server 5 is the master of 5, 6, 7. */
-export function tableOf(change: Partial<Table> = {}): Table {
+/** A stable group state of epoch 1: server 5 is the master of 5, 6, 7. */
+export function groupStateOf(change: Partial<GroupState> = {}): GroupState {
   const order = [S(5), S(6), S(7)];
   const voters = [M(5), M(6), M(7)];
   const stable = { epoch: E(1), version: 1, phase: 'stable', master: S(5), target: null } as const;
@@ -31,8 +31,8 @@ export function tableOf(change: Partial<Table> = {}): Table {
 }
 
 export function recordOf(change: Partial<DurableRecord> = {}): DurableRecord {
-  const nothing = { floor: null, longestLeaseMs: 0, discovered: { servers: [], monitors: [] } };
-  return { promised: E(1), votedFor: M(5), table: tableOf(), ...nothing, ...change };
+  const nothing = { highWaterMark: null, longestLeaseMs: 0, discovered: { servers: [], monitors: [] } };
+  return { promised: E(1), votedFor: M(5), groupState: groupStateOf(), ...nothing, ...change };
 }
 
 /** A healthy replica of server 5, or the master. */
@@ -58,7 +58,7 @@ export function viewOf(server: ServerId, change: Partial<View> = {}): View {
     fault: null,
     faultDetail: null,
     answeredAgoMs: 0,
-    lostHistory: null,
+    divergence: null,
   };
   return { server, ...fine, ...rest, ...change };
 }
@@ -69,7 +69,7 @@ export const NO_LEASE = {
   longestLeaseMs: 0,
   promise: null,
   abstainsMs: 0,
-  floor: null,
+  highWaterMark: null,
   heldMs: null,
   obstacle: null,
   virtualAddressNotes: [],

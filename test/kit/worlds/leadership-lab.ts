@@ -1,8 +1,8 @@
 import type { LeadershipState } from '../../../sentinel/state/leadership.js';
-import { E, Lab, M, S, at, beatOf, recordOf, reportOf, tableOf, viewOf, type LabOptions } from './lab.js';
+import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf, viewOf, type LabOptions } from './lab.js';
 import type { Action } from '../../../sentinel/model/action.js';
 
-/** The steps of a planned move from server 5 to 6, each with the function that ends it. */
+/** The steps of a switchover from server 5 to 6, each with the function that ends it. */
 const MOVE: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
   ['idle', (lab) => lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] })],
   ['campaigning', (lab) => vote(lab, true)],
@@ -16,7 +16,7 @@ const MOVE: readonly (readonly [LeadershipState, (lab: Lab) => void])[] = [
   ['leading', () => undefined],
 ];
 
-/** The keeper of the master. It leads a planned move, which is in this state. */
+/** The local monitor of the master. It leads a switchover, which is in this state. */
 export function inMove(state: LeadershipState, settings: LabOptions['settings'] = {}): Lab {
   const lab = Lab.well({ self: 5, settings });
   for (const [step, act] of MOVE) {
@@ -24,12 +24,12 @@ export function inMove(state: LeadershipState, settings: LabOptions['settings'] 
     if (step === state) return lab;
     act(lab);
   }
-  throw new Error(`a planned move is never ${state}`);
+  throw new Error(`a switchover is never ${state}`);
 }
 
-/** The table names the new master, but the keeper of that server has not said yet that it takes writes. */
+/** The group state names the new master, but the local monitor of that server has not said yet that it takes writes. */
 export function inOpening(): Lab {
-  const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 2000 };
+  const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 };
   const lab = Lab.well({ self: 5, settings: { lease } }).passWell(1100);
   for (const [step, act] of MOVE.slice(0, -1)) {
     if (lab.leadership !== step) throw new Error(`${lab.leadership} instead of ${step}`);
@@ -38,22 +38,22 @@ export function inOpening(): Lab {
   return lab;
 }
 
-/** The keeper of the new master ended before it could open the server, so this monitor opens it. */
+/** The local monitor of the new master ended before it could open the server, so this monitor opens it. */
 export function inUnfencing(): Lab {
   const lab = inOpening().feed({ kind: 'unlinked', peer: M(6), isClosed: true });
   return lab.see(6, reportOf('master', { isFenced: true }));
 }
 
-/** The planned move is being undone. */
+/** The switchover is being undone. */
 export function inReturn(): Lab {
   const lab = inMove('holding');
   failed(lab, 'hold', 5);
   return lab;
 }
 
-/** Waits for its turn to write a first table, because server 5 is the only one that claims to be master. */
+/** Waits for its turn to write a first group state, because server 5 is the only one that claims to be master. */
 export function inSearch(): Lab {
-  const lab = new Lab({ self: 6, record: recordOf({ table: null, promised: E(0), votedFor: null }) });
+  const lab = new Lab({ self: 6, record: recordOf({ groupState: null, promised: E(0), votedFor: null }) });
   lab.meet({ version: null }, { version: null }).seeAll();
   for (let n = 0; n < 3; n++) lab.pass(10).seeAll();
   return lab;
@@ -71,23 +71,23 @@ export function inFailover(settings: LabOptions['settings'] = {}): Lab {
   return lab;
 }
 
-/** With power fencing: the plan of a failover is stored, and the keeper of the lost master has not confirmed its fence. */
+/** With power fencing: the plan of a failover is stored, and the local monitor of the lost master has not confirmed its fence. */
 export function inConfirming(): Lab {
   const lab = inFailover({ hasPowerFence: true });
   stored(lab);
   return lab;
 }
 
-/** That keeper has ended, so its host is being switched off. */
+/** That local monitor has ended, so its host is being switched off. */
 export function inFencing(): Lab {
   const lab = inConfirming().feed({ kind: 'unlinked', peer: M(5), isClosed: true });
   for (let n = 0; n < 20 && lab.leadership === 'confirming'; n++) lab.pass(50).hear(7, beatUnderPlan(lab));
   return lab;
 }
 
-/** The heartbeat of a monitor that has the table of this one, and finds server 5 down. */
+/** The heartbeat of a monitor that has the group state of this one, and finds server 5 down. */
 export function beatUnderPlan({ state }: Lab, more: Parameters<typeof beatOf>[0] = {}): ReturnType<typeof beatOf> {
-  const { epoch, version } = state.record.table ?? tableOf();
+  const { epoch, version } = state.record.groupState ?? groupStateOf();
   const views = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)), viewOf(S(7))];
   return beatOf({ views, version: { epoch, version }, promised: epoch, kept: epoch, ...more });
 }
@@ -102,14 +102,14 @@ export function vote(lab: Lab, isGranted: boolean): void {
       refusal: isGranted ? null : { kind: 'busy' },
       freeInMs: 0,
       promised: epoch,
-      table: null,
-      floor: null,
+      groupState: null,
+      highWaterMark: null,
     });
   }
 }
 
 function stored(lab: Lab): void {
-  const { epoch, version } = lab.state.record.table ?? tableOf();
+  const { epoch, version } = lab.state.record.groupState ?? groupStateOf();
   lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch });
 }
 
@@ -123,7 +123,7 @@ export function failed(lab: Lab, action: Action, n: number): void {
 
 /** Another monitor leads a later epoch. */
 export function depose(lab: Lab): void {
-  lab.hear(7, { kind: 'write', epoch: E(9), table: tableOf({ epoch: E(9), version: 9 }) });
+  lab.hear(7, { kind: 'write', epoch: E(9), groupState: groupStateOf({ epoch: E(9), version: 9 }) });
 }
 
 /** All monitors, this one included, find server 5 down. */

@@ -45,7 +45,7 @@ export function createStage(): Stage {
 }
 
 /** Leases that last one second. */
-const LEASE = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const LEASE = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 interface Setup {
   monitors: number;
@@ -95,7 +95,7 @@ function open(setup: Setup, say: Play['say'], play: { current: Play | null }): P
     prepare: (early) => setup.prepare.forEach((each) => each(early)),
     onEffect: (_monitor, effect) => {
       const { current } = play;
-      if (effect.kind === 'keepHistory') current?.kept.push(effect.server);
+      if (effect.kind === 'saveDivergedWrites') current?.kept.push(effect.server);
       if (current === null || current.doom?.(effect) !== true) return true;
       current.doom = null;
       return false;

@@ -216,10 +216,11 @@ function enrol(play: Play, kind: 'add' | 'remove', { m, n }: { m: number; n: num
 /** The voters that each running monitor has on disk. */
 function membersOf({ world, say }: Play): void {
   for (const { monitor, disk, state } of world.hosts.values()) {
-    const table = disk?.table ?? null;
+    const groupState = disk?.groupState ?? null;
     if (state === null) continue;
-    const next = table === null || table.next === null ? '' : `, next ${table.next.voters.map(partOf).join(' ')}`;
-    const text = table === null ? 'no table' : `${table.voters.map(partOf).join(' ')}${next}`;
+    const next =
+      groupState === null || groupState.next === null ? '' : `, next ${groupState.next.voters.map(partOf).join(' ')}`;
+    const text = groupState === null ? 'no group state' : `${groupState.voters.map(partOf).join(' ')}${next}`;
     say(`host ${partOf(monitor)}: ${text}`);
   }
 }
@@ -232,11 +233,11 @@ function answersOf(answers: ReadonlyMap<string, Answer>, say: Play['say']): void
   for (const [id, answer] of answers) say(`${id}: ${answer.isDone ? 'done' : answer.code}: ${answer.text}`);
 }
 
-/** Dies before an effect of this kind. `writestable`: before it sends a table in the phase `stable`, and so on. */
+/** Dies before an effect of this kind. `writestable`: before it sends a group state in the phase `stable`, and so on. */
 function doomBefore(word: string): Doom {
   return (effect: Effect) => {
     if (effect.kind !== 'send' || effect.message.kind !== 'write') return effect.kind === word;
-    return `write${effect.message.table.phase}` === word;
+    return `write${effect.message.groupState.phase}` === word;
   };
 }
 

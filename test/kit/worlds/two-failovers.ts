@@ -7,7 +7,7 @@ export function eventsOfTwoFailovers(): ReadonlyMap<MonitorId, readonly ToldEven
   const { world, told } = createTellingWorld('g');
   world.run(2000);
   for (let failover = 0; failover < 2; failover += 1) {
-    const master = world.state(7).record.table?.master;
+    const master = world.state(7).record.groupState?.master;
     const lost = [5, 6, 7].find((n) => world.server(n).id === master) ?? 5;
     world.killServer(lost);
     world.run(3000);

@@ -71,7 +71,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
           .to.equal(holder?.seen_at)
           .and.match(/^[0-9a-f:]{17}$/);
     }
-    expect(new Set(documents.map(({ keeper }) => keeper)).size).to.equal(1);
+    expect(new Set(documents.map(({ local_monitor }) => local_monitor)).size).to.equal(1);
   });
 
   it('are removed from a host that is cut off before another host has them', async () => {
@@ -81,7 +81,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     expectOneHolder(watch);
   });
 
-  it('move with planned moves, with a short gap', async () => {
+  it('move with switchovers, with a short gap', async () => {
     const gapsMs: number[] = [];
     for (let n = 0; n < 3; n++) {
       const from = await masterWithAddress(lab, watch);
@@ -114,7 +114,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
   it('expire when the monitor of the master is killed, and come back with it', async () => {
     lab.host(old).monitor.kill('SIGKILL');
     await watch.waitFor(null, 3000);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await masterWithAddress(lab, watch);
     expectOneHolder(watch);
@@ -132,7 +132,7 @@ describe('an IPv4 and an IPv6 virtual address', () => {
     lab.host(old).monitor.kill('SIGKILL');
     const killedMs = lab.signalServer(old, 'SIGKILL');
     await watch.allAnsweredElsewhere(old, killedMs);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     expectOneHolder(watch);
   });

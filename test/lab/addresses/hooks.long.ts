@@ -33,14 +33,14 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
 
   afterEach(async () => {
     await watch?.stop();
-    cloud.mend();
+    cloud.repair();
     await lab.restore();
   });
 
   after(() => lab?.close());
 
   /** Waits until another host has the master and takes writes. Returns the number of that host. */
-  const successor = async (limitMs = 10_000): Promise<number> => {
+  const successor = async (timeoutMs = 10_000): Promise<number> => {
     let found = 0;
     await lab.waitFor(
       'another master that takes writes',
@@ -52,7 +52,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
         const refusal = await lab.host(found).ask('redis', 'SET', 'successor', 'here').catch(String);
         return refusal === 'OK' ? null : String(refusal);
       },
-      limitMs,
+      timeoutMs,
     );
     return found;
   };
@@ -76,7 +76,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     await expectAt(await successor());
   });
 
-  it('is released by the old host before the new one claims it in a planned move', async () => {
+  it('is released by the old host before the new one claims it in a switchover', async () => {
     const before = cloud.calls().length;
     await moveAway(lab, old);
     const next = await successor();
@@ -92,7 +92,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     lab.cut(between([old], lab.others(old)));
     const next = await successor();
     await expectAt(next);
-    cloud.mend();
+    cloud.repair();
     lab.heal();
     await lab.settle();
     await expectAt(next);
@@ -109,7 +109,7 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     await lab.host(old).monitor.ended();
     await watch.waitFor(null, 3000);
     expect(cloud.owner()).to.equal(null);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await expectAt(old);
   });
@@ -120,9 +120,9 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     const next = await successor();
     await noteOf(next, 'claim is refused: over the quota');
     expect(watch.holders()).to.deep.equal([]);
-    cloud.mend();
+    cloud.repair();
     await expectAt(next);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
   });
 
@@ -133,23 +133,23 @@ describe('a virtual address that is moved by the commands of a cloud', () => {
     const [address] = await addressesOf(old);
     expect(address).to.include({ is_here: false });
     expect(address?.problem).to.include('release is refused: over the quota');
-    cloud.mend();
+    cloud.repair();
     await lab.waitFor('the release to succeed', async () => (await addressesOf(old))[0]?.problem ?? null);
   });
 
   for (const [verb, way] of [
     ['claim', 'a failover'],
-    ['release', 'a planned move'],
+    ['release', 'a switchover'],
   ] as const) {
     it(`does not delay ${way} when its ${verb} hangs`, async () => {
       for (const host of [1, 2, 3]) if (verb === 'release' || host !== old) cloud.let(verb, host, 'hangs');
       if (verb === 'claim') lab.signalServer(old, 'SIGKILL');
       else await moveAway(lab, old);
       const next = await successor(5000);
-      cloud.mend();
+      cloud.repair();
       if (verb === 'release') return await expectAt(next);
       // The claim that hangs is cancelled when the host may no longer have the address.
-      await lab.mend();
+      await lab.repair();
       await lab.settle();
       const askedMs = await moveAway(lab, next);
       await lab.settle();

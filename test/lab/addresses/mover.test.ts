@@ -40,10 +40,10 @@ describe('the mover of virtual addresses, on a real kernel', () => {
       .split('\n')
       .filter((line) => line.includes(` ${address}/`));
   const isHere = (host: number) => copies(host).length > 0;
-  const waitForAway = (host: number, limitMs: number) =>
+  const waitForAway = (host: number, timeoutMs: number) =>
     waitUntil({
       what: 'the address to go',
-      limitMs,
+      timeoutMs,
       timers,
       everyMs: 5,
       missing: () => (isHere(host) ? 'it is there' : null),
@@ -137,7 +137,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
       await other.ask({ do: 'announce', address });
       const missing = async () =>
         (await mover.findings()).some((each) => each.startsWith('conflict')) ? null : 'nothing is told';
-      await waitUntil({ what: 'the conflict to be told', limitMs: 2000, timers, missing });
+      await waitUntil({ what: 'the conflict to be told', timeoutMs: 2000, timers, missing });
       await mover.release();
     });
   }
@@ -168,7 +168,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
         const left = Number(await other.ask({ do: 'left' }));
         return left <= FLOOD_LANES ? null : `${left} did not hear of the end`;
       };
-      await waitUntil({ what: 'all connections to be reset', limitMs: 500, timers, missing });
+      await waitUntil({ what: 'all connections to be reset', timeoutMs: 500, timers, missing });
       const kept = runTool('ip', [...network.inside(1), 'ss', '-Htn', 'state', 'established', 'sport', '=', ':7000']);
       expect(kept).to.equal('');
     });
@@ -181,7 +181,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     ip(2, 'addr', 'add', `${ADDRESS}/24`, 'dev', 'eth0');
     await waitForAway(2, 1000);
     const one = () => (copies(1).length === 1 ? null : `${copies(1).length} are there`);
-    await waitUntil({ what: 'one copy to be left', limitMs: 1000, timers, missing: one });
+    await waitUntil({ what: 'one copy to be left', timeoutMs: 1000, timers, missing: one });
     expect(copies(1).join()).to.include(`${ADDRESS}/32`);
     for (const each of [mover, other]) expect((await each.findings()).join()).to.include('remove it there');
     await mover.release();
@@ -196,7 +196,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
       await mover.claim(5000);
       ip(1, 'addr', 'del', `${address}/${prefix}`, 'dev', 'eth0');
       const missing = () => (copies(1, address).length === 1 ? null : 'it is away');
-      await waitUntil({ what: 'the address to be back', limitMs: 1000, timers, missing });
+      await waitUntil({ what: 'the address to be back', timeoutMs: 1000, timers, missing });
       expect((await mover.findings()).join()).to.include('was removed from this host by another program');
       await mover.release();
       expect(copies(1, address)).to.deep.equal([]);
@@ -210,7 +210,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
     await mover.claim(5000);
     network.setLink(1, 'up');
     const isWell = async () => ((await mover.findings()).at(-1) === 'doubt: null' ? null : 'it is doubted');
-    await waitUntil({ what: 'the doubt to end', limitMs: 8000, timers, missing: isWell });
+    await waitUntil({ what: 'the doubt to end', timeoutMs: 8000, timers, missing: isWell });
     expect(await mover.claim(5000)).to.deep.equal({ isDone: true });
     expect((await mover.report())[0]).to.include({ isHere: true, problem: null });
     await mover.release();
@@ -240,7 +240,7 @@ describe('the mover of virtual addresses, on a real kernel', () => {
       ip(2, 'neigh', 'flush', 'dev', 'eth0');
       await mover.claim(5000);
       const missing = () => (ip(2, 'neigh', 'show', address).includes('lladdr') ? null : 'it has not');
-      await waitUntil({ what: 'the gateway to have learnt the address', limitMs: 1000, timers, missing });
+      await waitUntil({ what: 'the gateway to have learnt the address', timeoutMs: 1000, timers, missing });
       await mover.release();
     }
     ip(1, 'route', 'del', 'default');

@@ -9,7 +9,7 @@ import { createNetwork, type Network } from '../../kit/lab/hosts/network.js';
 import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { runTool } from '../../kit/lab/hosts/system-tool.js';
 
-const LIMIT_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 describe('ts check config, on a real host', () => {
   let network: Network;
@@ -52,7 +52,7 @@ groups:
 `;
     writeFileSync(file, text);
     const words = [...network.inside(1), ...prefix, process.execPath, join(ROOT, 'bin/ts'), 'check', 'config', file];
-    const { status, stdout, stderr } = spawnSync('/usr/sbin/ip', words, { encoding: 'utf8', timeout: LIMIT_MS });
+    const { status, stdout, stderr } = spawnSync('/usr/sbin/ip', words, { encoding: 'utf8', timeout: TIMEOUT_MS });
     const told = stderr
       .split('\n')
       .filter((line) => /^(?:problem|warning: .*virtual_addresses|note|this host)/.test(line));

@@ -14,7 +14,7 @@ import { listLog } from '../../kit/list-log.js';
 import { Wire } from '../../kit/lab/namespace.js';
 import { waitFor } from '../../kit/wait-for.js';
 
-const LIMIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 const MAC = Buffer.from('020000000005', 'hex');
 const REFUSED = 'quorated.service was started with another configuration: systemctl restart quorated';
 
@@ -61,7 +61,7 @@ describe('quorate-wire with a list of addresses that it may touch', function () 
   }
 
   async function add(address: string, prefix: number, index = interfaceIndex): Promise<string | null> {
-    const result = await kernel.add({ address, prefix, interfaceIndex: index }, 60, LIMIT_MS);
+    const result = await kernel.add({ address, prefix, interfaceIndex: index }, 60, TIMEOUT_MS);
     return result.isDone ? null : result.reason;
   }
 
@@ -72,9 +72,9 @@ describe('quorate-wire with a list of addresses that it may touch', function () 
     ] as const) {
       expect(await add(address, prefix)).to.equal(null);
       expect(await wire.run(wire.near, ['ip', 'address'])).to.include(`${address}/${prefix}`);
-      expect((await kernel.close(address, LIMIT_MS)).isDone).to.equal(true);
-      expect((await kernel.resetConnections(address, LIMIT_MS)).isDone).to.equal(true);
-      expect((await kernel.remove({ address, prefix, interfaceIndex }, LIMIT_MS)).isDone).to.equal(true);
+      expect((await kernel.close(address, TIMEOUT_MS)).isDone).to.equal(true);
+      expect((await kernel.resetConnections(address, TIMEOUT_MS)).isDone).to.equal(true);
+      expect((await kernel.remove({ address, prefix, interfaceIndex }, TIMEOUT_MS)).isDone).to.equal(true);
     }
     expect(await add('10.99.0.100', 8)).to.equal(REFUSED);
     expect(await add('10.99.0.100', 32, 1)).to.equal(REFUSED);
@@ -84,9 +84,9 @@ describe('quorate-wire with a list of addresses that it may touch', function () 
     expect(await add('10.99.0.200', 32)).to.equal(REFUSED);
     expect(await add('10.99.0.2', 32)).to.equal(REFUSED);
     const own = { address: '10.99.0.1', prefix: 24, interfaceIndex };
-    expect(await kernel.remove(own, LIMIT_MS)).to.deep.equal({ isDone: false, reason: REFUSED });
-    expect(await kernel.close('10.99.0.1', LIMIT_MS)).to.deep.equal({ isDone: false, reason: REFUSED });
-    const list = await kernel.list(LIMIT_MS);
+    expect(await kernel.remove(own, TIMEOUT_MS)).to.deep.equal({ isDone: false, reason: REFUSED });
+    expect(await kernel.close('10.99.0.1', TIMEOUT_MS)).to.deep.equal({ isDone: false, reason: REFUSED });
+    const list = await kernel.list(TIMEOUT_MS);
     expect(list.isDone && list.value.map(({ address }) => address)).to.include.members(['10.99.0.1', 'fd99::1']);
   });
 
@@ -100,7 +100,7 @@ describe('quorate-wire with a list of addresses that it may touch', function () 
     await waitFor('a client that waits', async () =>
       (await wire.run(wire.near, ['redis-cli', '-h', '10.99.0.1', 'CLIENT', 'LIST'])).includes('cmd=blpop'),
     );
-    expect((await kernel.resetConnections('10.99.0.1', LIMIT_MS)).isDone).to.equal(true);
+    expect((await kernel.resetConnections('10.99.0.1', TIMEOUT_MS)).isDone).to.equal(true);
     await wire.run(wire.near, push);
     expect((await pops.ended).output).to.include('x');
   });

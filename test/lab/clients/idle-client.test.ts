@@ -26,7 +26,7 @@ describe('a client that is connected through a virtual address, and silent', () 
   after(() => lab?.close());
 
   for (const address of BOTH_ADDRESSES) {
-    it(`is reset at once at a planned move, and finds the new master at ${address}`, async () => {
+    it(`is reset at once at a switchover, and finds the new master at ${address}`, async () => {
       const old = await lab.master();
       client = await IdleClient.start(lab, address);
       const askedMs = await moveAway(lab, old.number);

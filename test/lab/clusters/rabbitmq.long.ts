@@ -9,7 +9,7 @@ import { requireLab } from '../../kit/lab/hosts/permission.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 
 const GROUP = 'broker';
-const LIMIT_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 
 describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', function () {
   this.timeout(300_000);
@@ -27,9 +27,9 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     broker = { ...found, rabbitmq: { look_every: '2s', cluster_name: 'exchange' } };
     const groups = [ui, core, broker, ...(MONGOD_BIN === undefined ? [] : [{ ...documents, auth: undefined }])];
     await fleet.startMonitors(groups);
-    for (const { name } of groups) await fleet.settle(name, LIMIT_MS);
+    for (const { name } of groups) await fleet.settle(name, TIMEOUT_MS);
   });
-  beforeEach(() => fleet.settle(GROUP, LIMIT_MS));
+  beforeEach(() => fleet.settle(GROUP, TIMEOUT_MS));
   afterEach(function () {
     fleet?.explain(this.currentTest);
   });
@@ -82,7 +82,7 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     );
     expect(await fleet.get(1, '/readiness?group=broker')).to.match(/503$/);
     await fleet.order(2, 'undrain', fleet.address(1));
-    await fleet.settle(GROUP, LIMIT_MS);
+    await fleet.settle(GROUP, TIMEOUT_MS);
     expect((await fleet.ts(2, 'rebalance', '--group', GROUP)).said).to.include('has begun to spread');
   });
 
@@ -92,9 +92,9 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
       1,
       GROUP,
       /^degraded[^]*\.7 active - - down[^]*No more may fail[^]*does not see rabbit@\.7 running/,
-      LIMIT_MS,
+      TIMEOUT_MS,
     );
-    await fleet.shows(3, GROUP, /^no-writes[^]*\.7 active - - paused/, LIMIT_MS);
+    await fleet.shows(3, GROUP, /^no-writes[^]*\.7 active - - paused/, TIMEOUT_MS);
     fleet.network?.cut([]);
   });
 
@@ -104,7 +104,7 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
       1,
       GROUP,
       /\.6 active - - down \(refused\)[^]*These queues stop if one more node fails: orders/,
-      LIMIT_MS,
+      TIMEOUT_MS,
     );
     expect((await fleet.ts(1, 'drain', fleet.address(1))).said).to.include('NOT safe to restart');
     await rabbit.nodes.get(2)?.restart();

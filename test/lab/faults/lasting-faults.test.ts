@@ -22,7 +22,7 @@ describe('a group with a lasting fault', () => {
         .writes('following')
         .some(({ outcome, server }) => outcome === 'acknowledged' && server !== lab.serverName(old));
     await lab.waitFor('a write that another master takes', () => (isTaken() ? null : 'there is none'), 15_000);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await expectSound(lab);
   }
@@ -35,7 +35,7 @@ describe('a group with a lasting fault', () => {
     const refused = lab.writes().filter(({ outcome }) => outcome !== 'acknowledged');
     expect(refused).to.deep.equal([]);
     expect((await lab.master()).number).to.equal(number);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await expectSound(lab);
   });

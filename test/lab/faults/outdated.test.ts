@@ -13,7 +13,7 @@ describe('a monitor that was paused during a failover, in a group without a watc
 
   before(async function () {
     requireLab(this);
-    // The other monitors wait for this time before they replace an unguarded master.
+    // The other monitors wait for this time before they replace an unfenceable master.
     lab = await openLab({ program: quoratedProgram({ replica_timeout: '2s', watchdog: false }) });
     await lab.settle();
   });
@@ -29,7 +29,7 @@ describe('a monitor that was paused during a failover, in a group without a watc
     old.monitor.kill('SIGSTOP');
     await lab.waitFor('the others to notice', async () => {
       const status = (await documentOf(other)).servers.find(({ host }) => host === old.address)?.status.text;
-      return status === 'unguarded' ? null : `it is ${status}`;
+      return status === 'unfenceable' ? null : `it is ${status}`;
     });
     // The master goes on after the end of its lease. Two failures within one lease need the watchdog.
     await lab.waitForAcknowledged('beside', { by: old.number, sinceMs: sharedNowMs() + 1500 });
@@ -37,7 +37,7 @@ describe('a monitor that was paused during a failover, in a group without a watc
     const isByOther = () => lab.writes('following').some((write) => isAfter(write, lab.serverName(old.number), cutMs));
     await lab.waitFor('writes at another master', () => (isByOther() ? null : 'there are none'));
     const next = (await documentOf(other)).master;
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     expect((await documentOf(old)).master).to.equal(next);
     await expectSound(lab);

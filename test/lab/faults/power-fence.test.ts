@@ -46,7 +46,7 @@ describe('power fencing, without the watchdog,', () => {
     writeFileSync(join(dir, master.address), String(pid));
     await lab.waitForAcknowledged('following', { sinceMs: repairedMs });
     await master.server?.ended();
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await expectSound(lab);
   });

@@ -31,7 +31,7 @@ describe('processes that hang or end', () => {
     lab.server(master.number).kill('SIGCONT');
     await lab.waitForAcknowledged('following', { sinceMs: wokenMs + 500 });
     expect((await lab.master()).number).not.to.equal(master.number);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await expectSound(lab);
   });
@@ -41,7 +41,7 @@ describe('processes that hang or end', () => {
     process.kill(Number(killer), 'SIGSTOP');
     const hungMs = lab.signalServer(master.number, 'SIGSTOP');
     await lab.waitForAcknowledged('following', { sinceMs: hungMs + 500 });
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await expectSound(lab);
   });
@@ -60,7 +60,7 @@ describe('processes that hang or end', () => {
     lab.noteLapse(master.number);
     master.monitor.kill('SIGKILL');
     await waitForSuccessor();
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     expect(await master.ask('redis', 'ROLE')).to.deep.include('slave');
     await expectSound(lab);
@@ -76,7 +76,7 @@ describe('processes that hang or end', () => {
       lab.cut(between([master.number], lab.others(master.number)));
       await waitForSuccessor();
       await lab.waitForAcknowledged('following', { sinceMs: sharedNowMs() + 300 });
-      await lab.mend();
+      await lab.repair();
       await lab.settle();
       await expectSound(lab);
       expect(master.server?.pid(), 'a server behind the watchdog is not taken for one that hangs').to.equal(pid);

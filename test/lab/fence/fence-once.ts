@@ -10,7 +10,7 @@ import { createAskedPrograms } from '../../../src/platform/processes/asked-progr
 import { systemTimers } from '../../../src/platform/timers.js';
 import { listLog } from '../../kit/list-log.js';
 
-/** A program that fences the server in its argument once, and prints the result of each rung. */
+/** A program that fences the server in its argument once, and prints the result of each fencing method. */
 const server = serverId(process.argv[2] ?? '');
 const directory = mkdtempSync(join(tmpdir(), 'quorate-fence-once-'));
 const log = listLog([]);
@@ -29,11 +29,11 @@ const fencer = createFencer({
   portBlock: createPortBlock(() => programs('quorate-block')),
   timers: systemTimers,
   log,
-  onRung: ({ rung, result }) => console.log(`${rung} ${result}`),
+  onFenceAttempt: ({ method, result }) => console.log(`${method} ${result}`),
   openProcesses: () => programs('quorate-process'),
 });
 fencer.watch(toServer);
-console.log(JSON.stringify(await fencer.fence(server, { askMs: 900, limitMs: 2000 })));
+console.log(JSON.stringify(await fencer.fence(server, { askMs: 900, timeoutMs: 2000 })));
 await fencer.close();
 await toServer.close();
 rmSync(directory, { recursive: true });

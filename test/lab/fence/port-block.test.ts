@@ -12,7 +12,7 @@ import { listLog } from '../../kit/list-log.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Wire } from '../../kit/lab/namespace.js';
 
-const LIMIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 const SERVERS = [serverId('10.99.0.1:6379'), serverId('[fd99::1]:6379')] as const;
 const [SERVER4, SERVER6] = SERVERS;
 /** Not the user of the monitor. */
@@ -82,11 +82,11 @@ describe('the block of a port', function () {
   ] as const) {
     it(`lets only the monitor connect to ${server}, until it is removed`, async () => {
       expect(await whoReaches(address)).to.deep.equal(EVERYBODY);
-      expect(await portBlock.block(server, LIMIT_MS)).to.deep.equal(BLOCKED);
+      expect(await portBlock.block(server, TIMEOUT_MS)).to.deep.equal(BLOCKED);
       expect(portBlock.isBlocked(server)).to.equal(true);
       expect(await whoReaches(address)).to.deep.equal(['monitor']);
       expect(await whoReaches(other)).to.deep.equal(EVERYBODY);
-      expect((await portBlock.unblock(server, LIMIT_MS)).result).to.equal('done');
+      expect((await portBlock.unblock(server, TIMEOUT_MS)).result).to.equal('done');
       expect(await whoReaches(address)).to.deep.equal(EVERYBODY);
       expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
     });
@@ -104,7 +104,7 @@ describe('the block of a port', function () {
       const write = ['bash', '-c', `${CONNECT}; echo SET key x >&3; timeout 20 head -n 1 <&3`];
       const writer = wire.start(isFar ? wire.far : wire.near, write, userId);
       await waitFor('the write waits', async () => / flags=b .* cmd=set /.test(await ask('CLIENT', 'LIST')));
-      await portBlock.block(SERVER4, LIMIT_MS);
+      await portBlock.block(SERVER4, TIMEOUT_MS);
       expect((await writer.ended).output).to.include('Connection reset by peer');
       await ask('CLIENT', 'UNPAUSE');
       expect(await ask('PUBLISH', 'news', 'of today')).to.equal('1\n');
@@ -113,28 +113,28 @@ describe('the block of a port', function () {
   }
 
   it('works for several servers, and can be requested twice', async () => {
-    for (const server of [...SERVERS, ...SERVERS]) await portBlock.block(server, LIMIT_MS);
-    await portBlock.unblock(SERVER4, LIMIT_MS);
+    for (const server of [...SERVERS, ...SERVERS]) await portBlock.block(server, TIMEOUT_MS);
+    await portBlock.unblock(SERVER4, TIMEOUT_MS);
     expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
     expect(await whoReaches('fd99::1')).to.deep.equal(['monitor']);
-    expect(await portBlock.unblock(SERVER4, LIMIT_MS)).to.deep.equal({ result: 'done', detail: 'was not cut off' });
+    expect(await portBlock.unblock(SERVER4, TIMEOUT_MS)).to.deep.equal({ result: 'done', detail: 'was not cut off' });
   });
 
   it('stays when its monitor ends; the next monitor keeps it for its own servers and removes it from others', async () => {
-    for (const server of SERVERS) await portBlock.block(server, LIMIT_MS);
+    for (const server of SERVERS) await portBlock.block(server, TIMEOUT_MS);
     const next = createPortBlockOn(wire.near);
-    expect((await next.retain([SERVER6], LIMIT_MS)).detail).to.equal(`still cut off: ${SERVER6}`);
+    expect((await next.retain([SERVER6], TIMEOUT_MS)).detail).to.equal(`still cut off: ${SERVER6}`);
     expect([next.isBlocked(SERVER4), next.isBlocked(SERVER6)]).to.deep.equal([false, true]);
     expect(await whoReaches('10.99.0.1')).to.deep.equal(EVERYBODY);
     expect(await whoReaches('fd99::1')).to.deep.equal(['monitor']);
-    await next.retain([], LIMIT_MS);
+    await next.retain([], TIMEOUT_MS);
     expect(await wire.run(wire.near, ['nft', 'list', 'ruleset'])).to.equal('');
   });
 
   it('does not change other tables', async () => {
     await wire.run(wire.near, ['nft', 'add', 'table', 'inet', 'of-the-operator']);
-    await portBlock.block(SERVER4, LIMIT_MS);
-    await portBlock.unblock(SERVER4, LIMIT_MS);
+    await portBlock.block(SERVER4, TIMEOUT_MS);
+    await portBlock.unblock(SERVER4, TIMEOUT_MS);
     expect(await wire.run(wire.near, ['nft', 'list', 'ruleset']))
       .to.include('of-the-operator')
       .and.not.include('quorate');
@@ -200,7 +200,7 @@ describe('the block of a port', function () {
     });
   });
 
-  it('fences a server that answers but refuses the fence, as part of the whole ladder', async () => {
+  it('fences a server that answers but refuses the fence, as part of the whole escalation', async () => {
     const script = 'redis.call("set", "other", "x") while true do end';
     const busy = wire.start(wire.far, ['redis-cli', '-h', '10.99.0.1', 'EVAL', script, '0']);
     await waitFor('the script runs', async () => {

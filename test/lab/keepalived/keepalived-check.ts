@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const LIMIT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 /** Each check runs on a new host with eth0 to eth3, because keepalived refuses interfaces that do not exist. */
 const HOST = `for pair in 0,1 2,3; do
   ip link add eth\${pair%,*} type veth peer name eth\${pair#*,} || exit 99
@@ -27,7 +27,7 @@ export function checkWithKeepalived(text: string): Verdict {
     const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user'];
     const { status, stdout, stderr, error } = spawnSync('unshare', [...asRoot, '--net', 'sh', '-c', HOST, 'sh', file], {
       encoding: 'utf8',
-      timeout: LIMIT_MS,
+      timeout: TIMEOUT_MS,
     });
     if (error !== undefined || status === 99)
       throw new Error(`cannot run keepalived on a host of its own: ${stderr}`, { cause: error });

@@ -58,7 +58,7 @@ describe('a virtual address that keepalived moves', () => {
     const killedMs = lab.signalServer(old, 'SIGKILL');
     const { atMs } = await watch.answeredElsewhere(old, killedMs);
     expect(atMs - killedMs).to.be.below(SOON_MS);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await watch.waitFor((await lab.master()).number);
     expectOneHolder(watch);
@@ -75,7 +75,7 @@ describe('a virtual address that keepalived moves', () => {
     expectOneHolder(watch);
   });
 
-  it('moves with a planned move', async () => {
+  it('moves with a switchover', async () => {
     const askedMs = sharedNowMs();
     await moveAway(lab, old);
     const { host, gapMs } = await watch.answeredElsewhere(old, askedMs);
@@ -102,7 +102,7 @@ describe('a virtual address that keepalived moves', () => {
     expectOneHolder(watch);
   });
 
-  it('stays with its master, which takes writes again, when a planned move is requested while keepalived is dead', async () => {
+  it('stays with its master, which takes writes again, when a switchover is requested while keepalived is dead', async () => {
     await site.kill(old);
     const askedMs = sharedNowMs();
     const answer = lab.host(old).ask('resp', 'SENTINEL', 'FAILOVER', LAB_GROUP).catch(String);
@@ -115,7 +115,7 @@ describe('a virtual address that keepalived moves', () => {
       const said = await write();
       return said === 'OK' ? null : said;
     });
-    // The planned move ends by its own limit, not because the other monitors find the leader lost.
+    // The switchover ends by its own limit, not because the other monitors find the leader lost.
     expect(sharedNowMs() - askedMs).to.be.below(3500);
     await answer;
     expect(watch.holders()).to.deep.equal([old]);
@@ -130,7 +130,7 @@ describe('a virtual address that keepalived moves', () => {
     lab.host(old).monitor.kill('SIGKILL');
     await watch.waitFor(null, 3000);
     expect((lastOf(watch, old)?.toMs ?? 0) - killedMs).to.be.below(1000);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     await watch.waitFor((await lab.master()).number);
     expectOneHolder(watch);
@@ -151,7 +151,7 @@ describe('a virtual address that keepalived moves', () => {
     lab.host(old).monitor.kill('SIGKILL');
     const killedMs = lab.signalServer(old, 'SIGKILL');
     await watch.answeredElsewhere(old, killedMs);
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     expectOneHolder(watch);
   });

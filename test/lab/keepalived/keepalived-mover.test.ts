@@ -11,7 +11,7 @@ import { hasKeepalived } from './keepalived-check.js';
 import { KeepalivedHosts } from './keepalived-hosts.js';
 
 const ADVERT_MS = 100;
-const LIMIT_MS = 1000;
+const TIMEOUT_MS = 1000;
 const LONG_MS = 60_000;
 
 describe('virtual addresses that the real keepalived moves', function () {
@@ -54,7 +54,7 @@ describe('virtual addresses that the real keepalived moves', function () {
     return mover;
   }
 
-  const claim = (name: string, forMs = LONG_MS) => on(name).claim(timers.nowMs() + forMs, LIMIT_MS);
+  const claim = (name: string, forMs = LONG_MS) => on(name).claim(timers.nowMs() + forMs, TIMEOUT_MS);
 
   it('appear on the host that claims them', async () => {
     expect(await claim('a')).to.deep.equal({ isDone: true });
@@ -62,7 +62,7 @@ describe('virtual addresses that the real keepalived moves', function () {
   });
 
   it('are gone from the old host when its release ends, and appear on the new one', async () => {
-    expect(await on('a').release(LIMIT_MS)).to.deep.equal({ isDone: true });
+    expect(await on('a').release(TIMEOUT_MS)).to.deep.equal({ isDone: true });
     expect(await hosts.holders()).to.deep.equal([]);
     expect(await claim('b')).to.deep.equal({ isDone: true });
     expect(await hosts.holders()).to.deep.equal(['b']);
@@ -73,7 +73,7 @@ describe('virtual addresses that the real keepalived moves', function () {
       .to.have.property('reason')
       .that.includes('keepalived does not take 10.98.0.100/32');
     expect(await hosts.holders()).to.deep.equal(['b']);
-    await on('a').release(LIMIT_MS);
+    await on('a').release(TIMEOUT_MS);
   });
 
   it('are removed from a host when its right to them ends', async () => {
@@ -85,7 +85,7 @@ describe('virtual addresses that the real keepalived moves', function () {
   it('stay on a host if keepalived was killed there, and are reported as still there', async () => {
     expect(await claim('b')).to.deep.equal({ isDone: true });
     await hosts.kill(1);
-    expect(await on('b').release(LIMIT_MS))
+    expect(await on('b').release(TIMEOUT_MS))
       .to.have.property('reason')
       .that.includes('keepalived does not remove 10.98.0.100/32: check whether it runs');
     expect(await hosts.holders()).to.deep.equal(['b']);
@@ -94,6 +94,6 @@ describe('virtual addresses that the real keepalived moves', function () {
   it('are removed when keepalived is started there again', async () => {
     hosts.start('b', ADVERT_MS);
     await waitFor('nobody holds the address', () => !hosts.isHeldBy('b'), 5000);
-    expect(await on('b').release(LIMIT_MS)).to.deep.equal({ isDone: true });
+    expect(await on('b').release(TIMEOUT_MS)).to.deep.equal({ isDone: true });
   });
 });

@@ -10,7 +10,7 @@ describe('PostgreSQL behind a virtual address', () => {
   let master: PostgresLabHost;
   usePostgresLab(POOLED, (opened, found) => ([lab, master] = [opened, found]));
 
-  it('shows no error to the clients of PgBouncer in three planned moves', async () => {
+  it('shows no error to the clients of PgBouncer in three switchovers', async () => {
     await startPgbouncer(lab);
     const names = ['following', 'second', 'third'];
     for (const name of names) await lab.writers.start(name, { on: CLIENT_HOST, servers: [PGBOUNCER] });

@@ -125,7 +125,7 @@ describe('hosts that are not as PostgreSQL needs them', function () {
     const filler = join(master.server.home, 'filler');
     const sinceMs = lab.noteLapse(master);
     runTool('sh', ['-c', `cat /dev/zero > ${filler}; true`]);
-    lab.untilMended(() => rmSync(filler));
+    lab.untilRepaired(() => rmSync(filler));
     const { next } = await replaced(lab, master, sinceMs);
     expect(await check(master)).to.match(/nearly full|does not run/);
     await lab.writers.acknowledged(

@@ -84,7 +84,7 @@ describe('a clone of PostgreSQL', () => {
     expect(amountOf(standby, 'reusedBytes')).to.be.above(38 * MB);
   });
 
-  it('does not trust what it has: damaged, changed and dropped files are mended', async () => {
+  it('does not trust what it has: damaged, changed and dropped files are repaired', async () => {
     const group = groupOf({ before: slowly('20M') });
     const [master, standby] = await interruptClone(group);
     const [still, doomed] = [await fileOf(master, 'still'), await fileOf(master, 'doomed')];

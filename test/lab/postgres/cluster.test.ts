@@ -95,7 +95,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     await admin.query(`alter database ${APP} reset default_transaction_read_only`).finally(() => admin.close());
   });
 
-  it('lose nothing in a planned move, and need no rewind', async () => {
+  it('lose nothing in a switchover, and need no rewind', async () => {
     await lab.startWriters(master, { isHostile: true });
     const said = await agentLogDuring(master, async () => {
       const sinceMs = sharedNowMs();

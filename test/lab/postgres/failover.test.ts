@@ -82,7 +82,7 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
     expect(
       lab.writers.writes().filter(({ outcome, endedMs }) => outcome === 'acknowledged' && endedMs > killedMs + 2000),
     ).to.deep.equal([]);
-    await lab.mend();
+    await lab.repair();
     await lab.writers.acknowledged('following', ({ endedMs }) => endedMs > sinceMs);
     expect((await expectSound(lab)).lost).to.deep.equal([]);
   });
@@ -90,7 +90,7 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
   it('is back after a power cut of all hosts', async () => {
     await Promise.all(lab.hosts.map((host) => lab.crash(host)));
     const sinceMs = sharedNowMs();
-    await lab.mend();
+    await lab.repair();
     await lab.writers.start('later', {
       on: CLIENT_HOST,
       servers: [{ host: (await lab.settle()).address, port: POSTGRES_PORT }],

@@ -152,7 +152,7 @@ describe('a long transaction', () => {
     await expectSound(lab);
   });
 
-  it('on the successor, which has much WAL to replay, ends a planned move before a client notices it', async () => {
+  it('on the successor, which has much WAL to replay, ends a switchover before a client notices it', async () => {
     await holdUpReplay();
     await master.server.sql("select pg_logical_emit_message(true, 'much', repeat('x', 50000000))");
     const session = master.server.connect({ database: APP });

@@ -120,7 +120,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     expect(await behind.server.sql('select pg_is_in_recovery() as is')).to.deep.equal([{ is: 't' }]);
     const { code, stdout, stderr } = await tsOn(behind, 'failover', '--accept-loss', '1');
     expect(code, stdout + stderr).to.equal(0);
-    await lab.mend();
+    await lab.repair();
     expect((await lab.settle()).name).to.equal(behind.name);
   });
 

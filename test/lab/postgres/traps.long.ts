@@ -89,7 +89,7 @@ describe('the traps of PostgreSQL', () => {
     await writable(second);
     await second.server.sql("insert into public.writes select 'other', generate_series(1, 50)", APP);
     expect(await timelineOf(second)).not.to.equal(ofFirst);
-    const said = await agentLogDuring(first, () => lab.mend().then(() => lab.settle()));
+    const said = await agentLogDuring(first, () => lab.repair().then(() => lab.settle()));
     expect(said).to.include('the server is rewound');
     await lab.awaitSameRows(second);
     expect(await valueOf(first, "select string_agg(distinct client, ',') from public.writes")).to.equal('other');
@@ -115,7 +115,7 @@ describe('the traps of PostgreSQL', () => {
     await twin.server.sql('select pg_promote()');
     await twin.server.sql("insert into public.writes values ('twin', 1)", APP);
     expect(await timelineOf(twin)).to.equal(await timelineOf(next));
-    expect(await agentLogDuring(twin, () => lab.mend().then(() => lab.settle()))).to.include('the server is cloned');
+    expect(await agentLogDuring(twin, () => lab.repair().then(() => lab.settle()))).to.include('the server is cloned');
     await lab.awaitSameRows(next);
   });
 
@@ -154,7 +154,7 @@ describe('the traps of PostgreSQL', () => {
     for (const { server } of [ahead, master]) server.signal('SIGKILL');
     await behind.server.start(behind.inside);
     await writable(behind);
-    expect(await agentLogDuring(ahead, () => lab.mend().then(() => lab.settle()))).to.match(
+    expect(await agentLogDuring(ahead, () => lab.repair().then(() => lab.settle()))).to.match(
       /the server is (rewound|cloned)/,
     );
     await lab.awaitSameRows(behind);
@@ -177,7 +177,7 @@ describe('the traps of PostgreSQL', () => {
     await lab.startWriters(master, { isHostile: true });
     const { hbaFile } = master.server;
     appendFileSync(hbaFile, 'nonsense\n');
-    lab.untilMended(() => writeFileSync(hbaFile, readFileSync(hbaFile, 'utf8').replace('nonsense\n', '')));
+    lab.untilRepaired(() => writeFileSync(hbaFile, readFileSync(hbaFile, 'utf8').replace('nonsense\n', '')));
     expect((await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr).to.include(
       'pg_hba.conf has mistakes',
     );
@@ -214,7 +214,7 @@ describe('the traps of PostgreSQL', () => {
     lab.cutOff(master);
     psql.stdin.end(`${script[1]}\n`);
     await lab.shows(lab.others(master)[0], new RegExp(`master (?!${master.address})\\d`));
-    await lab.mend();
+    await lab.repair();
     await lab.settle();
     const [{ id, tables }] = JSON.parse((await tsOn(master, 'lost', 'list', '--json')).stdout).lost;
     expect(tables[0]).to.include({ table: 'public.odd', rows: 3, deleted: 1 });
@@ -223,7 +223,7 @@ describe('the traps of PostgreSQL', () => {
     );
   });
 
-  it('a planned move lets a transaction end, and goes back for one that does not', async () => {
+  it('a switchover lets a transaction end, and goes back for one that does not', async () => {
     const writing = (seconds: number) =>
       master.server.sql(
         `begin; insert into public.writes values ('slow', ${seconds}); select pg_sleep(${seconds}); commit`,
@@ -256,7 +256,7 @@ describe('the traps of PostgreSQL', () => {
   it('a rewind that is interrupted ends as a clone, and the half-rewound data are never served', async () => {
     await lab.startWriters(master, { isHostile: true });
     await replaced(lab, master, lab.cutOff(master));
-    await lab.mend();
+    await lab.repair();
     await waitFor('the rewind', () => existsSync(`${master.server.dataDir}.quorate/unusable`));
     master.agent.kill('SIGKILL');
     await master.agent.ended();
@@ -271,7 +271,7 @@ describe('the traps of PostgreSQL', () => {
       master.inside,
     );
     const sinceMs = sharedNowMs();
-    await lab.mend();
+    await lab.repair();
     await lab.startWriters(await lab.settle(), { isHostile: false });
     await lab.writers.acknowledged('following', ({ endedMs }) => endedMs > sinceMs);
     await expectSound(lab);

@@ -59,7 +59,7 @@ describe('HAProxy with the file that ts prints', () => {
   /** The address of the server that each of some new connections leads to. */
   async function serversAt(port: number): Promise<readonly string[]> {
     const ask = () =>
-      askRedis({ address: BALANCER, port, command: ['CONFIG', 'GET', 'bind'], limitMs: 2000 }) as Promise<string[]>;
+      askRedis({ address: BALANCER, port, command: ['CONFIG', 'GET', 'bind'], timeoutMs: 2000 }) as Promise<string[]>;
     return (await Promise.all([ask(), ask(), ask(), ask(), ask()])).map(([, address = '']) => address);
   }
 
@@ -99,7 +99,7 @@ describe('HAProxy with the file that ts prints', () => {
     expect(await client.client('ID')).to.equal(id);
   });
 
-  it('follows a planned move and a failover, and never hears of two masters', async () => {
+  it('follows a switchover and a failover, and never hears of two masters', async () => {
     const masters = new MasterWatch(site.addresses);
     await client.set('before', 'the move');
     const moved = await site.ts(1, 'add', 'server', site.address(2), site.address(1), site.address(3));

@@ -7,19 +7,19 @@ import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { groupPicture, monitorPicture, SELF, serverPicture } from '../../unit/ports/resp/loopback-cluster.js';
+import { groupSnapshot, monitorSnapshot, SELF, serverSnapshot } from '../../unit/ports/resp/loopback-cluster.js';
 import { startTestServer, type TestServer } from '../../unit/ports/resp/test-server.js';
 
 const GROUP = 'telemetry';
 
 /** The state of the servers that really run. There is only one monitor, because clients connect to all monitors in the answer. */
-function pictureOf(master: RedisProcess, replica: RedisProcess) {
-  return groupPicture({
+function snapshotOf(master: RedisProcess, replica: RedisProcess) {
+  return groupSnapshot({
     master: master.id,
-    monitors: [monitorPicture(SELF)],
+    monitors: [monitorSnapshot(SELF)],
     servers: [
-      serverPicture(master.id, { role: 'master' }, { role: 'master' }),
-      serverPicture(replica.id, {}, { follows: master.id }),
+      serverSnapshot(master.id, { role: 'master' }, { role: 'master' }),
+      serverSnapshot(replica.id, {}, { follows: master.id }),
     ],
   });
 }
@@ -32,7 +32,7 @@ describe('resp/server with real clients', () => {
     bed = await startTestServer();
     master = await startRedis({ host: freshHost(), port: 6379 });
     replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
-    bed.supervisor.pictures = [pictureOf(master, replica)];
+    bed.supervisor.snapshots = [snapshotOf(master, replica)];
   });
   after(async () => {
     await stopAllRedis();
@@ -66,7 +66,7 @@ describe('resp/server with real clients', () => {
         (await cli('CLIENT', 'LIST', 'TYPE', 'pubsub')).includes('id='),
       );
       await replica.cli('REPLICAOF', 'NO', 'ONE');
-      bed.supervisor.pictures = [pictureOf(replica, master)];
+      bed.supervisor.snapshots = [snapshotOf(replica, master)];
       bed.supervisor.announce('telemetry', { kind: 'masterChanged', former: master.id, master: replica.id });
       await waitFor('ioredis talks to the new master', async () =>
         (await client.info('server')).includes(`process_id:${replica.pid}`),
@@ -74,7 +74,7 @@ describe('resp/server with real clients', () => {
     } finally {
       client.disconnect();
       await replica.cli('REPLICAOF', master.host, String(master.port));
-      bed.supervisor.pictures = [pictureOf(master, replica)];
+      bed.supervisor.snapshots = [snapshotOf(master, replica)];
     }
   });
 
@@ -120,7 +120,7 @@ describe('resp/server with real clients', () => {
     }
 
     it('SENTINEL SENTINELS has the same fields in the same order', async () => {
-      bed.supervisor.pictures = [{ ...pictureOf(master, replica), monitors: [monitorPicture('127.0.0.6:26379')] }];
+      bed.supervisor.snapshots = [{ ...snapshotOf(master, replica), monitors: [monitorSnapshot('127.0.0.6:26379')] }];
       await askSentinel('PUBLISH', '__sentinel__:hello', helloOf(sentinel, master));
       const names = (text: string): string[] =>
         text

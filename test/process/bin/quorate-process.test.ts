@@ -16,7 +16,7 @@ const [host, flags, file] = process.argv.slice(1);
 if (file) require('node:fs').openSync(file, flags);
 const server = require('node:net').createServer().listen(0, host, () => console.log(server.address().port));
 `;
-const LIMIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 
 describe('quorate-process', () => {
   let directory: string;
@@ -50,7 +50,7 @@ describe('quorate-process', () => {
   async function ask(line: string, ...words: string[]): Promise<string> {
     const way = wayTo('quorate-process');
     const program = openAskedProgram({ way: { ...way, command: [...way.command, ...words] }, timers });
-    const answer = await program.ask(line, LIMIT_MS);
+    const answer = await program.ask(line, TIMEOUT_MS);
     await program.close();
     return answer.isAnswered ? answer.line : `! ${answer.reason}`;
   }
@@ -108,7 +108,7 @@ describe('quorate-process', () => {
     const allowed = join(directory, 'allowed');
     await listen('127.0.0.1');
     const pid = children[0]?.pid;
-    const line = `stop 127.0.0.1:${port} ${pid} ${uptimeAfter(LIMIT_MS)}`;
+    const line = `stop 127.0.0.1:${port} ${pid} ${uptimeAfter(TIMEOUT_MS)}`;
     writeFileSync(allowed, `server 127.0.0.1:${port + 1}\naddress eth0 127.0.0.1/32\n`);
     expect(await ask(line, allowed)).to.equal(`refused 127.0.0.1:${port} is no server of this host's configuration`);
     expect(await ask(line, join(directory, 'missing'))).to.include('missing: No such file');
@@ -127,7 +127,7 @@ describe('quorate-process', () => {
     const words = ['--reuid=65534', '--clear-groups', perl, readable];
     const way = { name: 'quorate-process', command: ['setpriv', ...words], socket: null } as const;
     const other = openAskedProgram({ way, timers });
-    const answer = await other.ask(`find 127.0.0.1:${port}`, LIMIT_MS);
+    const answer = await other.ask(`find 127.0.0.1:${port}`, TIMEOUT_MS);
     await other.close();
     const line = 'skipped it runs as the user root, and quorate-process as nobody';
     expect(answer).to.deep.equal({ isAnswered: true, line });

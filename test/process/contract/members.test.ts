@@ -24,10 +24,10 @@ import {
   type EngineFixture,
 } from '../../kit/contract/engine-contract.js';
 
-const LIMIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 const LEASE_MS = 60_000;
-const OPEN = { limitMs: LIMIT_MS, limits: {} };
-const FOLLOW = { limitMs: LIMIT_MS, keepsClients: false };
+const OPEN = { timeoutMs: TIMEOUT_MS, limits: {} };
+const FOLLOW = { timeoutMs: TIMEOUT_MS, keepsClients: false };
 
 /** A server behind a member socket. */
 interface Started extends ContractServer {
@@ -82,7 +82,7 @@ describe('servers with scripts', () => {
       await fixture
         .createEngine()
         .attach((await fixture.startReplica(master)).id)
-        .probe(LIMIT_MS),
+        .probe(TIMEOUT_MS),
     );
     expect(report.upstream).to.deep.include({ master: master.id, isLinked: false, downMs: null });
     expect(report.position).to.equal(null);
@@ -104,7 +104,9 @@ function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): Engi
   let directory: string | null = null;
   const attach = (id: ServerId): EngineServer => {
     const host = hosts.get(id);
-    return host === undefined ? kind.open(settings, caller).attach(id) : asKeeper(host.engine.attach(id), host.started);
+    return host === undefined
+      ? kind.open(settings, caller).attach(id)
+      : asLocalMonitor(host.engine.attach(id), host.started);
   };
   const add = async (first: (server: EngineServer) => Promise<ActionResult>): Promise<Started> => {
     directory ??= mkdtempSync(join(tmpdir(), 'quorate-members-'));
@@ -112,7 +114,7 @@ function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): Engi
     const home = { address: hostOf(id), directory, group: hostOf(id) };
     const engine = kind.open({ ...settings, servers: [id] }, { ...caller, home });
     await engine.start?.();
-    engine.noteLease?.({ untilMs: timers.nowMs() + LEASE_MS, hasTable: true, mayHaveOpened: false });
+    engine.noteLease?.({ untilMs: timers.nowMs() + LEASE_MS, hasGroupState: true, mayHaveOpened: false });
     const socket = memberSocketOf(directory, home.group);
     const started = await start({
       id,
@@ -138,10 +140,10 @@ function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): Engi
   };
 }
 
-/** Under leases a promotion never opens a server: the keeper does that afterwards. */
-function asKeeper(server: EngineServer, started: Started): EngineServer {
+/** Under leases a promotion never opens a server: the local monitor does that afterwards. */
+function asLocalMonitor(server: EngineServer, started: Started): EngineServer {
   const heard = async (result: ActionResult): Promise<ActionResult> => {
-    if (result.isDone && answered(await server.probe(LIMIT_MS)).isFenced === false) await started.opened();
+    if (result.isDone && answered(await server.probe(TIMEOUT_MS)).isFenced === false) await started.opened();
     return result;
   };
   const unfence: EngineServer['unfence'] = async (options) => heard(await server.unfence({ ...options, token: 7 }));
@@ -204,7 +206,7 @@ async function startVolume({ id, directory, socket, server, isListed }: Host): P
     check: script('check'),
     position: script('position'),
     check_every: 100,
-    limit: LIMIT_MS,
+    limit: TIMEOUT_MS,
   };
   const env = { PATH: process.env['PATH'], QUORATE_HOST: hostOf(id) };
   const stop = new AbortController();

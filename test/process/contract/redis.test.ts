@@ -4,7 +4,7 @@ import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { describeEngine, type ContractServer, type EngineFixture } from '../../kit/contract/engine-contract.js';
 import { describeFence } from '../../kit/contract/fence-contract.js';
-import { throughKeeper } from '../../kit/contract/through-keeper.js';
+import { throughLocalMonitor } from '../../kit/contract/through-local-monitor.js';
 
 const fixture: EngineFixture = {
   createEngine: () =>
@@ -21,7 +21,7 @@ const fixture: EngineFixture = {
 };
 
 describeEngine(redisKind, fixture);
-describeEngine({ ...redisKind, name: 'redis, asked through the monitor on its host' }, throughKeeper(fixture));
+describeEngine({ ...redisKind, name: 'redis, asked through the monitor on its host' }, throughLocalMonitor(fixture));
 describeFence(redisKind, fixture);
 
 function contractServer(server: RedisProcess): ContractServer {

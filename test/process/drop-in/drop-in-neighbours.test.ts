@@ -13,7 +13,7 @@ describe('quorate-sentinel', () => {
 
   afterEach(() => site.close());
 
-  it('fails over if three monitors share one address with the master, so that the master has no keeper', async () => {
+  it('fails over if three monitors share one address with the master, so that the master has no local monitor', async () => {
     await site.startServers();
     for (const n of [1, 2, 3]) await site.startSentinel(n, { address: site.address(1), port: 26378 + n });
     await site.waitForAcquaintance([1, 2, 3], { others: 2, replicas: 2 });

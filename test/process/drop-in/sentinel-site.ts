@@ -54,7 +54,7 @@ export class SentinelSite extends Site {
   async ask(n: number, ...command: [string, ...string[]]): Promise<unknown> {
     const endpoint = this.#endpoints.get(n);
     if (endpoint === undefined) throw new Error(`no monitor ${n}`);
-    return await askRedis({ ...endpoint, command, limitMs: 15_000 });
+    return await askRedis({ ...endpoint, command, timeoutMs: 15_000 });
   }
 
   /** The answer to SENTINEL MASTER, REPLICAS or SENTINELS, as objects. */

@@ -34,7 +34,7 @@ describe('application groups', () => {
   /** `timeout` puts the work into a process group of its own. */
   const scripted = (n: number) => ['--', 'sh', '-c', 'timeout 2m "$@"; echo finished', 'job', ...work.command(n)];
 
-  it('end every process of a script in a planned move', async () => {
+  it('end every process of a script in a switchover', async () => {
     const first = await startPair(scripted);
     await fleet.order(3, 'failover', '--group', 'primary');
     await work.after(first.token);
@@ -84,7 +84,7 @@ describe('application groups', () => {
     '--url': { words: (n: number) => [url(n)], processes: 2 },
   };
   for (const [option, { words, processes }] of Object.entries(MANNERS)) {
-    it(`tell a standby of a planned move and back, with ${option}`, async () => {
+    it(`tell a standby of a switchover and back, with ${option}`, async () => {
       let last = await startPair((n) => [option, ...words(n), '--health', url(n), '--', ...work.command(n, 9100)]);
       for (const next of [2, 1]) {
         await waitFor('the standby', async () => (await fetch(url(next))).ok);

@@ -140,7 +140,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
 
 describe('a replica set of MongoDB with access control, TLS and an arbiter', function () {
   this.timeout(120_000);
-  const MOST_CONNECTIONS = 60;
+  const MAX_CONNECTIONS = 60;
   let fleet: Fleet;
   let set: MongoSet;
   let certificates: Certificates;
@@ -159,13 +159,7 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
     writeFileSync(pem, certificates.key + certificates.cert);
     const tls = ['--tlsMode', 'allowTLS', '--tlsCertificateKeyFile', pem, '--tlsCAFile', certificates.files.ca];
     set = await startMongods(fleet, MONGOD_BIN, {
-      args: [
-        ...tls,
-        '--tlsAllowConnectionsWithoutCertificates',
-        '--keyFile',
-        keyFile,
-        `--maxConns=${MOST_CONNECTIONS}`,
-      ],
+      args: [...tls, '--tlsAllowConnectionsWithoutCertificates', '--keyFile', keyFile, `--maxConns=${MAX_CONNECTIONS}`],
       members: [{}, { priority: 0 }, { arbiterOnly: true }],
     });
     await waitFor(
@@ -204,7 +198,7 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
 
   it('says that a primary accepts no new client, although it answers the monitor', async () => {
     // The monitor's own new connection may hold a place at any moment, so refused ones come again.
-    const clients = Array.from({ length: MOST_CONNECTIONS }, () => connect(27_017, fleet.address(1)));
+    const clients = Array.from({ length: MAX_CONNECTIONS }, () => connect(27_017, fleet.address(1)));
     const fill = setInterval(() => clients.push(connect(27_017, fleet.address(1)).on('error', () => undefined)), 100);
     for (const client of clients) client.on('error', () => undefined);
     await fleet

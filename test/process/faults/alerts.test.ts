@@ -27,7 +27,7 @@ describe('the alerts for real monitors', () => {
     await event;
   };
 
-  it('do not fire during planned moves', async () => {
+  it('do not fire during switchovers', async () => {
     const [a, b, c] = [site.address(1), site.address(2), site.address(3)];
     for (const order of [
       [b, a, c],
@@ -52,7 +52,7 @@ describe('the alerts for real monitors', () => {
       5,
     );
     trial.stay(15);
-    trial.expectFiring(['QuorateUnguarded']);
+    trial.expectFiring(['QuorateUnfenceable']);
     await trial.judge();
   });
 });

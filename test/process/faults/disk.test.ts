@@ -50,7 +50,7 @@ describe('a monitor whose disk fails', () => {
     ['full', fill, () => rmSync(ballast())],
     ['read-only', () => remount('ro'), () => remount('rw')],
   ];
-  for (const [what, spoil, mend] of faults) {
+  for (const [what, spoil, repair] of faults) {
     it(`stops voting when it is ${what}, reports it on every monitor, and votes again after the repair`, async () => {
       // Filling it once is not enough: when a file is replaced at that moment, the space of the old file becomes free.
       await waitFor('monitor 3 to be unwell', async () => {
@@ -74,7 +74,7 @@ describe('a monitor whose disk fails', () => {
       for (const n of [1, 2, 3]) await site.waitForMaster(2, n);
       expect(site.monitor(3).isAlive()).to.equal(true);
 
-      await mend();
+      await repair();
       await waitFor('monitor 3 to be well', async () => {
         const { ok, text } = await healthz(3).then(async (answer) => ({ ok: answer.ok, text: await answer.text() }));
         if (!ok) throw new Error(text);

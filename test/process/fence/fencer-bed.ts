@@ -6,7 +6,7 @@ import { createRedisEngine } from '../../../src/engines/redis/engine.js';
 import { createFencer, type Fencer } from '../../../src/host/fence/fencer.js';
 import { createLimitsFile } from '../../../src/host/fence/limits-file.js';
 import { createPortBlock } from '../../../src/host/fence/port-block.js';
-import type { RungReport } from '../../../src/host/fence/rung.js';
+import type { FenceAttempt } from '../../../src/host/fence/method.js';
 import { createAskedPrograms } from '../../../src/platform/processes/asked-programs.js';
 import type { AskedProgram } from '../../../src/platform/processes/asked-program.js';
 import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
@@ -21,7 +21,7 @@ const WITHOUT_NFTABLES: AskedProgram = {
 
 /** Fencers as monitors run them, without nftables, each with its connection to one server. */
 export class FencerBed {
-  readonly reports: RungReport[] = [];
+  readonly reports: FenceAttempt[] = [];
   readonly lines: string[] = [];
   readonly #servers: EngineServer[] = [];
   #directory = '';
@@ -58,7 +58,7 @@ export class FencerBed {
       portBlock: createPortBlock(() => nftables),
       timers: systemTimers,
       log,
-      onRung: (report) => this.reports.push(report),
+      onFenceAttempt: (report) => this.reports.push(report),
       openProcesses: () => createAskedPrograms({ timers: systemTimers, log })('quorate-process'),
     });
     fencer.watch(toServer);
@@ -66,9 +66,9 @@ export class FencerBed {
     return { fencer, toServer };
   }
 
-  /** The rungs that were tried, as `rung result`. */
-  rungs(): string[] {
-    return this.reports.map(({ rung, result }) => `${rung} ${result}`);
+  /** The fencing methods that were tried, as `fencing method result`. */
+  methods(): string[] {
+    return this.reports.map(({ method, result }) => `${method} ${result}`);
   }
 }
 

@@ -10,8 +10,8 @@ import { ROOT } from '../../kit/source/source-tree.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { FencerBed, limitsOf } from './fencer-bed.js';
 
-const LIMIT_MS = 2000;
-const FENCE = { askMs: LIMIT_MS / 2, limitMs: LIMIT_MS };
+const TIMEOUT_MS = 2000;
+const FENCE = { askMs: TIMEOUT_MS / 2, timeoutMs: TIMEOUT_MS };
 
 describe('the fencer', () => {
   let bed: FencerBed;
@@ -33,13 +33,13 @@ describe('the fencer', () => {
     const { fencer } = await bed.start(server);
     done(await fencer.fence(server.id, FENCE));
     expect(await limitsOf(server)).to.equal('1000000/7');
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
     await server.cli('CONFIG', 'SET', 'min-replicas-to-write', '2');
     await server.cli('CONFIG', 'SET', 'min-replicas-max-lag', '0');
     done(await fencer.fence(server.id, FENCE));
     expect(await limitsOf(server)).to.equal('1000000/10');
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('2/0');
   });
 
@@ -50,26 +50,26 @@ describe('the fencer', () => {
     await before.toServer.close();
     const { fencer } = await bed.start(server);
     done(await fencer.fence(server.id, FENCE));
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
   });
 
   it("does not change the operator's limits when a restarted monitor finds its master open", async () => {
     const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const { fencer } = await bed.start(server);
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
     done(await fencer.fence(server.id, FENCE));
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
   });
 
   it("changes the number of replicas on an open server, and never mistakes it for the operator's limit", async () => {
     const server = await startServer();
     const { fencer } = await bed.start(server);
-    const openWith = async (leastReplicas: number): Promise<string> => {
-      fencer.require(leastReplicas);
-      done(await fencer.unfence(server.id, LIMIT_MS));
+    const openWith = async (minReplicas: number): Promise<string> => {
+      fencer.require(minReplicas);
+      done(await fencer.unfence(server.id, TIMEOUT_MS));
       return await limitsOf(server);
     };
     expect([await openWith(1), await openWith(2)]).to.deep.equal(['1/13', '2/13']);
@@ -85,24 +85,24 @@ describe('the fencer', () => {
     const server = await startServer();
     const before = await bed.start(server);
     before.fencer.require(2);
-    done(await before.fencer.unfence(server.id, LIMIT_MS));
+    done(await before.fencer.unfence(server.id, TIMEOUT_MS));
     await before.fencer.close();
     const { fencer } = await bed.start(server);
     fencer.require(1);
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('1/13');
   });
 
   it("opens a server that started fenced with the limits of the group's configuration", async () => {
     const server = await startServer(`include ${ROOT}/conf/redis-managed.conf`);
     const { fencer, toServer } = await bed.start(server);
-    expect(answered(await toServer.probe(LIMIT_MS)).isFenced).to.equal(true);
+    expect(answered(await toServer.probe(TIMEOUT_MS)).isFenced).to.equal(true);
     expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
     done(await fencer.fence(server.id, FENCE));
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('0/13');
     await server.restart();
-    expect(answered(await toServer.probe(LIMIT_MS)).isFenced).to.equal(true);
+    expect(answered(await toServer.probe(TIMEOUT_MS)).isFenced).to.equal(true);
   });
 
   it('fences once for all requests at the same time', async () => {
@@ -110,7 +110,7 @@ describe('the fencer', () => {
     const { fencer } = await bed.start(server);
     const both = await Promise.all([fencer.fence(server.id, FENCE), fencer.fence(server.id, FENCE)]);
     both.forEach(done);
-    expect(bed.rungs()).to.deep.equal(['refuse done', 'disconnect done']);
+    expect(bed.methods()).to.deep.equal(['refuse done', 'disconnect done']);
   });
 
   it('ends in the state of the latest request', async () => {
@@ -118,15 +118,15 @@ describe('the fencer', () => {
     const { fencer, toServer } = await bed.start(server);
     const requests = [
       fencer.fence(server.id, FENCE),
-      fencer.unfence(server.id, LIMIT_MS),
+      fencer.unfence(server.id, TIMEOUT_MS),
       fencer.fence(server.id, FENCE),
-      fencer.unfence(server.id, LIMIT_MS),
+      fencer.unfence(server.id, TIMEOUT_MS),
     ];
     expect((await Promise.all(requests)).map(({ isDone }) => isDone)).to.deep.equal([true, false, true, true]);
-    expect(answered(await toServer.probe(LIMIT_MS)).isFenced).to.equal(false);
-    const opposite = [fencer.unfence(server.id, LIMIT_MS), fencer.fence(server.id, FENCE)];
+    expect(answered(await toServer.probe(TIMEOUT_MS)).isFenced).to.equal(false);
+    const opposite = [fencer.unfence(server.id, TIMEOUT_MS), fencer.fence(server.id, FENCE)];
     expect((await Promise.all(opposite))[1]?.isDone).to.equal(true);
-    expect(answered(await toServer.probe(LIMIT_MS)).isFenced).to.equal(true);
+    expect(answered(await toServer.probe(TIMEOUT_MS)).isFenced).to.equal(true);
   });
 
   it('leaves the clients connected on request', async () => {
@@ -141,7 +141,7 @@ describe('the fencer', () => {
     await waitFor('the client is disconnected', () => client.status === 'end');
   });
 
-  it('kills a server that hangs within the time limit, and the server does not take writes when it is back', async () => {
+  it('kills a server that hangs within the timeout, and the server does not take writes when it is back', async () => {
     const server = await startServer();
     const { fencer, toServer } = await bed.start(server);
     const client = new Redis({ host: server.host, port: server.port, retryStrategy: null });
@@ -150,12 +150,12 @@ describe('the fencer', () => {
     await server.kill('SIGSTOP');
     const written = client.set('key', 'x').then(String, () => 'lost');
     const beganAtMs = systemTimers.nowMs();
-    done(await fencer.fence(server.id, { askMs: 135, limitMs: 300 }));
+    done(await fencer.fence(server.id, { askMs: 135, timeoutMs: 300 }));
     expect(systemTimers.nowMs() - beganAtMs).to.be.below(300);
-    expect(bed.rungs()).to.deep.equal(['refuse failed', 'stop done']);
+    expect(bed.methods()).to.deep.equal(['refuse failed', 'stop done']);
     await server.kill('SIGCONT');
     expect(await written).to.equal('lost');
-    expect((await toServer.probe(LIMIT_MS)).kind).to.equal('refused');
+    expect((await toServer.probe(TIMEOUT_MS)).kind).to.equal('refused');
     await server.restart();
     expect(await server.cli('EXISTS', 'key')).to.equal('0');
   });
@@ -164,7 +164,7 @@ describe('the fencer', () => {
     ['script', ['EVAL', 'while true do end', '0']],
     ['function', ['FCALL', 'spin', '0']],
   ] as const) {
-    it(`ends a long ${what} that has not written, and needs no harder rung`, async () => {
+    it(`ends a long ${what} that has not written, and needs no harder fencing method`, async () => {
       const server = await startServer('lua-time-limit 20');
       await server.cli(
         'FUNCTION',
@@ -174,8 +174,8 @@ describe('the fencer', () => {
       const { fencer } = await bed.start(server);
       const script = server.cli(...words).catch(String);
       await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
-      done(await fencer.fence(server.id, { askMs: LIMIT_MS, limitMs: LIMIT_MS }));
-      expect(bed.rungs()).to.deep.equal(['refuse failed', 'refuse done', 'disconnect done']);
+      done(await fencer.fence(server.id, { askMs: TIMEOUT_MS, timeoutMs: TIMEOUT_MS }));
+      expect(bed.methods()).to.deep.equal(['refuse failed', 'refuse done', 'disconnect done']);
       expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
       await script;
     });
@@ -189,11 +189,11 @@ describe('the fencer', () => {
     };
     const server = await startServer('rename-command CONFIG ""');
     const { fencer, toServer } = await bed.start(server, nodeFileSystem, { ask, close: async () => undefined });
-    const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(LIMIT_MS)));
-    done(await fencer.fence(server.id, { askMs: LIMIT_MS, limitMs: LIMIT_MS }));
+    const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
+    done(await fencer.fence(server.id, { askMs: TIMEOUT_MS, timeoutMs: TIMEOUT_MS }));
     expect((await look()).concerns?.[0]?.text).to.include(`Quorate has blocked ${server.id}`);
     await waitFor('the block is set again', async () => (await look()).isFenced === true && asked.length > 1);
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect([...new Set(asked)]).to.deep.equal(['block', 'unblock']);
     expect((await look()).concerns).to.equal(undefined);
   });
@@ -204,19 +204,19 @@ describe('the fencer', () => {
     const script = server.cli('EVAL', 'redis.call("set", "other", "x") while true do end', '0').catch(String);
     await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
     done(await fencer.fence(server.id, FENCE));
-    expect(bed.rungs()).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'stop done']);
-    expect((await toServer.probe(LIMIT_MS)).kind).to.equal('refused');
+    expect(bed.methods()).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'stop done']);
+    expect((await toServer.probe(TIMEOUT_MS)).kind).to.equal('refused');
     await script;
   });
 
-  it('gives the reason for each rung that failed', async () => {
+  it('gives the reason for each fencing method that failed', async () => {
     const server = await startServer();
     const { fencer } = await bed.start(server);
     await server.cli('ACL', 'SETUSER', 'default', '-config');
     await server.cli('SET', 'key', 'x');
     const busy = bed.reports.length;
     done(await fencer.fence(server.id, FENCE));
-    const details = bed.reports.slice(busy).map(({ rung, detail }) => `${rung}: ${detail}`);
+    const details = bed.reports.slice(busy).map(({ method, detail }) => `${method}: ${detail}`);
     expect(details[0]).to.match(/^refuse: \S+ answered CONFIG GET with "NOPERM/);
     expect(details[2]).to.equal('block: nftables (the program nft) is not installed');
     expect(details[3]).to.equal(`stop: process ${server.pid} was killed`);
@@ -237,7 +237,7 @@ describe('the fencer', () => {
       };
       const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
       const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftables);
-      const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(LIMIT_MS)));
+      const look = async () => answered(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
       await server.cli('ACL', 'SETUSER', 'default', '-config');
       done(await fencer.fence(server.id, FENCE));
       expect(await look()).to.include({ role: 'master', isFenced: true });
@@ -251,7 +251,7 @@ describe('the fencer', () => {
       expect(await server.cli('SET', 'key', 'x')).to.match(/^(NOREPLICAS|READONLY)/);
       await server.cli('REPLICAOF', 'NO', 'ONE');
       await server.cli('ACL', 'SETUSER', 'default', '+config');
-      done(await fencer.unfence(server.id, LIMIT_MS));
+      done(await fencer.unfence(server.id, TIMEOUT_MS));
       expect(await limitsOf(server)).to.equal('3/7');
     });
   }
@@ -269,10 +269,10 @@ describe('the fencer', () => {
       close: async () => undefined,
     };
     const { fencer, toServer } = await bed.start(server, nodeFileSystem, nftables);
-    const look = async () => JSON.stringify(fencer.completeProbe(server.id, await toServer.probe(LIMIT_MS)));
+    const look = async () => JSON.stringify(fencer.completeProbe(server.id, await toServer.probe(TIMEOUT_MS)));
     await server.cli('ACL', 'SETUSER', 'default', '-config');
     await fencer.fence(server.id, FENCE);
-    expect(bed.rungs()).to.include('block failed');
+    expect(bed.methods()).to.include('block failed');
     await server.restart();
     await waitFor('the note', async () => (await look()).includes('Quorate has blocked'));
     await waitFor('the block is removed', () => !isInForce);
@@ -284,8 +284,8 @@ describe('the fencer', () => {
     const { fencer } = await bed.start(server);
     await server.kill('SIGKILL');
     done(await fencer.fence(server.id, FENCE));
-    expect(bed.rungs()).to.deep.equal(['refuse done']);
-    expect(notDone(await fencer.unfence(server.id, LIMIT_MS))).to.include('does not listen');
+    expect(bed.methods()).to.deep.equal(['refuse done']);
+    expect(notDone(await fencer.unfence(server.id, TIMEOUT_MS))).to.include('does not listen');
   });
 
   it('does not wait for a disk that hangs', async () => {
@@ -294,8 +294,8 @@ describe('the fencer', () => {
     const { fencer } = await bed.start(server, hanging);
     const beganAtMs = systemTimers.nowMs();
     done(await fencer.fence(server.id, FENCE));
-    expect(systemTimers.nowMs() - beganAtMs).to.be.below(LIMIT_MS / 4);
-    done(await fencer.unfence(server.id, LIMIT_MS));
+    expect(systemTimers.nowMs() - beganAtMs).to.be.below(TIMEOUT_MS / 4);
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
     expect(await limitsOf(server)).to.equal('3/7');
   });
 
@@ -311,6 +311,6 @@ describe('the fencer', () => {
     const { fencer } = await bed.start(await startServer());
     const stranger = serverId('127.0.0.1:1');
     expect(notDone(await fencer.fence(stranger, FENCE))).to.include('not among');
-    expect(notDone(await fencer.unfence(stranger, LIMIT_MS))).to.include('not among');
+    expect(notDone(await fencer.unfence(stranger, TIMEOUT_MS))).to.include('not among');
   });
 });

@@ -79,7 +79,7 @@ describe('the process of a server', () => {
     expect(await server.cli('PING')).to.equal('PONG');
   });
 
-  it('is not killed after the time limit', async () => {
+  it('is not killed after the timeout', async () => {
     const server = await start();
     const its = processOf(server.id);
     its.learn(server.pid);

@@ -42,7 +42,7 @@ describe('the leader of a failover', () => {
     });
   }
 
-  it('finishes a planned move that its former leader began', async () => {
+  it('finishes a switchover that its former leader began', async () => {
     bed.monitor(1).kill('SIGKILL');
     const isGone = async () => (await bed.document(2)).monitors.some(({ is_live: isLive }) => !isLive);
     await waitFor('the loss of monitor 1, seen by monitor 2', isGone);

@@ -81,7 +81,7 @@ describe('a returning master with writes that no other server has', function () 
       Array.from({ length: LONELY_KEYS }, (_, n) => `lonely:${n + 1}`),
     );
     expect(await site.server(1).cli('EXISTS', 'lonely:1')).to.equal('0');
-    expect(site.log(1)).to.contain('history-kept');
+    expect(site.log(1)).to.contain('diverged-writes-saved');
     expect((await site.ts(2, 'lost', 'show', entry.id)).stdout).to.contain('dump.rdb');
     expect(await site.ts(1, 'lost', 'drop', entry.id)).to.include({ code: 0 });
     expect(await lost()).to.deep.equal([]);
@@ -102,7 +102,7 @@ describe('a returning master with writes that no other server has', function () 
     expect(JSON.parse(kept)).to.have.nested.property('lost[0].server', `${site.address(1)}:6379`);
   });
 
-  it('causes no copy after a planned move, or if it comes back empty', async () => {
+  it('causes no copy after a switchover, or if it comes back empty', async () => {
     await start();
     const moved = await site.ts(1, 'add', 'server', site.address(2), site.address(1), site.address(3));
     expect(moved.code, moved.stderr).to.equal(0);
@@ -170,7 +170,7 @@ describe('a returning master with writes that no other server has', function () 
       expect(forgotten.code, forgotten.stderr).to.equal(0);
       await site.settle();
       expect(await lost()).to.deep.equal([]);
-      expect(site.log(1)).to.contain('history-given-up');
+      expect(site.log(1)).to.contain('diverged-writes-discarded');
     });
   });
 });

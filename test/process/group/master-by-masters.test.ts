@@ -34,7 +34,7 @@ describe('a client that finds its master by SENTINEL MASTERS', () => {
       while (!isOver) {
         const address = await discoverMaster(bed, seenBy);
         if (address !== null) {
-          const answer = askRedis({ address, port: PORTS.redis, command: ['SET', 'k', 'v'], limitMs: 500 });
+          const answer = askRedis({ address, port: PORTS.redis, command: ['SET', 'k', 'v'], timeoutMs: 500 });
           answers.push(`${address} ${String(await answer.catch(String))}`);
         }
         await pause(timers, 1);

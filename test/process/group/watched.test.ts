@@ -17,7 +17,7 @@ describe('a watched group', () => {
       address: site.address(n),
       port: 26379,
       command: ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', GROUP],
-      limitMs: 1000,
+      timeoutMs: 1000,
     });
 
   it('is shown like every other group, and never changed', async () => {

@@ -4,7 +4,7 @@ import { Bed } from '../../kit/process/bed.js';
 import { startBrowser } from '../../kit/browser.js';
 
 /** Times are measured, and the machine may be busy. On an idle machine the page needs less than 200 ms. */
-const LIMIT_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 describe('a failover, watched on the live page of another host', () => {
   let bed: Bed;
@@ -31,7 +31,7 @@ describe('a failover, watched on the live page of another host', () => {
     await showsMaster(bed.address(2));
     const shownAtMs = Date.now();
     const { last_changed_at } = await bed.document(3);
-    expect(shownAtMs - Date.parse(last_changed_at ?? '')).to.be.below(LIMIT_MS);
+    expect(shownAtMs - Date.parse(last_changed_at ?? '')).to.be.below(TIMEOUT_MS);
     await page.waitForSelector('text=The failover is complete');
     expect(await page.innerText('.servers')).to.match(/down \(refused\)/);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Browser, Page } from 'playwright-core';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
-import { samplePicture, sampleServer, sampleView } from '../../kit/monitor/sample-picture.js';
+import { sampleSnapshot, sampleServer, sampleView } from '../../kit/monitor/sample-snapshot.js';
 import { startBrowser } from '../../kit/browser.js';
 
 describe('the live page', () => {
@@ -41,8 +41,8 @@ describe('the live page', () => {
 
   it('shows first the group that has a problem, and one click says what it is', async () => {
     const note = { kind: 'onlyServerDown', server: sampleServer().server } as const;
-    const broken = samplePicture({ group: 'billing', master: null, notes: [note] });
-    bed.supervisor.pictures = [samplePicture(), broken];
+    const broken = sampleSnapshot({ group: 'billing', master: null, notes: [note] });
+    bed.supervisor.snapshots = [sampleSnapshot(), broken];
     await open();
     expect(await page.title()).to.equal('✕ billing: No server is master');
     await page.click('h2 a');
@@ -52,9 +52,9 @@ describe('the live page', () => {
 
   it('shows where the network is cut', async () => {
     const lost = { evidence: 'silent', isDown: true } as const;
-    const { monitors, servers } = samplePicture();
-    bed.supervisor.pictures = [
-      samplePicture({
+    const { monitors, servers } = sampleSnapshot();
+    bed.supervisor.snapshots = [
+      sampleSnapshot({
         monitors: monitors.map((each, place) => ({ ...each, isLive: place < 2 })),
         servers: servers.map((each, place) => ({
           ...each,
@@ -69,9 +69,9 @@ describe('the live page', () => {
   });
 
   it('shows on every host when the virtual address ends', async () => {
-    const { lease, monitors } = samplePicture();
-    const keeper = monitors[1]!.monitor;
-    bed.supervisor.pictures = [samplePicture({ lease: { ...lease, isOn: true, keeper, heldMs: 3600 } })];
+    const { lease, monitors } = sampleSnapshot();
+    const localMonitor = monitors[1]!.monitor;
+    bed.supervisor.snapshots = [sampleSnapshot({ lease: { ...lease, isOn: true, localMonitor, heldMs: 3600 } })];
     const away = { isHere: false, heldForMs: null, kernelSeconds: null, seenAt: null, problem: null };
     bed.supervisor.addresses = async () => [{ address: '10.0.0.100/24', interfaceName: 'eth0', ...away }];
     await open();
@@ -81,7 +81,7 @@ describe('the live page', () => {
   });
 
   it('never takes a text from a server for HTML', async () => {
-    bed.supervisor.pictures = [samplePicture({ group: '<img src=x onerror=alert(1)>' })];
+    bed.supervisor.snapshots = [sampleSnapshot({ group: '<img src=x onerror=alert(1)>' })];
     await open();
     expect(await title()).to.equal('<img src=x onerror=alert(1)>: All is well');
   });
@@ -102,8 +102,8 @@ describe('the live page', () => {
   it('says what an act will do, and does it for an operator who knows the secret', async () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'correct horse battery' });
-    const [former, master] = samplePicture().order;
-    bed.supervisor.preview = () => ({ kind: 'move', former: former!, master: master!, limitMs: 2000 });
+    const [former, master] = sampleSnapshot().order;
+    bed.supervisor.preview = () => ({ kind: 'move', former: former!, master: master!, timeoutMs: 2000 });
     await open();
     await page.click('summary');
     await page.click('text=Make 10.0.0.6 the master');

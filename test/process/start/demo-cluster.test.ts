@@ -52,7 +52,7 @@ describe('demo cluster', () => {
     try {
       const lastServer = () => writer.log.acknowledged.at(-1)?.server ?? 'none';
       const waitForWrite = async (what: string, isWanted: () => boolean) =>
-        await waitUntil({ what, limitMs: 30_000, timers, missing: () => (isWanted() ? null : lastServer()) });
+        await waitUntil({ what, timeoutMs: 30_000, timers, missing: () => (isWanted() ? null : lastServer()) });
       await waitForWrite('a write at the first master', () => lastServer() === `127.0.43.1:${PORTS.redis}`);
       const fromMs = timers.nowMs();
       old?.server.kill('SIGKILL');
@@ -64,7 +64,7 @@ describe('demo cluster', () => {
       expect(longestGapMs(writer.log, { fromMs, toMs: timers.nowMs() })).to.be.within(500, 15_000);
       expect(await cluster.restartDead()).to.deep.equal(['redis-server 127.0.43.1']);
       const missing = () => roleObstacle({ address: '127.0.43.1', master: address });
-      await waitUntil({ what: 'the old master to follow the new one', limitMs: 40_000, timers, missing });
+      await waitUntil({ what: 'the old master to follow the new one', timeoutMs: 40_000, timers, missing });
       const writes = writer.log.acknowledged.filter(({ server }) => server === `${address}:${PORTS.redis}`);
       const lost = await countLostWrites({ server: { address, port: PORTS.redis }, writes, keyPrefix: 'test:' });
       expect(lost).to.equal(0);

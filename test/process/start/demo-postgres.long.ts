@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { ROOT } from '../../kit/process/programs.js';
 
 describe('the demo with PostgreSQL', () => {
-  it('runs the tour, loses no write at the planned move, and leaves nothing behind', () => {
+  it('runs the tour, loses no write at the switchover, and leaves nothing behind', () => {
     const dir = join(tmpdir(), `quorate-postgres-tour-${process.pid}`);
     const hosts = '127.0.46.5,127.0.46.6,127.0.46.7';
     const args = [

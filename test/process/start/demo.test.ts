@@ -48,7 +48,7 @@ describe('demo', () => {
         told += chunk.toString();
       });
       const missing = () => (told.includes('Ctrl-C stops all.') ? null : told);
-      await waitUntil({ what: 'the demo to run', limitMs: 40_000, timers, missing });
+      await waitUntil({ what: 'the demo to run', timeoutMs: 40_000, timers, missing });
       const pids = pidsOf();
       expect(pids).to.have.length(7);
       demo.kill(signal);

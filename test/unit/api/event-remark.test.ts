@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Announcement, ServerProspect } from '../../../sentinel/index.js';
 import { remarkOn } from '../../../src/api/documents/events/event-remark.js';
-import { samplePicture } from '../../kit/monitor/sample-picture.js';
+import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { S } from '../../kit/worlds/lab.js';
 
 const circumstances = { atUnixMs: 1, version: null, master: S(5) };
@@ -9,14 +9,14 @@ const promotion: Announcement = { kind: 'promotionStarted', server: S(6), ...cir
 
 /** The group while server 6 lacks these bytes. */
 function groupWith(lagBytes: number | null, isOdown: boolean) {
-  const servers = samplePicture().servers.map((each) => ({
+  const servers = sampleSnapshot().servers.map((each) => ({
     ...each,
     lagBytes,
     isOdown: isOdown && each.server === S(5),
   }));
   const excluded: ServerProspect = { server: S(6), kind: 'excluded', unfit: 'priority-0' };
   return {
-    picture: () => samplePicture({ servers }),
+    snapshot: () => sampleSnapshot({ servers }),
     forecast: () => ({ servers: [excluded], hosts: [], budget: null }),
   };
 }

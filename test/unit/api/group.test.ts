@@ -1,22 +1,22 @@
 import { expect } from 'chai';
-import { monitorId, serverId, type GroupPicture } from '../../../sentinel/index.js';
+import { monitorId, serverId, type GroupSnapshot } from '../../../sentinel/index.js';
 import { renderServerTable } from '../../../src/cli/tables/server-table.js';
 import { groupDocument } from '../../../src/api/documents/group.js';
 import { groupSummary } from '../../../src/api/documents/group-summary.js';
 import {
   NOW_UNIX_MS,
   sampleMonitor,
-  samplePicture,
+  sampleSnapshot,
   sampleServer,
   sampleView,
-} from '../../kit/monitor/sample-picture.js';
+} from '../../kit/monitor/sample-snapshot.js';
 
-const documentOf = (picture: GroupPicture) => groupDocument({ picture, engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+const documentOf = (snapshot: GroupSnapshot) => groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 
 describe('the document of a group', () => {
   it('shows the table by address, with ages in seconds', () => {
     const order = ['10.0.0.10:6379', '10.0.0.9:6379'].map(serverId);
-    const document = documentOf(samplePicture({ order }));
+    const document = documentOf(sampleSnapshot({ order }));
     expect(document).to.include({
       group: 'telemetry',
       state: 'ok',
@@ -31,20 +31,20 @@ describe('the document of a group', () => {
 
   it('lists the replicas only on the master, in the configured order', () => {
     const order = ['10.0.0.7:6379', '10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
-    const document = documentOf(samplePicture({ order, master: serverId('10.0.0.6:6379') }));
+    const document = documentOf(sampleSnapshot({ order, master: serverId('10.0.0.6:6379') }));
     expect(document.servers.map(({ replicas }) => replicas)).to.deep.equal([[], ['10.0.0.7', '10.0.0.5'], []]);
     expect(document.servers.map(({ master }) => master)).to.deep.equal(['10.0.0.6', '10.0.0.6', '10.0.0.6']);
   });
 
   it('shows the details of a server', () => {
-    const [server] = documentOf(samplePicture()).servers.slice(1);
+    const [server] = documentOf(sampleSnapshot()).servers.slice(1);
     expect(server).to.deep.include({
       server: '10.0.0.6',
       host: '10.0.0.6',
       port: 6379,
-      keeper: '10.0.0.6:26379',
+      local_monitor: '10.0.0.6:26379',
       priority: 100,
-      position: { history: 'a'.repeat(40), offset: 1234 },
+      position: { lineage: 'a'.repeat(40), offset: 1234 },
       lag_bytes: 17,
       link: 'up',
       epoch: 7,
@@ -67,14 +67,14 @@ describe('the document of a group', () => {
   it('shows a fault instead of other evidence', () => {
     const view = sampleView({ fault: 'wrong-password', faultDetail: 'WRONGPASS', evidence: 'silent' });
     const servers = [sampleServer({ views: [{ monitor: monitorId('10.0.0.5:26379'), view }] })];
-    expect(documentOf(samplePicture({ servers })).servers[0]?.evidence[0]).to.include({
+    expect(documentOf(sampleSnapshot({ servers })).servers[0]?.evidence[0]).to.include({
       sees: 'wrong-password',
       detail: 'WRONGPASS',
     });
   });
 
   it('has null for everything that is unknown before the first table', () => {
-    const unsettled = samplePicture({ master: null, phase: 'unsettled', sinceUnixMs: null });
+    const unsettled = sampleSnapshot({ master: null, phase: 'unsettled', sinceUnixMs: null });
     const document = documentOf({
       ...unsettled,
       servers: [sampleServer({ role: null, position: null, instance: null, answeredAgoMs: null })],
@@ -99,7 +99,7 @@ describe('the document of a group', () => {
     const monitors = [sampleMonitor({ muted: cause })];
     const stop = { cause: 'few-replicas', linked: 1, needed: 2 } as const;
     const { notes, servers, ...rest } = documentOf(
-      samplePicture({
+      sampleSnapshot({
         monitors,
         servers: [sampleServer({ status: { kind: 'writesRefused', stop } })],
         notes: [{ kind: 'monitorMuted', monitor: monitorId('10.0.0.5:26379'), cause }],
@@ -123,22 +123,22 @@ describe('the document of a group', () => {
   });
 
   it('shows an age of 0 s for a change in the future', () => {
-    expect(documentOf(samplePicture({ sinceUnixMs: NOW_UNIX_MS + 700 })).last_changed_seconds).to.equal(0);
+    expect(documentOf(sampleSnapshot({ sinceUnixMs: NOW_UNIX_MS + 700 })).last_changed_seconds).to.equal(0);
   });
 
   for (const unixMs of [8.64e15 + 1, -8.64e15 - 1, Number.MAX_VALUE]) {
     it(`shows a time of ${unixMs} ms, which is outside the calendar, as the last possible date`, () => {
       const former = [{ monitor: monitorId('10.0.0.8:26379'), server: null, atUnixMs: unixMs }];
-      const document = documentOf(samplePicture({ sinceUnixMs: unixMs, former }));
+      const document = documentOf(sampleSnapshot({ sinceUnixMs: unixMs, former }));
       expect(document.last_changed_at).to.equal('+275760-09-13T00:00:00.000Z');
       expect(document.former[0]?.removed_at).to.equal('+275760-09-13T00:00:00.000Z');
     });
   }
 
   it('gives the same table on every monitor with the same information', () => {
-    const here = samplePicture();
+    const here = sampleSnapshot();
     const self = monitorId('10.0.0.7:26379');
-    const there: GroupPicture = {
+    const there: GroupSnapshot = {
       ...here,
       self,
       leadership: 'waiting',
@@ -151,13 +151,13 @@ describe('the document of a group', () => {
         .map((monitor) => sampleMonitor({ monitor: monitor.monitor, isSelf: monitor.monitor === self })),
     };
     expect(renderServerTable(documentOf(there))).to.equal(renderServerTable(documentOf(here)));
-    const agreed = (picture: GroupPicture) => ({ ...documentOf(picture), servers: [], monitors: [], asked: null });
+    const agreed = (snapshot: GroupSnapshot) => ({ ...documentOf(snapshot), servers: [], monitors: [], asked: null });
     expect(agreed(there)).to.deep.equal(agreed(here));
   });
 
   it('has a summary for the list of groups', () => {
     const monitors = [sampleMonitor(), sampleMonitor({ monitor: monitorId('10.0.0.6:26379'), isLive: false })];
-    expect(groupSummary(documentOf(samplePicture({ monitors })))).to.deep.equal({
+    expect(groupSummary(documentOf(sampleSnapshot({ monitors })))).to.deep.equal({
       group: 'telemetry',
       engine: 'redis',
       state: 'degraded',

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { requestEvent } from '../../../src/api/documents/events/request-event.js';
-import { NOW_UNIX_MS, samplePicture } from '../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 
 const GROUP = '/api/v1/groups/telemetry';
 
@@ -27,7 +27,7 @@ const ROWS: readonly (readonly [request: string, given: object | string, text: s
 describe('the event of a request', () => {
   const entry = { port: 'HTTP', by: 'secret', user: 'anna', from: '10.0.0.9:5000', group: 'telemetry' } as const;
   const textOf = (request: string, given: string, outcome: { outcome: string; text?: string }) =>
-    requestEvent({ ...entry, request, given, ...outcome, durationMs: 5 }, samplePicture(), NOW_UNIX_MS).text;
+    requestEvent({ ...entry, request, given, ...outcome, durationMs: 5 }, sampleSnapshot(), NOW_UNIX_MS).text;
 
   for (const [request, given, text] of ROWS) {
     it(`says: ${text}`, () => {

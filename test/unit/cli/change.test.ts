@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
 import type { RefusalCode } from '../../../src/texts/refusals.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
-import { sampleMonitor, samplePicture, sampleView } from '../../kit/monitor/sample-picture.js';
+import { sampleMonitor, sampleSnapshot, sampleView } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
 
 const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
@@ -100,7 +100,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     it('does the same on a host that is not a member yet, and knows only its own file', async () => {
       const newcomer = await startHttpBed({ host: '127.0.0.2' });
       const order = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.8:6379'].map(serverId);
-      newcomer.supervisor.pictures = [samplePicture({ order, master: null, sinceUnixMs: null, hasQuorum: false })];
+      newcomer.supervisor.snapshots = [sampleSnapshot({ order, master: null, sinceUnixMs: null, hasQuorum: false })];
       newcomer.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: '0 of 4 monitors are present' };
       const outside = ['--monitor', `127.0.0.2:${newcomer.server.port}`];
       const [[given, , text]] = TABLE as [(typeof TABLE)[number]];
@@ -114,13 +114,13 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
 
   it('changes nothing while the future master still copies its data, and says that this takes time', async () => {
     bed.supervisor.answer = { isDone: false, code: 'E_NOT_ELIGIBLE', text: '10.0.0.6:6379 cannot be master' };
-    const { servers } = samplePicture();
+    const { servers } = sampleSnapshot();
     const copying = servers.map((server) =>
       server.server === '10.0.0.6:6379'
         ? { ...server, views: [{ monitor: monitorId('10.0.0.6:26379'), view: sampleView({ isSyncing: true }) }] }
         : server,
     );
-    bed.supervisor.pictures = [samplePicture({ servers: copying })];
+    bed.supervisor.snapshots = [sampleSnapshot({ servers: copying })];
     const { exitCode, stderr } = await ts([...addServer, ...at]);
     expect(exitCode).to.equal(1);
     expect(stderr).to.equal(`ts: 10.0.0.6:6379 cannot be master [E_NOT_ELIGIBLE]
@@ -153,7 +153,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
   }
 
   it('changes nothing if several groups are possible', async () => {
-    bed.supervisor.pictures = [samplePicture(), samplePicture({ group: 'billing' })];
+    bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
     const { exitCode, stderr } = await ts([...addServer, ...at]);
     expect(exitCode).to.equal(64);
     expect(stderr).to.equal(
@@ -237,7 +237,7 @@ describe('ts check quorum', () => {
       const monitors = ids.map((monitor, index) =>
         sampleMonitor({ monitor, isSelf: index === 0, isLive: index < live }),
       );
-      bed.supervisor.pictures = [samplePicture({ monitors, hasQuorum })];
+      bed.supervisor.snapshots = [sampleSnapshot({ monitors, hasQuorum })];
       const { exitCode, stdout } = await ts(['check', 'quorum', '--monitor', `127.0.0.1:${bed.server.port}`]);
       expect([exitCode, stdout]).to.deep.equal([expected, text]);
     });

@@ -48,8 +48,8 @@ describe('ts failover', () => {
     expect((await ts(['failover', '--here', ...asked])).stdout).to.equal('No master is beside 10.0.0.5:26379.\n');
     bed.supervisor.host.check = leading(true);
     expect((await ts(['failover', '--here', ...asked])).stdout, 'without a lease').to.match(/^No master/);
-    const picture = bed.supervisor.picture('telemetry') ?? expect.fail('no group');
-    bed.supervisor.picture = () => ({ ...picture, lease: { ...picture.lease, isOn: true } });
+    const snapshot = bed.supervisor.snapshot('telemetry') ?? expect.fail('no group');
+    bed.supervisor.snapshot = () => ({ ...snapshot, lease: { ...snapshot.lease, isOn: true } });
     expect((await ts(['failover', '--here', '--monitor', '127.0.0.1:1', ...asked])).exitCode).to.equal(3);
     expect(bed.supervisor.requests).to.deep.equal([]);
     expect((await ts(['failover', '--here', ...asked])).exitCode).to.equal(0);

@@ -5,7 +5,7 @@ import { systemTimers } from '../../../src/platform/timers.js';
 import type { Manifest } from '../../../src/host/lost-and-found/manifest.js';
 import { createReception } from '../../kit/monitor/reception.js';
 import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
-import { sampleMonitor, samplePicture } from '../../kit/monitor/sample-picture.js';
+import { sampleMonitor, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
 
 const HOSTS = ['127.0.81.1', '127.0.81.2'] as const;
@@ -87,7 +87,7 @@ Id                                 On Host     Lost Writes                 Size 
     for (const word of ['show', 'drop']) {
       expect(await run(word, 'nothing')).to.deep.include({
         exitCode: 1,
-        stderr: 'ts: no monitor that answers has a history "nothing" [E_NO_HISTORY]\nSee ts lost list.\n',
+        stderr: 'ts: no monitor that answers has a history "nothing" [E_NO_DIVERGED_WRITES]\nSee ts lost list.\n',
       });
     }
     await servers[1]?.close();
@@ -122,7 +122,7 @@ Id                                 On Host     Lost Writes                 Size 
   it('give-up is refused if no monitor waits with this server', async () => {
     const { exitCode, stderr } = await run('give-up', '10.0.0.5', '--yes-lose-history');
     expect(exitCode).to.equal(1);
-    expect(stderr).to.contain('has no history of 10.0.0.5:6379 that it could not keep [E_NO_HISTORY]');
+    expect(stderr).to.contain('has no history of 10.0.0.5:6379 that it could not keep [E_NO_DIVERGED_WRITES]');
     expect((await run('give-up', '10.0.0.9', '--yes-lose-history')).stderr).to.contain('[E_UNKNOWN_SERVER]');
   });
 });
@@ -135,10 +135,10 @@ const SURROUNDINGS = {
 };
 
 function supervisorOf(host: string, shelf: Shelf) {
-  const picture = samplePicture({
+  const snapshot = sampleSnapshot({
     monitors: HOSTS.map((each) => sampleMonitor({ monitor: monitorId(`${each}:26379`), isSelf: each === host })),
   });
-  return createFakeSupervisor([picture], {
+  return createFakeSupervisor([snapshot], {
     monitor: monitorId(`${host}:26379`),
     lost: () => ({
       list: async () => shelf.entries,
@@ -149,7 +149,7 @@ function supervisorOf(host: string, shelf: Shelf) {
         return isThere;
       },
     }),
-    giveUpHistory: (_group, server) => {
+    discardDivergedWrites: (_group, server) => {
       const isThere = shelf.heldBack === server;
       if (isThere) shelf.heldBack = null;
       return isThere;
@@ -158,7 +158,7 @@ function supervisorOf(host: string, shelf: Shelf) {
 }
 
 function manifestOf(id: string, takenAt: string): Manifest {
-  const position = { history: 'a', offset: 3151, parent: null };
+  const position = { lineage: 'a', offset: 3151, parent: null };
   return {
     format: 1,
     id,
@@ -168,8 +168,8 @@ function manifestOf(id: string, takenAt: string): Manifest {
     taken_at: takenAt,
     expires_at: '2027-02-14T08:00:00.000Z',
     position,
-    master: { server: '10.0.0.6:6379', position: { ...position, parent: { history: 'a', fork_offset: 1000 } } },
-    fork: { history: 'a', offset: 1000 },
+    master: { server: '10.0.0.6:6379', position: { ...position, parent: { lineage: 'a', fork_offset: 1000 } } },
+    fork: { lineage: 'a', offset: 1000 },
     lost: { bytes: 2151, writes: 37, seconds: 3 },
     files: [{ name: 'dump.rdb', bytes: 41_000, sha256: 'f00' }],
     remarks: ['something'],

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
-import { samplePicture, sampleServer } from '../../kit/monitor/sample-picture.js';
+import { sampleSnapshot, sampleServer } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
 
 const S8 = serverId('10.0.0.8:6379');
@@ -21,9 +21,9 @@ describe('ts', () => {
   const kinds = () => bed.supervisor.requests.map(({ change }) => change.kind);
   /** Adds server 8 to the group, with this status. It replaces no other server. */
   const withServer8 = (kind: 'ok' | 'syncing'): void => {
-    const { servers, ...rest } = samplePicture();
+    const { servers, ...rest } = sampleSnapshot();
     const all = [...servers, sampleServer({ server: S8, role: 'replica', status: { kind } })];
-    bed.supervisor.pictures = [{ ...rest, order: all.map(({ server }) => server), servers: all }];
+    bed.supervisor.snapshots = [{ ...rest, order: all.map(({ server }) => server), servers: all }];
   };
 
   for (const [words, kind] of [
@@ -76,9 +76,9 @@ describe('ts', () => {
 
   it('continues a replacement that was interrupted before its last step', async () => {
     withServer8('ok');
-    const { order, servers, monitors, ...rest } = samplePicture();
+    const { order, servers, monitors, ...rest } = sampleSnapshot();
     const left = [...servers.slice(0, 2), sampleServer({ server: S8, role: 'replica' })];
-    bed.supervisor.pictures = [
+    bed.supervisor.snapshots = [
       {
         ...rest,
         monitors: monitors.slice(0, 2),
@@ -104,9 +104,9 @@ describe('ts', () => {
   });
 
   it('shows when a host was removed, and how to add it', async () => {
-    const servers = samplePicture().servers.slice(0, 2);
+    const servers = sampleSnapshot().servers.slice(0, 2);
     const order = servers.map(({ server }) => server);
-    bed.supervisor.pictures = [samplePicture({ order, servers, former: [FORMER] })];
+    bed.supervisor.snapshots = [sampleSnapshot({ order, servers, former: [FORMER] })];
     const { exitCode, stderr } = await ts(['show', 'server', '10.0.0.7', ...at]);
     expect(exitCode).to.equal(64);
     expect(stderr).to.equal(

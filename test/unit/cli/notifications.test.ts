@@ -63,7 +63,7 @@ describe('the receivers of events', () => {
       exitCode: 0,
       stdout: 'mail ops@example.org: 10.0.0.5:26379 has sent a sample\n',
     });
-    expect(samples.map(({ event, group, told_by }) => [event, group, told_by])).to.deep.equal([
+    expect(samples.map(({ event, group, reported_by }) => [event, group, reported_by])).to.deep.equal([
       ['test', 'telemetry', '10.0.0.5:26379'],
     ]);
   });

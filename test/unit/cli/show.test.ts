@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../sentinel/index.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
-import { sampleMonitor, samplePicture, sampleServer, sampleView } from '../../kit/monitor/sample-picture.js';
+import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../kit/monitor/sample-snapshot.js';
 import { ts } from './ts-bed.js';
 
 describe('ts show', () => {
@@ -15,7 +15,7 @@ describe('ts show', () => {
 
   afterEach(() => bed.server.close());
 
-  const billing = samplePicture({ group: 'billing', order: [serverId('10.0.1.5:6379')], hasQuorum: false });
+  const billing = sampleSnapshot({ group: 'billing', order: [serverId('10.0.1.5:6379')], hasQuorum: false });
 
   it('server prints the table', async () => {
     const { exitCode, stdout, stderr } = await ts(['show', 'server', ...at]);
@@ -46,20 +46,20 @@ Server    Role     Master    Replicas            Status    Last Changed    Lag
     ['without a master', { master: null }, 2],
   ] as const) {
     it(`server exits with ${expected} when the group is ${state}`, async () => {
-      bed.supervisor.pictures = [samplePicture(changes)];
+      bed.supervisor.snapshots = [sampleSnapshot(changes)];
       expect((await ts(['show', 'server', ...at])).exitCode).to.equal(expected);
     });
   }
 
   it('server prints every group, and exits with the code of the worst one', async () => {
-    bed.supervisor.pictures = [samplePicture(), billing];
+    bed.supervisor.snapshots = [sampleSnapshot(), billing];
     const { exitCode, stdout } = await ts([...at, 'show', 'server']);
     expect(stdout).to.match(/^Group: telemetry\n[^]*\n\nGroup: billing\n/);
     expect(exitCode).to.equal(2);
   });
 
   it('server --group prints only that group, without its name', async () => {
-    bed.supervisor.pictures = [samplePicture(), billing];
+    bed.supervisor.snapshots = [sampleSnapshot(), billing];
     const { exitCode, stdout } = await ts(['show', 'server', '--group', 'telemetry', ...at]);
     expect(stdout).to.match(/^Server /);
     expect(exitCode).to.equal(0);
@@ -93,24 +93,24 @@ Server    Role     Master    Replicas            Status    Last Changed    Lag
       isLinked: false,
       views,
     });
-    bed.supervisor.pictures = [samplePicture({ servers: [sampleServer(), server] })];
+    bed.supervisor.snapshots = [sampleSnapshot({ servers: [sampleServer(), server] })];
     const { exitCode, stdout } = await ts(['show', 'server', '10.0.0.7', ...at]);
     expect(exitCode).to.equal(0);
     expect(`\n${stdout}`).to.equal(`
-Server:        10.0.0.7
-Group:         telemetry
-Role:          replica
-Status:        ok
-Master:        10.0.0.5
-Keeper:        10.0.0.7:26379
-Priority:      0 (never promoted)
-Position:      ${'a'.repeat(40)}:1234
-Lag:           17 bytes
-Link:          down
-Epoch:         7
-Last contact:  0s
-Last changed:  50s
-Instance:      ${'b'.repeat(40)}
+Server:         10.0.0.7
+Group:          telemetry
+Role:           replica
+Status:         ok
+Master:         10.0.0.5
+Local monitor:  10.0.0.7:26379
+Priority:       0 (never promoted)
+Position:       ${'a'.repeat(40)}:1234
+Lag:            17 bytes
+Link:           down
+Epoch:          7
+Last contact:   0s
+Last changed:   50s
+Instance:       ${'b'.repeat(40)}
 
 Monitor         Sees    Down    Role     Last answer
 --------------  ------  ------  -------  -------------
@@ -133,14 +133,14 @@ Monitor         Sees    Down    Role     Last answer
   });
 
   it('server ADDRESS asks for the group if several groups have that address', async () => {
-    bed.supervisor.pictures = [samplePicture(), samplePicture({ group: 'billing' })];
+    bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
     const { exitCode, stderr } = await ts(['show', 'server', '10.0.0.5', ...at]);
     expect(exitCode).to.equal(64);
     expect(stderr).to.include('10.0.0.5:6379 of telemetry or 10.0.0.5:6379 of billing').and.to.include('--group');
   });
 
   it('group lists all groups', async () => {
-    bed.supervisor.pictures = [samplePicture(), billing];
+    bed.supervisor.snapshots = [sampleSnapshot(), billing];
     const { exitCode, stdout } = await ts(['show', 'group', ...at]);
     expect(`\n${stdout}`).to.equal(`
 Group      Engine    State      Master    Servers    Monitors    Epoch    Last Changed
@@ -174,7 +174,7 @@ billing    redis     no-quorum  10.0.1.5  1/1        3/3         7        50s
         speaksNative: false,
       }),
     ];
-    bed.supervisor.pictures = [samplePicture({ monitors })];
+    bed.supervisor.snapshots = [sampleSnapshot({ monitors })];
     const { exitCode, stdout } = await ts(['show', 'monitor', ...at]);
     expect(`\n${stdout}`).to.equal(`
 Monitor         Live    Votes                  Promised    Voted For       Last Heard    Protocol
@@ -191,7 +191,7 @@ Monitor         Live    Votes                  Promised    Voted For       Last 
   for (const table of ['server', 'group', 'monitor', 'lease']) {
     it(`${table} shows a pause`, async () => {
       const paused = { kind: 'paused', untilUnixMs: 1, reason: 'new disks', isMasterDown: false } as const;
-      bed.supervisor.pictures = [samplePicture({ notes: [paused] })];
+      bed.supervisor.snapshots = [sampleSnapshot({ notes: [paused] })];
       expect((await ts(['show', table, ...at])).stdout).to.include('new disks');
     });
   }

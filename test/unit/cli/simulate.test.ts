@@ -53,7 +53,7 @@ describe('ts simulate', () => {
   });
 
   it('finds a violation that the test has planted in the small world, and shows the steps that lead to it', async () => {
-    const { code, stdout } = await simulate('--exhaustive', '--budget', '1200', '--without', 'table-on-majority');
+    const { code, stdout } = await simulate('--exhaustive', '--budget', '1200', '--without', 'group-state-on-majority');
     expect(code).to.equal(1);
     expect(stdout)
       .to.include('breaks table-before-promotion: m6 promotes s6')

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { forecast } from '../../../sentinel/index.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
-import { samplePicture } from '../../kit/monitor/sample-picture.js';
+import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { Lab, at, recordOf } from '../../kit/worlds/lab.js';
 import { ts } from './ts-bed.js';
 
@@ -47,7 +47,7 @@ total       2.7 s      -
   });
 
   it('says by how much a replica is too far behind', async () => {
-    const { state } = Lab.well({ record: recordOf({ floor: at(9000) }) });
+    const { state } = Lab.well({ record: recordOf({ highWaterMark: at(9000) }) });
     bed.supervisor.forecast = () => forecast(state);
     const { stdout } = await ts(asked);
     expect(stdout).to.include('cannot take over: it lacks 8 KB of the writes, and max_lag allows 1 KB\n');
@@ -57,7 +57,7 @@ total       2.7 s      -
 
   it('prints the notes of the group, and exits as ts show server does', async () => {
     const notes = [{ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'eth0 is down' }] as const;
-    bed.supervisor.pictures = [samplePicture({ notes }), samplePicture({ group: 'billing', hasQuorum: false })];
+    bed.supervisor.snapshots = [sampleSnapshot({ notes }), sampleSnapshot({ group: 'billing', hasQuorum: false })];
     const { exitCode, stdout } = await ts(asked);
     expect(stdout).to.match(/^Group: telemetry\n[^]*\nOn 10\.0\.0\.5 eth0 is down\.\n[^]*\n\nGroup: billing\n/);
     expect(exitCode).to.equal(2);

@@ -22,7 +22,7 @@ groups:
       - 10.0.0.7
 `;
 
-describe('a configuration compared with the table of the group', () => {
+describe('a configuration compared with the group state of the group', () => {
   let directory: string;
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-drift-'));
@@ -47,7 +47,7 @@ describe('a configuration compared with the table of the group', () => {
     expect(drift([6, 7], [7])[0]).to.match(/quorate\.yaml:2:12 {2}monitor\.address: is no voter of group telemetry/);
   });
 
-  it('is refused if its port differs from the port of this monitor in the table', () => {
+  it('is refused if its port differs from the port of this monitor in the group state', () => {
     const voters = [5, 6, 7];
     const own = FILE.replace('data_dir: .', 'data_dir: .\n  resp_port: 26380');
     expect(() => drift(voters, [5, 7], own))
@@ -79,7 +79,7 @@ describe('a configuration compared with the table of the group', () => {
 function recordOf(voters: readonly number[], order: readonly number[]): DurableRecord {
   const servers = order.map((n) => serverId(`10.0.0.${n}:6379`));
   const [master = serverId('10.0.0.5:6379')] = servers;
-  const table = {
+  const groupState = {
     epoch: epoch(1),
     version: 3,
     phase: 'stable',
@@ -94,9 +94,9 @@ function recordOf(voters: readonly number[], order: readonly number[]): DurableR
   } as const;
   const rest = {
     votedFor: null,
-    floor: null,
+    highWaterMark: null,
     longestLeaseMs: 0,
     discovered: { servers: [], monitors: [] },
   };
-  return { promised: epoch(1), table, ...rest };
+  return { promised: epoch(1), groupState, ...rest };
 }

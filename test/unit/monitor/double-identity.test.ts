@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { monitorId } from '../../../sentinel/index.js';
 import { createDoubleIdentities } from '../../../src/monitor/double-identity.js';
 import { noteText } from '../../../src/texts/notes.js';
-import { samplePicture } from '../../kit/monitor/sample-picture.js';
+import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
 describe('two processes that run as the same monitor', () => {
@@ -11,19 +11,19 @@ describe('two processes that run as the same monitor', () => {
     const logged: string[] = [];
     const log = { warn: (_fields: object, text: string) => void logged.push(text) };
     const doubles = createDoubleIdentities({ log, timers });
-    const picture = samplePicture();
-    const [first] = picture.monitors;
+    const snapshot = sampleSnapshot();
+    const [first] = snapshot.monitors;
     if (first === undefined) throw new Error('the sample has no monitor');
-    expect(doubles.addTo(picture)).to.equal(picture);
+    expect(doubles.addTo(snapshot)).to.equal(snapshot);
     for (let times = 0; times < 3; times += 1) doubles.found(first.monitor, ['ts01', 'ts09']);
     doubles.found(monitorId('10.9.9.9:26379'), ['a', 'b']);
     const note = `Two processes run as monitor ${first.monitor} (ts01 and ts09), perhaps by a copied configuration: stop one of them.`;
-    expect(doubles.addTo(picture).notes.map((note) => noteText(note))).to.deep.equal([
-      ...picture.notes.map((note) => noteText(note)),
+    expect(doubles.addTo(snapshot).notes.map((note) => noteText(note))).to.deep.equal([
+      ...snapshot.notes.map((note) => noteText(note)),
       note,
     ]);
     expect(logged).to.have.length(2);
     timers.advance(30_000);
-    expect(doubles.addTo(picture).notes).to.deep.equal(picture.notes);
+    expect(doubles.addTo(snapshot).notes).to.deep.equal(snapshot.notes);
   });
 });

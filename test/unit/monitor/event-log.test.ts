@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { epoch, monitorId, serverId } from '../../../sentinel/index.js';
 import { logEvents } from '../../../src/monitor/event-log.js';
 import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
-import { NOW_UNIX_MS } from '../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS } from '../../kit/monitor/sample-snapshot.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
 const MASTER = serverId('10.0.0.5:6379');

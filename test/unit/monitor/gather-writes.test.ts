@@ -5,11 +5,11 @@ import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { S, at, reportOf } from '../../kit/worlds/lab.js';
 
-/** A position in a history that has left h0 at 200. */
-const forked = (offset: number, history = 'h1'): Position => at(offset, history, { history: 'h0', forkOffset: 200 });
+/** A position in a lineage that has left h0 at 200. */
+const forked = (offset: number, lineage = 'h1'): Position => at(offset, lineage, { lineage: 'h0', forkOffset: 200 });
 
 describe('a successor beside a witness', () => {
-  for (const [what, own, other, floor, standing] of [
+  for (const [what, own, other, highWaterMark, standing] of [
     ['is as far', at(100), at(100), null, 'covers'],
     ['is behind', at(100), at(101), null, 'behind'],
     ['has gone on to the next history', forked(300), at(200), null, 'covers'],
@@ -18,12 +18,12 @@ describe('a successor beside a witness', () => {
     ['lacks only what a master before the lost one kept to itself', forked(300), at(900), forked(250), 'covers'],
     ['lacks the same, but the lost master is not known', forked(300), at(900), null, 'apart'],
     ['is that former master itself', at(900), forked(300), forked(250), 'apart'],
-    ['is that former master, and the floor is from before the fork', at(900), forked(300), at(200), 'apart'],
+    ['is that former master, and the high-water mark is from before the fork', at(900), forked(300), at(200), 'apart'],
     ['lacks what the witness had before it left the line', at(150), forked(300, 'h2'), at(400), 'apart'],
     ['has other data altogether', at(900, 'other'), at(100), at(100), 'apart'],
   ] as const) {
     it(`is "${standing}" if it ${what}`, () => {
-      expect(standingOf(own, other, floor)).to.equal(standing);
+      expect(standingOf(own, other, highWaterMark)).to.equal(standing);
     });
   }
 });
@@ -45,9 +45,9 @@ async function gather(offsets: readonly Other[], witnesses: number, isFed = true
     follow: (master: ServerId) => Promise.resolve({ isDone: followed.push(master) > 0, position: null }),
   } as unknown as EngineServer;
   const others = offsets.map((offset, place) => {
-    const probe = (limitMs: number) =>
+    const probe = (timeoutMs: number) =>
       offset === 'silent'
-        ? new Promise((resolve) => void timers.after(limitMs, () => resolve({ kind: 'silent' })))
+        ? new Promise((resolve) => void timers.after(timeoutMs, () => resolve({ kind: 'silent' })))
         : Promise.resolve(answer(offset === 'empty' ? null : offset));
     return { server: S(2 + place), probe } as unknown as EngineServer;
   });
@@ -57,8 +57,8 @@ async function gather(offsets: readonly Other[], witnesses: number, isFed = true
     others: () => others,
     witnesses,
     master: null,
-    floor: null,
-    limitMs: 100,
+    highWaterMark: null,
+    timeoutMs: 100,
     timers,
   });
   const lack = await outcomeOf(work, timers);
@@ -84,9 +84,9 @@ describe('while the lost master may still run', () => {
         follow: () => Promise.resolve({ isDone: true, position: null }),
       }) as unknown as EngineServer;
     const other = reporting(S(n), () => (left.length > 1 ? left.shift() : left[0]));
-    const servers = { server: reporting(S(6), () => ({})), others: () => [other], master: S(5), floor: null };
+    const servers = { server: reporting(S(6), () => ({})), others: () => [other], master: S(5), highWaterMark: null };
     const unfenced = { epoch: 2, isFenceConfirmed: () => false };
-    const work = gatherWrites({ ...servers, ...unfenced, witnesses: 1, limitMs: 100, timers });
+    const work = gatherWrites({ ...servers, ...unfenced, witnesses: 1, timeoutMs: 100, timers });
     return outcomeOf(work, timers).then((lack) => lack === null);
   }
 
@@ -111,7 +111,7 @@ describe('a successor in a history that no monitor has seen on the lost master',
     ({ server: S(n), probe: () => Promise.resolve(reportOf('replica', { position })) }) as unknown as EngineServer;
 
   // Replicas follow server 5.
-  for (const [what, master, other, floor, isCovered] of [
+  for (const [what, master, other, highWaterMark, isCovered] of [
     ['needs nothing that the master before has kept to itself', 5, at(900), at(200), true],
     ['needs that if it does not follow the lost master', 6, at(900), at(200), false],
     ['needs that if the lost master was seen beyond the fork', 5, at(900), at(201), false],
@@ -119,7 +119,13 @@ describe('a successor in a history that no monitor has seen on the lost master',
   ] as const) {
     it(what, async () => {
       const servers = { ...FENCED, server: fixed(1, forked(300)), others: () => [fixed(2, other)], master: S(master) };
-      const lack = await gatherWrites({ ...servers, witnesses: 1, floor, limitMs: 100, timers: createManualTimers() });
+      const lack = await gatherWrites({
+        ...servers,
+        witnesses: 1,
+        highWaterMark,
+        timeoutMs: 100,
+        timers: createManualTimers(),
+      });
       expect(lack === null).to.equal(isCovered);
     });
   }

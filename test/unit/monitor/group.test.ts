@@ -6,7 +6,7 @@ import { createRedisEngine } from '../../../src/engines/redis/engine.js';
 import { startGroup, type Group } from '../../../src/monitor/group.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { masterReplies, startRedisStub } from '../../kit/servers/redis-stub.js';
-import { M, S, reportOf, tableOf } from '../../kit/worlds/lab.js';
+import { M, S, reportOf, groupStateOf } from '../../kit/worlds/lab.js';
 import type { TcpStub } from '../../kit/servers/tcp-stub.js';
 import { waitFor } from '../../kit/wait-for.js';
 
@@ -53,21 +53,21 @@ describe('a group on this monitor', () => {
     await server.close();
   });
 
-  it('dates its table by the clock of the host as it is now, not as it was at the start', async () => {
+  it('dates its group state by the clock of the host as it is now, not as it was at the start', async () => {
     unixOffsetMs = YEAR_MS;
-    await waitFor('a table', () => group.picture().sinceUnixMs !== null);
-    expect(group.picture().sinceUnixMs).to.be.above(YEAR_MS);
+    await waitFor('a group state', () => group.snapshot().sinceUnixMs !== null);
+    expect(group.snapshot().sinceUnixMs).to.be.above(YEAR_MS);
   });
 
   it('is shown as it is now, also when the process was stopped since the last step', async () => {
-    await waitFor('an answer', () => typeof group.picture().servers[0]?.answeredAgoMs === 'number');
+    await waitFor('an answer', () => typeof group.snapshot().servers[0]?.answeredAgoMs === 'number');
     pauseMs = 60_000;
-    expect(group.picture().servers[0]?.answeredAgoMs).to.be.at.least(60_000);
+    expect(group.snapshot().servers[0]?.answeredAgoMs).to.be.at.least(60_000);
   });
 });
 
 describe('a monitor that is still to be added to its group', () => {
-  it('keeps the connection to its server until a fence has ended, although the table does not name the server', async () => {
+  it('keeps the connection to its server until a fence has ended, although the group state does not name the server', async () => {
     const closed: string[] = [];
     const fences: ((result: ActionResult) => void)[] = [];
     const probe = () => Promise.resolve(reportOf('master'));
@@ -89,7 +89,7 @@ describe('a monitor that is still to be added to its group', () => {
       close: () => Promise.resolve(),
     };
     const hosts = [5, 6, 7, 8];
-    const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+    const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
     const group = startGroup({
       ...IDLE,
       config: { ...smallGroup({ self: M(8), servers: hosts.map(S), voters: hosts.map(M) }), lease },
@@ -101,8 +101,8 @@ describe('a monitor that is still to be added to its group', () => {
     try {
       await waitFor('a fence', () => fences.length > 0);
       group.feed({ kind: 'linked', peer: M(5) });
-      group.feed({ kind: 'received', from: M(5), message: { kind: 'table', table: tableOf() } });
-      await waitFor('the table', () => !group.probeMs().has(S(8)));
+      group.feed({ kind: 'received', from: M(5), message: { kind: 'groupState', groupState: groupStateOf() } });
+      await waitFor('the group state', () => !group.probeMs().has(S(8)));
       await pause(systemTimers, 10);
       expect(closed).to.deep.equal([]);
       for (const end of fences) end({ isDone: true, position: null });

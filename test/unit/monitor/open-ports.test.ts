@@ -66,7 +66,7 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${WATCHWOR
     await buildGroupParts({
       ...surroundings,
       relayOf: (group) => daemon.relays.of(group),
-      onRung: ignore,
+      onFenceAttempt: ignore,
       onVirtualAddress: ignore,
       onVirtualAddressDoubt: ignore,
     }),

@@ -3,17 +3,17 @@ import { hasOneMaster, isWell } from '../../../src/simulator/model/group-health.
 import { World } from '../../../src/simulator/world/world.js';
 import { E, Lab, M, S, at, reportOf } from '../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 500, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 1500 };
 
 describe('a master that lost its lease because of an election that nobody won', () => {
-  it('is confirmed by its keeper, in a higher epoch than the voters have promised', () => {
+  it('is confirmed by its local monitor, in a higher epoch than the voters have promised', () => {
     const lab = fenced();
     lab.meet({ promised: E(3) }, { promised: E(3) });
     for (let n = 0; n < 4; n++) lab.pass(30).answerLooks();
     expect(lab.sent('voteRequest')[0]).to.include({ epoch: 4, purpose: 'change' });
     for (const n of [6, 7]) lab.hear(n, { ...VOTE, promised: E(4) });
     const [write] = lab.sent('write');
-    expect(write?.table).to.include({ epoch: 4, version: 2, phase: 'stable', master: S(5), target: null });
+    expect(write?.groupState).to.include({ epoch: 4, version: 2, phase: 'stable', master: S(5), target: null });
   });
 
   it('is not confirmed while no voter has promised a later epoch', () => {
@@ -28,7 +28,7 @@ describe('a master that lost its lease because of an election that nobody won', 
     for (let n = 0; n < 40 && !lab.state.isOdown; n++) lab.pass(50).meet().answerLooks();
     expect(lab.state.isOdown).to.equal(true);
     lab.take();
-    lab.hear(5, { kind: 'voteRequest', epoch: E(9), purpose: 'change', table: null });
+    lab.hear(5, { kind: 'voteRequest', epoch: E(9), purpose: 'change', groupState: null });
     expect(lab.sent('vote')[0]).to.include({ epoch: 9, refusal: null, isGranted: true });
   });
 
@@ -45,7 +45,7 @@ describe('a master that lost its lease because of an election that nobody won', 
     world.runUntil('everything is well', () => isWell(world));
     world.run(1000);
     for (const n of [6, 7]) {
-      const message = { kind: 'voteRequest', epoch: E(3), purpose: 'change', table: null } as const;
+      const message = { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null } as const;
       world.host(n).state!.lease.given = null;
       world.feed(n, { kind: 'received', from: M(8), message });
     }
@@ -55,7 +55,7 @@ describe('a master that lost its lease because of an election that nobody won', 
   });
 });
 
-describe('a master that was fenced after its keeper had opened it', () => {
+describe('a master that was fenced after its local monitor had opened it', () => {
   it('is opened again', () => {
     const lab = Lab.well({ self: 5, settings: { lease } }).passWell(300);
     lab.meet().hear(6, { kind: 'leased', seq: lab.state.pace.seq });
@@ -75,11 +75,11 @@ const VOTE = {
   isGranted: true,
   refusal: null,
   freeInMs: 0,
-  table: null,
-  floor: null,
+  groupState: null,
+  highWaterMark: null,
 } as const;
 
-/** The keeper of the master after its lease has ended. The server is fenced, and everything else is well. */
+/** The local monitor of the master after its lease has ended. The server is fenced, and everything else is well. */
 function fenced(): Lab {
   const lab = Lab.well({ self: 5, settings: { lease } }).passWell(700);
   for (let n = 0; n < 4; n++) lab.pass(30).answerLooks();

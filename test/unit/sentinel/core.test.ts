@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { deadline, inspect, takeEffects, tick } from '../../../sentinel/core.js';
-import { E, Lab, M, S, recordOf, reportOf, tableOf } from '../../kit/worlds/lab.js';
+import { E, Lab, M, S, recordOf, reportOf, groupStateOf } from '../../kit/worlds/lab.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { agreedMaster, isWell } from '../../../src/simulator/model/group-health.js';
-import { MOST_MEMBERS } from '../../../sentinel/model/table.js';
+import { MAX_MEMBERS } from '../../../sentinel/model/group-state.js';
 
 describe('the core', () => {
   it('hands out its effects once', () => {
@@ -44,24 +44,24 @@ describe('the core', () => {
       expect(lab.sent('heartbeat').length / 2).to.be.within(8, 9);
     });
 
-    it('still ticks four times a second while a server is not as the table says', () => {
+    it('still ticks four times a second while a server is not as the group state says', () => {
       const lab = Lab.well({ settings }).passWell(2000);
       lab.see(7, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: true } }));
       expect(countTicks(lab)).to.be.at.least(40);
     });
   });
 
-  it('returns a picture that later steps do not change', () => {
+  it('returns a snapshot that later steps do not change', () => {
     const lab = Lab.well();
-    const picture = inspect(lab.state);
+    const snapshot = inspect(lab.state);
     lab.see(6, { kind: 'refused' });
-    expect(picture.servers[1]).to.deep.include({ server: S(6), status: { kind: 'ok' }, isSdown: false });
+    expect(snapshot.servers[1]).to.deep.include({ server: S(6), status: { kind: 'ok' }, isSdown: false });
     const status = { kind: 'suspect', evidence: 'refused' };
     expect(inspect(lab.state).servers[1]).to.deep.include({ status, isSdown: true });
   });
 
   it('shows the lag of each replica, and none for the master', () => {
-    const lab = Lab.well().see(6, reportOf('replica', { position: { history: 'h0', offset: 400, ancestors: [] } }));
+    const lab = Lab.well().see(6, reportOf('replica', { position: { lineage: 'h0', offset: 400, ancestors: [] } }));
     expect(inspect(lab.state).servers.map(({ lagBytes }) => lagBytes)).to.deep.equal([null, 600, 0]);
   });
 
@@ -86,8 +86,8 @@ describe('the core', () => {
   });
 
   it('continues from the record that its last run left on disk', () => {
-    const table = tableOf({ epoch: E(7), version: 12, master: S(7) });
-    const lab = new Lab({ record: recordOf({ promised: E(8), votedFor: null, table }) });
+    const groupState = groupStateOf({ epoch: E(7), version: 12, master: S(7) });
+    const lab = new Lab({ record: recordOf({ promised: E(8), votedFor: null, groupState }) });
     expect(inspect(lab.state)).to.include({ epoch: 7, version: 12, master: S(7), phase: 'stable' });
     expect(lab.state.isBlank).to.equal(false);
   });
@@ -123,15 +123,15 @@ describe('discovery', () => {
 
   it('adds as many members as a group can have, and a note says that others are ignored until a reset', () => {
     const lab = new Lab({ record: null, settings });
-    const replicas = Array.from({ length: MOST_MEMBERS + 8 }, (_, n) => S(6 + n));
+    const replicas = Array.from({ length: MAX_MEMBERS + 8 }, (_, n) => S(6 + n));
     lab.pass(10).see(5, reportOf('master', { replicas }));
-    for (let n = 7; n < MOST_MEMBERS + 15; n += 1) lab.feed({ kind: 'discovered', monitor: M(n), former: null });
+    for (let n = 7; n < MAX_MEMBERS + 15; n += 1) lab.feed({ kind: 'discovered', monitor: M(n), former: null });
     const { servers, monitors } = lab.state.record.discovered;
-    expect([servers.length, monitors.length]).to.deep.equal([MOST_MEMBERS, MOST_MEMBERS]);
+    expect([servers.length, monitors.length]).to.deep.equal([MAX_MEMBERS, MAX_MEMBERS]);
     expect(lab.notes().join(' ')).to.match(/others are ignored. SENTINEL RESET \S+ forgets/);
     lab.feed({ kind: 'reset' });
     expect(lab.announced()).to.include('groupReset');
-    expect(lab.state.record.discovered.monitors.length).to.be.below(MOST_MEMBERS);
+    expect(lab.state.record.discovered.monitors.length).to.be.below(MAX_MEMBERS);
   });
 
   it('forgets only monitors that do not answer: one that knew nobody would be a majority by itself', () => {
@@ -149,7 +149,7 @@ describe('discovery', () => {
   });
 });
 
-describe('a planned move', () => {
+describe('a switchover', () => {
   it('loses no write that was acknowledged to a client', () => {
     let written = 0;
     const world: World = new World({
@@ -162,7 +162,7 @@ describe('a planned move', () => {
         return true;
       },
     });
-    world.runUntil('first table', () => isWell(world));
+    world.runUntil('first group state', () => isWell(world));
     for (const order of [
       [6, 5, 7],
       [7, 6, 5],

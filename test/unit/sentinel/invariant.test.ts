@@ -3,7 +3,7 @@ import { InvariantError, checkInvariants, invariant } from '../../../sentinel/in
 import type { Campaigning, Underway } from '../../../sentinel/state/leadership.js';
 import type { DurableRecord } from '../../../sentinel/model/record.js';
 import type { State } from '../../../sentinel/state/state.js';
-import { E, Lab, M, S, recordOf, tableOf } from '../../kit/worlds/lab.js';
+import { E, Lab, M, S, recordOf, groupStateOf } from '../../kit/worlds/lab.js';
 
 /** Breaks a healthy state, and returns the record as it was before the step. */
 type Corruption = (state: State) => DurableRecord;
@@ -20,11 +20,17 @@ const promoting: Underway = {
 const corruptions: readonly [string, Corruption][] = [
   ['the promised epoch never goes back', () => recordOf({ promised: E(2) })],
   ['one vote for one candidate in an epoch', () => recordOf({ votedFor: M(7) })],
-  ['the table never goes back', () => recordOf({ table: tableOf({ version: 2 }) })],
-  ['no table of an epoch above the promised one', (state) => become(state, { table: tableOf({ epoch: E(2) }) })],
-  ['a target exactly while a change is under way', (state) => become(state, { table: tableOf({ target: S(6) }) })],
-  ['no server twice in the order', (state) => become(state, { table: tableOf({ order: [S(5), S(5)] }) })],
-  ['no promotion without a plan in the table', (state) => run(state, promoting)],
+  ['the group state never goes back', () => recordOf({ groupState: groupStateOf({ version: 2 }) })],
+  [
+    'no group state of an epoch above the promised one',
+    (state) => become(state, { groupState: groupStateOf({ epoch: E(2) }) }),
+  ],
+  [
+    'a target exactly while a change is under way',
+    (state) => become(state, { groupState: groupStateOf({ target: S(6) }) }),
+  ],
+  ['no server twice in the order', (state) => become(state, { groupState: groupStateOf({ order: [S(5), S(5)] }) })],
+  ['no promotion without a plan in the group state', (state) => run(state, promoting)],
   ['no more votes than voters', (state) => run(state, campaigning(5))],
 ];
 
@@ -50,7 +56,7 @@ describe('invariants', () => {
 
 function become(state: State, change: Partial<DurableRecord>): DurableRecord {
   state.record = recordOf(change);
-  return recordOf({ promised: E(0), votedFor: null, table: null });
+  return recordOf({ promised: E(0), votedFor: null, groupState: null });
 }
 
 function run(state: State, leadership: State['leadership']): DurableRecord {
@@ -66,8 +72,8 @@ function campaigning(votes: number): Campaigning {
     refusal: null,
     freeInMs: 0,
     promised: E(1),
-    table: null,
-    floor: null,
+    groupState: null,
+    highWaterMark: null,
   } as const;
   const all = Array.from({ length: votes }, (_, n) => [M(n), vote] as const);
   return {

@@ -3,7 +3,7 @@ import { endWrite, isPromise, newPipeline, pushEffects } from '../../../sentinel
 import type { Effect } from '../../../sentinel/model/effect.js';
 import type { Message } from '../../../sentinel/model/message.js';
 import type { DurableRecord } from '../../../sentinel/model/record.js';
-import { E, M, S, beatOf, recordOf, tableOf } from '../../kit/worlds/lab.js';
+import { E, M, S, beatOf, recordOf, groupStateOf } from '../../kit/worlds/lab.js';
 
 const persist = (promised: number): Effect => ({ kind: 'persist', record: recordOf({ promised: E(promised) }) });
 const send = (message: Message): Effect => ({ kind: 'send', to: M(7), message });
@@ -15,8 +15,8 @@ const vote = (epoch: number, isGranted = true): Effect =>
     refusal: null,
     freeInMs: 0,
     promised: E(epoch),
-    table: null,
-    floor: null,
+    groupState: null,
+    highWaterMark: null,
   });
 const written = (isStored: boolean): Effect =>
   send({ kind: 'written', epoch: E(1), version: 2, isStored, promised: E(1) });
@@ -85,10 +85,10 @@ describe('the pipeline of effects', () => {
   for (const [what, effect, isOne] of [
     ['a vote', vote(2), true],
     ['a refused vote', vote(2, false), false],
-    ['the confirmation that a table is stored', written(true), true],
-    ['the answer that a table is not stored', written(false), false],
-    ['a request for votes', send({ kind: 'voteRequest', epoch: E(2), purpose: 'failover', table: null }), false],
-    ['a leader’s table', send({ kind: 'write', epoch: E(2), table: tableOf() }), false],
+    ['the confirmation that a group state is stored', written(true), true],
+    ['the answer that a group state is not stored', written(false), false],
+    ['a request for votes', send({ kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null }), false],
+    ['a leader’s group state', send({ kind: 'write', epoch: E(2), groupState: groupStateOf() }), false],
     ['a promotion', { kind: 'promote', server: S(6), opens: false, isReturn: false }, false],
   ] as const) {
     it(`${isOne ? 'treats' : 'does not treat'} ${what} as a promise`, () => {

@@ -9,7 +9,7 @@ describe('a pause of the monitor', () => {
   it('is not detected when an idle monitor only waits for its next tick', () => {
     for (const downAfterMs of [100, 500, 1000, 5000]) {
       const lab = new Lab({
-        settings: { downAfterMs, lease: { lengthMs: 15_000, marginMs: 1500, unguardedMs: 3000 } },
+        settings: { downAfterMs, lease: { lengthMs: 15_000, marginMs: 1500, unfenceableMs: 3000 } },
       });
       for (let n = 0; n < 100; n++) tick(lab.state, deadline(lab.state) + 20);
       expect(lab.announced(), `${downAfterMs}`).not.to.include('monitorPaused');
@@ -42,10 +42,10 @@ describe('a pause of the monitor', () => {
   it('ends the failover of a leader, because another leader may have promoted another server since', () => {
     const lab = inFailover();
     const epoch = lab.state.record.promised;
-    const version = lab.state.record.table?.version ?? 0;
+    const version = lab.state.record.groupState?.version ?? 0;
     lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch });
     expect(lab.leadership).to.equal('promoting');
-    const server = lab.state.record.table?.target ?? S(6);
+    const server = lab.state.record.groupState?.target ?? S(6);
     lab.feed({ kind: 'performed', action: 'promote', server, result: { isDone: true, position: at(1000) } });
     expect(lab.leadership).to.equal('settling');
     lab.take();
@@ -54,7 +54,7 @@ describe('a pause of the monitor', () => {
     expect(lab.wanted('follow')).to.deep.equal([]);
   });
 
-  it('ends a planned move, although an answer from before the pause says that the successor has everything', () => {
+  it('ends a switchover, although an answer from before the pause says that the successor has everything', () => {
     const lab = inMove('equalising');
     lab.take();
     step(lab.state, { kind: 'probed', server: S(6), result: reportOf('replica') }, lab.now + 5000);

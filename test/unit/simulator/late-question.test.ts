@@ -11,7 +11,7 @@ describe('a leader that ends while its question is in transit on a slow link', (
     expect(roleAfterQuestion([])).to.equal('master');
   });
 
-  it('would make the new master a replica, if the keeper did not check the epoch', () => {
+  it('would make the new master a replica, if the local monitor did not check the epoch', () => {
     expect(roleAfterQuestion(['latest-leader-acts'])).to.equal('replica');
   });
 });

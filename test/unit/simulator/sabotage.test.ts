@@ -38,18 +38,18 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   watchdog: { shows: 'writes-under-lease', within: 30, worlds: { fence: 'watchdog' } },
   'power-fence': { shows: 'one-writer', within: 60, worlds: { fence: 'power' } },
   'release-address': { shows: 'one-holder', within: 20 },
-  'table-on-majority': { shows: 'table-before-promotion', within: 20 },
+  'group-state-on-majority': { shows: 'group-state-before-promotion', within: 20 },
   // With leases the next leader is seldom elected while a question is still on its way.
   'latest-leader-acts': { shows: 'late-action', within: 150, worlds: { isActedOnAtHome: true, hasLeases: false } },
-  floor: { shows: 'floor', within: 150, from: 131 },
-  'history-before-follow': { shows: 'kept-history', within: 60 },
+  highWaterMark: { shows: 'highWaterMark', within: 150, from: 131 },
+  'save-before-follow': { shows: 'kept-history', within: 60 },
   'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
   'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },
   'counted-pause': { shows: 'pause', within: 30, from: 2, worlds: { hasPolicies: true } },
   'confirm-delay': { shows: 'confirm-delay', within: 30, from: 2, worlds: { hasPolicies: true } },
   'failed-stays-out': { shows: 'manual-rejoin', within: 30, from: 6, worlds: { hasPolicies: true } },
   'drained-last': { shows: 'drain', within: 60, from: 6, worlds: { hasPolicies: true } },
-  'new-table-for-tokens': { shows: 'rising-tokens', within: 30, worlds: { hasTokens: true } },
+  'new-group-state-for-tokens': { shows: 'rising-tokens', within: 30, worlds: { hasTokens: true } },
   // If the number of old voters is odd, every majority of the new voters contains one of the old voters' majorities.
   // So it takes more seeds until a violation appears.
   'both-majorities': {

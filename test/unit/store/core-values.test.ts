@@ -24,7 +24,7 @@ const MASTER = serverId('10.0.0.5:6379');
 const ID = 'a'.repeat(40);
 
 const MEMBERS = { order: [MASTER, '10.0.0.6:6379'], voters: [SELF, PEER] };
-const TABLE = {
+const GROUP_STATE = {
   epoch: 3,
   version: 1,
   phase: 'stable',
@@ -97,12 +97,12 @@ describe('values that the core gets from outside', () => {
     );
   };
 
-  it('can be saved and read again, whatever a peer sends in one field of a table', () => {
+  it('can be saved and read again, whatever a peer sends in one field of a group state', () => {
     let kept = 0;
     for (const message of [
-      { kind: 'write', epoch: 3, table: TABLE },
-      { kind: 'table', table: TABLE },
-      { kind: 'voteRequest', epoch: 4, purpose: 'failover', table: TABLE },
+      { kind: 'write', epoch: 3, groupState: GROUP_STATE },
+      { kind: 'groupState', groupState: GROUP_STATE },
+      { kind: 'voteRequest', epoch: 4, purpose: 'failover', groupState: GROUP_STATE },
     ]) {
       for (const strange of eachDamaged(message)) {
         state = create(config, { seed: 1, now: 0, record: null });

@@ -9,8 +9,8 @@ import { openStore } from '../../../src/store/store.js';
 const recordsOf = (promised: number, groups = 1): ReadonlyMap<string, DurableRecord> => {
   const empty = {
     votedFor: null,
-    table: null,
-    floor: null,
+    groupState: null,
+    highWaterMark: null,
     longestLeaseMs: 0,
     discovered: { servers: [], monitors: [] },
   };

@@ -8,7 +8,7 @@ export function record(promised: number): DurableRecord {
   return {
     promised: epoch(promised),
     votedFor: monitorId('10.0.0.5:26379'),
-    table: {
+    groupState: {
       epoch: epoch(promised),
       version: 3,
       phase: 'promoting',
@@ -21,7 +21,7 @@ export function record(promised: number): DurableRecord {
       pause: null,
       sinceUnixMs: 1_700_000_000_000.5,
     },
-    floor: { history: 'abc', offset: 2 ** 50, ancestors: [{ history: 'def', forkOffset: 7 }] },
+    highWaterMark: { lineage: 'abc', offset: 2 ** 50, ancestors: [{ lineage: 'def', forkOffset: 7 }] },
     longestLeaseMs: 0,
     discovered: { servers: [], monitors: [] },
   };

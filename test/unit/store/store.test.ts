@@ -61,7 +61,7 @@ describe('openStore', () => {
       new Map([
         ...recordsOf(7),
         ['__proto__', record(1)],
-        ['empty', { ...record(2), table: null, floor: null, votedFor: null }],
+        ['empty', { ...record(2), groupState: null, highWaterMark: null, votedFor: null }],
       ]),
     );
     await first.close();
@@ -76,18 +76,18 @@ describe('openStore', () => {
   it('reads a file of version 1, and saves it as version 6', async () => {
     copyFileSync(new URL('state-version-1.json', import.meta.url), file());
     const store = await open();
-    const table = store.records.get('telemetry')?.table;
-    expect(table).to.deep.include({ former: [], next: null, version: 3 });
+    const groupState = store.records.get('telemetry')?.groupState;
+    expect(groupState).to.deep.include({ former: [], next: null, version: 3 });
     await store.write(store.records);
     expect(readFileSync(file(), 'utf8')).to.include('"version": 6').and.to.include('"former": []');
   });
 
   it('reads the single ancestor of a position in version 3', async () => {
     copyFileSync(new URL('state-version-3.json', import.meta.url), file());
-    const floors = [...(await open()).records.values()].map(({ floor }) => floor);
-    expect(floors).to.deep.equal([
-      { history: 'def', offset: 1200, ancestors: [{ history: 'abc', forkOffset: 1000 }] },
-      { history: 'abc', offset: 7, ancestors: [] },
+    const highWaterMarks = [...(await open()).records.values()].map(({ highWaterMark }) => highWaterMark);
+    expect(highWaterMarks).to.deep.equal([
+      { lineage: 'def', offset: 1200, ancestors: [{ lineage: 'abc', forkOffset: 1000 }] },
+      { lineage: 'abc', offset: 7, ancestors: [] },
     ]);
   });
 

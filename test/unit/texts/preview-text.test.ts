@@ -5,7 +5,7 @@ import { S } from '../../kit/worlds/lab.js';
 const ROWS: readonly (readonly [string, Parameters<typeof previewText>[0]])[] = [
   [
     '10.0.0.6:6379 would become the master in the place of 10.0.0.5:6379. No write would be taken until it has caught up, and none would be lost. After 2 s the move would be undone.',
-    { kind: 'move', former: S(5), master: S(6), limitMs: 2000 },
+    { kind: 'move', former: S(5), master: S(6), timeoutMs: 2000 },
   ],
   [
     '10.0.0.6:6379 would be promoted in the place of 10.0.0.5:6379, which is down. It lacks 3.2 MB of the writes: they would be lost.',

@@ -5,11 +5,11 @@ import { E, M, S } from '../../kit/worlds/lab.js';
 
 describe('the answer to a request', () => {
   const setbacks: readonly (readonly [Setback, string])[] = [
-    [{ kind: 'successorLate', limitMs: 500 }, 'the successor did not catch up within 500 ms'],
+    [{ kind: 'successorLate', timeoutMs: 500 }, 'the successor did not catch up within 500 ms'],
     [{ kind: 'masterLost' }, 'the master went down during the move'],
-    [{ kind: 'keeperAbsent', server: S(6) }, 'no monitor on the host of 10.0.0.6:6379 can be asked'],
-    [{ kind: 'keeperLate', keeper: M(6) }, '10.0.0.6:26379 did not answer in time'],
-    [{ kind: 'keeperRefused', refusal: { kind: 'epochPromised', epoch: E(4) } }, 'promised epoch 4'],
+    [{ kind: 'localMonitorAbsent', server: S(6) }, 'no monitor on the host of 10.0.0.6:6379 can be asked'],
+    [{ kind: 'localMonitorLate', localMonitor: M(6) }, '10.0.0.6:26379 did not answer in time'],
+    [{ kind: 'localMonitorRefused', refusal: { kind: 'epochPromised', epoch: E(4) } }, 'promised epoch 4'],
   ];
   const rows: readonly (readonly [Outcome, string, string])[] = [
     [

@@ -9,7 +9,7 @@ export interface AddressFault {
   readonly title: string;
   /** Whether another host gets the address. If not, no host has it until the fault ends. */
   readonly moves: boolean;
-  /** Whether it is a planned move, so that the old host can reset idle connections. */
+  /** Whether it is a switchover, so that the old host can reset idle connections. */
   readonly isPlanned?: boolean;
   /** @returns when it began, on the clock of the watchers */
   readonly happen: (lab: Lab, host: number) => Promise<number> | number;
@@ -68,7 +68,7 @@ export const ADDRESS_FAULTS: readonly AddressFault[] = [
   },
   {
     name: 'move',
-    title: 'planned move',
+    title: 'switchover',
     moves: true,
     isPlanned: true,
     happen: moveAway,

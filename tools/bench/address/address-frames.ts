@@ -42,8 +42,8 @@ export function announcedBy({ frames, holdings, addresses, old, atMs }: FaultHea
   const counted = elsewhere.filter((frame) => frame.atMs <= from + COUNTED_MS);
   const count = (form: FrameForm): number => counted.filter((frame) => frame.form === form).length;
   return {
-    firstMs: mostOf(firsts.map((first) => (first === null ? null : first.atMs - atMs))),
-    sinceLastSignMs: mostOf(
+    firstMs: maxOf(firsts.map((first) => (first === null ? null : first.atMs - atMs))),
+    sinceLastSignMs: maxOf(
       firsts.map((first) => (first === null || first.lastSignMs === null ? null : first.atMs - first.lastSignMs)),
     ),
     requests: count('announce-request'),
@@ -54,6 +54,6 @@ export function announcedBy({ frames, holdings, addresses, old, atMs }: FaultHea
 }
 
 /** The largest value, or null if one is missing. */
-function mostOf(values: readonly (number | null)[]): number | null {
+function maxOf(values: readonly (number | null)[]): number | null {
   return values.reduce((most, value) => (most === null || value === null ? null : Math.max(most, value)));
 }

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 
 /** What `npm run bench:address` understands. */
 export const ADDRESS_USAGE = `usage: npm run bench:address -- [--runs N] [--only FAULT]...
-How virtual addresses of both families move, who announces them, what an idle client hears of a planned move, and
+How virtual addresses of both families move, who announces them, what an idle client hears of a switchover, and
 whether two hosts ever have one or speak for it (then it ends with 1), beside keepalived. Times are in ms: median (most).
   --runs N      each fault so often; default 10
   --only FAULT  only this fault, and not keepalived alone: server, monitor, both, hang, cut, one-way, crash, move

@@ -35,12 +35,12 @@ export function isUnsound({ overlapMs, announced }: Shown): boolean {
 export function lineOf({ what, atMs, answers, overlapMs, announced, silent }: Shown): string {
   const moved = answers.map((answer) => `${text(answer.atMs - atMs)} ms, gap ${text(answer.gapMs)} ms`).join(' and ');
   const reset = silent.map(({ resetMs, writesMs }) => `; reset ${text(resetMs)} ms, writes ${text(writesMs)} ms`);
-  const first = announced.wrong.slice(0, MOST_NAMED).map(frameText(atMs));
+  const first = announced.wrong.slice(0, MAX_NAMED).map(frameText(atMs));
   const wrong = first.length === 0 ? '' : `; wrong: ${announced.wrong.length}: ${first.join(', ')}`;
   return `${what}: ${moved || '-'}, two ${text(overlapMs)} ms${reset.join('')}${wrong}\n`;
 }
 
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 
 function frameText(sinceMs: number): (frame: AttributedFrame) => string {
   return ({ atMs, host, form, address }) => `after ${text(atMs - sinceMs)} ms ${form} of ${address} by ${host}`;
@@ -66,9 +66,7 @@ function movesTable(shown: readonly Shown[]): string {
     head,
     byFault(shown).map(([what, runs]) => {
       const each = (of: (answer: Answer, run: Shown) => number) =>
-        [0, 1].map((place) =>
-          middleAndMost(runs.flatMap((run) => valuesOf(run.answers[place], (one) => of(one, run)))),
-        );
+        [0, 1].map((place) => medianAndMax(runs.flatMap((run) => valuesOf(run.answers[place], (one) => of(one, run)))));
       const moved = each((answer, run) => answer.atMs - run.atMs);
       const gaps = each(({ gapMs }) => gapMs);
       return [what, runs.length, ...moved, ...gaps, text(Math.max(...runs.map((run) => run.overlapMs)))];
@@ -90,7 +88,7 @@ function framesTable(shown: readonly Shown[]): string {
     head,
     byFault(shown).map(([what, runs]) => {
       const all = runs.map(({ announced }) => announced);
-      const times = (of: (one: Announced) => number | null) => middleAndMost(all.flatMap((one) => of(one) ?? []));
+      const times = (of: (one: Announced) => number | null) => medianAndMax(all.flatMap((one) => of(one) ?? []));
       const counts = (of: (one: Announced) => number) => text(middleOf(all.map(of)));
       return [
         what,
@@ -117,9 +115,9 @@ function silentTable(shown: readonly Shown[]): string {
   ];
   const rows = addresses.map((address) => {
     const runs = silent.filter((each) => each.address === address);
-    const times = (of: (one: SilentShown) => number) => middleAndMost(runs.map(of));
+    const times = (of: (one: SilentShown) => number) => medianAndMax(runs.map(of));
     const reset = [times(({ resetMs }) => resetMs), times(({ sinceLastAnswerMs }) => sinceLastAnswerMs)];
-    return [`planned move, through ${address}`, runs.length, ...reset, times(({ writesMs }) => writesMs)];
+    return [`switchover, through ${address}`, runs.length, ...reset, times(({ writesMs }) => writesMs)];
   });
   return rows.length === 0 ? '' : table(head, rows);
 }
@@ -138,7 +136,7 @@ function valuesOf<T>(one: T | undefined, of: (one: T) => number): readonly numbe
   return one === undefined ? [] : [of(one)];
 }
 
-function middleAndMost(values: readonly number[]): string {
+function medianAndMax(values: readonly number[]): string {
   return values.length === 0 ? '-' : `${text(middleOf(values))} (${text(Math.max(...values))})`;
 }
 

@@ -19,7 +19,7 @@ interface VrrpRun {
   readonly overlapMs: number;
 }
 
-const LIMIT_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 /** A fault lasts at least this time, so that an address that wrongly comes back is seen. */
 const HOLD_MS = 2000;
 
@@ -67,13 +67,13 @@ async function play(site: KeepalivedLab, fault: AddressFault, watch: AddressWatc
   const old = (await lab.master()).number;
   await watch.waitForAnswers(old);
   const atMs = fault.name === 'crash' ? await crash(site, old) : await fault.happen(lab, old);
-  const answer = fault.moves ? await watch.answeredElsewhere(old, atMs, LIMIT_MS) : null;
+  const answer = fault.moves ? await watch.answeredElsewhere(old, atMs, TIMEOUT_MS) : null;
   if (!fault.moves) await watch.waitFor(null);
   await pause(timers, HOLD_MS);
-  await lab.mend();
+  await lab.repair();
   await site.start(old);
   await lab.settle();
-  await watch.waitFor(await masterByTable(lab));
+  await watch.waitFor(await masterByGroupState(lab));
   return {
     title: fault.title,
     movedMs: answer === null ? null : answer.atMs - atMs,
@@ -83,7 +83,7 @@ async function play(site: KeepalivedLab, fault: AddressFault, watch: AddressWatc
 }
 
 /** The master in the table. A monitor that was just restarted names the former master to clients for a moment. */
-async function masterByTable(lab: Lab): Promise<number> {
+async function masterByGroupState(lab: Lab): Promise<number> {
   const { master } = await documentOf(lab.host(1));
   const found = lab.hosts.find(({ address }) => address === master);
   if (found === undefined) throw new Error(`no host is the master ${master}`);
@@ -103,8 +103,8 @@ async function crash(site: KeepalivedLab, host: number): Promise<number> {
 function tableOf(shown: readonly VrrpRun[]): string {
   const rows = [...new Set(shown.map(({ title }) => title))].map((title) => {
     const runs = shown.filter((each) => each.title === title);
-    const moved = middleAndMost(runs.flatMap(({ movedMs }) => movedMs ?? []));
-    const gaps = middleAndMost(runs.flatMap(({ gapMs }) => gapMs ?? []));
+    const moved = medianAndMax(runs.flatMap(({ movedMs }) => movedMs ?? []));
+    const gaps = medianAndMax(runs.flatMap(({ gapMs }) => gapMs ?? []));
     const two = text(Math.max(...runs.map((each) => each.overlapMs)));
     return `| ${rowName({ title })} | ${runs.length} | ${moved} | ${gaps} | ${two} |`;
   });
@@ -117,7 +117,7 @@ function rowName({ title }: { readonly title: string }): string {
   return `quorate, moved by keepalived: ${title}`;
 }
 
-function middleAndMost(values: readonly number[]): string {
+function medianAndMax(values: readonly number[]): string {
   return values.length === 0 ? '-' : `${text(median(values))} (${text(Math.max(...values))})`;
 }
 

@@ -7,7 +7,7 @@ import { startBrowser } from '../../../test/kit/browser.js';
 import type { BenchStage, Sample } from '../scenario.js';
 
 const VISITS = 3;
-const LIMIT_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** A master that the page has shown. */
 interface Shown {
@@ -37,7 +37,7 @@ export async function measurePage({ cluster, group, timers }: BenchStage): Promi
   const shown: Shown[] = [];
   const nextShown = async (): Promise<Shown> => {
     const missing = () => (shown.length > 0 ? null : 'nothing is shown');
-    await waitUntil({ what: 'a new master on the page', limitMs: LIMIT_MS, timers, missing, everyMs: 5 });
+    await waitUntil({ what: 'a new master on the page', timeoutMs: TIMEOUT_MS, timers, missing, everyMs: 5 });
     return shown.splice(0)[0] ?? { atUnixMs: Number.NaN, afterMs: Number.NaN };
   };
   try {

@@ -10,7 +10,7 @@ import type { BenchStage, Sample, Scenario } from '../scenario.js';
 
 const WRITE_EVERY_MS = 5;
 const KEY_PREFIX = 'bench:';
-const LIMIT_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 /** The exit code of a process that SIMULATE-FAILURE has ended. */
 const CRASH_EXIT_CODE = 99;
 /** How long the writer runs before the fault, and after the first write at the new master. */
@@ -25,7 +25,7 @@ export const FAILOVER_SCENARIOS: readonly Scenario[] = [
   scenario('stop', 'SIGSTOP of the master', async (_stage, { server }) => server.kill('SIGSTOP')),
   rare(scenario('leader-election', 'leader dies right after its election', leaderDies('crash-after-election'))),
   rare(scenario('leader-promotion', 'leader dies right after the promotion', leaderDies('crash-after-promotion'))),
-  scenario('move', 'planned move of the master', async ({ cluster, moveMaster }, master) => {
+  scenario('move', 'switchover of the master', async ({ cluster, moveMaster }, master) => {
     const next = cluster.hosts.find((host) => host !== master);
     await moveMaster(next?.address ?? master.address);
   }),
@@ -47,7 +47,7 @@ function leaderDies(point: CrashPoint): Fault {
     await simulateFailure(stage, candidates, point);
     master.server.kill('SIGKILL');
     const missing = () => (cluster.hosts.every(({ monitor }) => monitor.isAlive()) ? 'all run' : null);
-    await waitUntil({ what: 'the leader to die', limitMs: LIMIT_MS, timers, missing, everyMs: 2 });
+    await waitUntil({ what: 'the leader to die', timeoutMs: TIMEOUT_MS, timers, missing, everyMs: 2 });
     await requireSimulatedCrash(cluster.hosts);
     // Only one leader is to die. The word `help` clears the former setting.
     await simulateFailure(stage, candidates, 'help');
@@ -131,7 +131,7 @@ async function waitForWrites({ timers }: BenchStage, writer: Writer, isWanted: (
     const last = writer.log.acknowledged.at(-1);
     return last !== undefined && isWanted(last.server) ? null : `the last one was by ${last?.server ?? 'none'}`;
   };
-  await waitUntil({ what: 'an acknowledged write', limitMs: LIMIT_MS, timers, missing, everyMs: 5 });
+  await waitUntil({ what: 'an acknowledged write', timeoutMs: TIMEOUT_MS, timers, missing, everyMs: 5 });
 }
 
 /** The host whose server acknowledged the last write. */

@@ -44,13 +44,13 @@ async function measureStart({ cluster, timers }: BenchStage): Promise<readonly S
   const startMs = timers.nowMs();
   await monitor.restart();
   const missing = () => answerMissing(host);
-  await waitUntil({ what: 'the first answer', limitMs: 10_000, timers, missing, everyMs: 1 });
+  await waitUntil({ what: 'the first answer', timeoutMs: 10_000, timers, missing, everyMs: 1 });
   return [{ metric: 'start to first answer', unit: 'ms', value: timers.nowMs() - startMs }];
 }
 
 async function answerMissing({ address }: Host): Promise<string | null> {
   try {
-    const answer = await askRedis({ address, port: PORTS.resp, command: ['PING'], limitMs: 1000 });
+    const answer = await askRedis({ address, port: PORTS.resp, command: ['PING'], timeoutMs: 1000 });
     return answer === 'PONG' ? null : String(answer);
   } catch (error) {
     return String(error);

@@ -50,7 +50,7 @@ export function quorate(name: string, postgres: PostgresLabOptions['postgres']):
       pids: { monitor: master.monitor.pid(), agent: master.agent.pid() },
       move: () => tsOn(master, 'failover'),
       countKept: async () => {
-        await lab.mend();
+        await lab.repair();
         return (await lab.report()).lostAndFound;
       },
       close: lab.close,

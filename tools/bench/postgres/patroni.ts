@@ -13,7 +13,7 @@ import { CLIENT_HOST, type Files } from '../../../test/kit/lab/postgres/postgres
 import { Writers } from '../../../test/kit/lab/postgres/writers.js';
 import type { Contestant } from './contestant.js';
 
-const LIMIT_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 
 /** Patroni with etcd on the same three hosts, and the shortest times that it accepts. */
 export const PATRONI: Contestant = {
@@ -30,12 +30,12 @@ export const PATRONI: Contestant = {
     await waitFor(
       'a first master',
       async () => (await first.server.sql('select 1 where not pg_is_in_recovery()')).length > 0,
-      LIMIT_MS,
+      TIMEOUT_MS,
     );
     await first.server.addApp();
     for (const host of others) await startPatroni(network, host);
     const streaming = "select from pg_stat_replication where state = 'streaming' and application_name like 'host-%'";
-    await waitFor('two standbys', async () => (await first.server.sql(streaming)).length === 2, LIMIT_MS);
+    await waitFor('two standbys', async () => (await first.server.sql(streaming)).length === 2, TIMEOUT_MS);
     const switchover = [
       ...network.inside(1),
       'patronictl',

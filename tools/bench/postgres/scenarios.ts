@@ -34,7 +34,7 @@ export const SCENARIOS: readonly Scenario[] = [
 /** About 11, 17 and 25 s after its start Node collects the garbage of the start. The fault comes between the last two. */
 const START_MS = 11_000;
 const WARM_MS = 3000;
-const LIMIT_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 
 /** One client writes every 5 ms to the master, wherever that is. Another one stays with the first master, on its host. */
 function fault(
@@ -56,7 +56,7 @@ function fault(
     // Reading the logs would take the processor from the failover.
     const isBack = ({ outcome, endedMs }: Write) => outcome === 'acknowledged' && endedMs > sinceMs + 2000;
     do await pause(timers, 2500);
-    while (!writers.writes('following').some(isBack) && sharedNowMs() < sinceMs + LIMIT_MS);
+    while (!writers.writes('following').some(isBack) && sharedNowMs() < sinceMs + TIMEOUT_MS);
     network.cut([]);
     old.server.signal('SIGCONT');
     await pause(timers, WARM_MS);
@@ -72,7 +72,7 @@ async function figuresOf(cluster: Cluster, sinceMs: number): Promise<Figures> {
   const acknowledged = writes.filter(({ outcome }) => outcome === 'acknowledged');
   const following = acknowledged.filter(({ client, endedMs }) => client === 'following' && endedMs > sinceMs - 100);
   const last = following.at(-1);
-  if (last === undefined || last.endedMs < sinceMs + 2000) throw new Error(`no master within ${LIMIT_MS / 1000} s`);
+  if (last === undefined || last.endedMs < sinceMs + 2000) throw new Error(`no master within ${TIMEOUT_MS / 1000} s`);
   if (following.every(({ server }) => server === hosts[0].name)) throw new Error('no other server has become master');
   const rows = await hosts
     .find(({ name }) => name === last.server)

@@ -44,7 +44,7 @@ export const LASTING_FAULT_SCENARIOS: readonly SplitScenario[] = [
 ];
 
 function scenario(name: string, title: string, fault: SplitScenario['fault']): SplitScenario {
-  return { name, title, mostRuns: 100, yardstickRuns: 100, fault, aftermath: async () => undefined };
+  return { name, title, maxRuns: 100, yardstickRuns: 100, fault, aftermath: async () => undefined };
 }
 
 function closing(lab: Lab, master: number): number {

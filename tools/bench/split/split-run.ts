@@ -9,30 +9,30 @@ import type { Sample } from '../scenario.js';
 import type { SplitScenario } from './split-scenarios.js';
 
 const QUIET_MS = 1000;
-const TAKEOVER_LIMIT_MS = 60_000;
-const SETTLE_LIMIT_MS = 60_000;
+const TAKEOVER_TIMEOUT_MS = 60_000;
+const SETTLE_TIMEOUT_MS = 60_000;
 /** A server that has acknowledged no write for this time has stopped. */
 const STOPPED_MS = 2000;
 
 /** Measures once, with two clients: one always uses the old master on its host, the other asks the monitors. */
-export async function measureSplit(lab: Lab, scenario: SplitScenario, mostHoldMs: number): Promise<readonly Sample[]> {
-  await lab.settle(SETTLE_LIMIT_MS);
+export async function measureSplit(lab: Lab, scenario: SplitScenario, maxHoldMs: number): Promise<readonly Sample[]> {
+  await lab.settle(SETTLE_TIMEOUT_MS);
   const old = (await lab.master()).number;
   await startBothClients(lab, old);
   await pause(timers, QUIET_MS);
   const faultMs = await scenario.fault(lab, old);
-  await holdOn(lab, { old, faultMs, mostHoldMs });
+  await holdOn(lab, { old, faultMs, maxHoldMs });
   const heldMs = sharedNowMs();
   await scenario.aftermath(lab, old);
-  await lab.mend();
-  await lab.settle(SETTLE_LIMIT_MS);
+  await lab.repair();
+  await lab.settle(SETTLE_TIMEOUT_MS);
   await pause(timers, QUIET_MS);
   const writes = lab.writes();
   return samplesOf({ report: await lab.report(), writes, old: lab.serverName(old), faultMs, heldMs });
 }
 
 /** Waits until another master takes writes and the old one has stopped, or the time is over. */
-async function holdOn(lab: Lab, { old, faultMs, mostHoldMs }: { old: number; faultMs: number; mostHoldMs: number }) {
+async function holdOn(lab: Lab, { old, faultMs, maxHoldMs }: { old: number; faultMs: number; maxHoldMs: number }) {
   const server = lab.serverName(old);
   const missing = () => {
     const writes = lab.writes();
@@ -42,9 +42,9 @@ async function holdOn(lab: Lab, { old, faultMs, mostHoldMs }: { old: number; fau
     if (nowMs - taken.endedMs < STOPPED_MS) return 'it has just begun';
     const byOld = writes.filter((write) => isAcknowledged(write) && write.server === server);
     const hasStopped = nowMs - Math.max(0, ...byOld.map(({ endedMs }) => endedMs)) > STOPPED_MS;
-    return hasStopped || nowMs - faultMs > mostHoldMs ? null : 'the old master goes on';
+    return hasStopped || nowMs - faultMs > maxHoldMs ? null : 'the old master goes on';
   };
-  await waitUntil({ what: 'another master', limitMs: TAKEOVER_LIMIT_MS, timers, missing, everyMs: 200 });
+  await waitUntil({ what: 'another master', timeoutMs: TAKEOVER_TIMEOUT_MS, timers, missing, everyMs: 200 });
 }
 
 interface Measured {

@@ -8,7 +8,7 @@ export interface SplitScenario {
   readonly name: string;
   readonly title: string;
   /** The highest number of runs with Quorate. */
-  readonly mostRuns: number;
+  readonly maxRuns: number;
   /** The highest number of runs with redis-sentinel, for comparison. */
   readonly yardstickRuns: number;
   /** @returns the moment from which everything is measured, on the clock of the clients */
@@ -23,9 +23,9 @@ const WOKEN_MS = 2000;
 
 /** In the order in which they are measured. */
 export const SPLIT_SCENARIOS: readonly SplitScenario[] = [
-  scenario('cut', "master's host cut off", { mostRuns: 100, fault: async (lab, master) => cutOff(lab, master) }),
+  scenario('cut', "master's host cut off", { maxRuns: 100, fault: async (lab, master) => cutOff(lab, master) }),
   scenario('hung', 'master hung, later woken', {
-    mostRuns: 100,
+    maxRuns: 100,
     fault: async (lab, master) => lab.signalServer(master, 'SIGSTOP'),
     aftermath: async (lab, master) => {
       lab.signalServer(master, 'SIGCONT');
@@ -46,7 +46,7 @@ export const SPLIT_SCENARIOS: readonly SplitScenario[] = [
   scenario('monitor-hung-at-once', "its monitor hung and master's host cut off at once", withoutMonitor('SIGSTOP', 0)),
 ];
 
-type Parts = Pick<SplitScenario, 'mostRuns' | 'fault'> & Partial<SplitScenario>;
+type Parts = Pick<SplitScenario, 'maxRuns' | 'fault'> & Partial<SplitScenario>;
 
 function scenario(name: string, title: string, parts: Parts): SplitScenario {
   return { name, title, yardstickRuns: 2, aftermath: async () => undefined, ...parts };
@@ -54,7 +54,7 @@ function scenario(name: string, title: string, parts: Parts): SplitScenario {
 
 function withoutMonitor(signal: 'SIGKILL' | 'SIGSTOP', earlierMs: number): Parts {
   return {
-    mostRuns: 100,
+    maxRuns: 100,
     yardstickRuns: 1,
     fault: async (lab, master) => {
       lab.host(master).monitor.kill(signal);

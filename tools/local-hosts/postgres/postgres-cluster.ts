@@ -62,7 +62,7 @@ function handleOf(address: string, files: PostgresHost): ServerHandle {
 async function stopServer(files: PostgresHost, { timers }: ClusterPlan): Promise<void> {
   signal(files.pids()[0] ?? 0, 'SIGQUIT');
   const missing = () => (files.pids().length === 0 ? null : 'it still runs');
-  await waitUntil({ what: 'the end of PostgreSQL', limitMs: 3000, timers, missing }).catch(() => undefined);
+  await waitUntil({ what: 'the end of PostgreSQL', timeoutMs: 3000, timers, missing }).catch(() => undefined);
   await killAll(files.dataDir, SERVER_PROGRAMS, timers);
   // The second process of a clone that was interrupted.
   await killAll(`${files.dataDir}.quorate`, ['pg_basebackup'], timers);

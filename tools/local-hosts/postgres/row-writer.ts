@@ -87,7 +87,9 @@ function asker(
       (rows) => (firstValue(rows) === 'f' ? 'primary' : 'standby'),
       () => 'failed' as const,
     );
-    return patienceMs === null ? work : within({ timers, limitMs: patienceMs, work, onLimit: () => 'failed' as const });
+    return patienceMs === null
+      ? work
+      : within({ timers, timeoutMs: patienceMs, work, onLimit: () => 'failed' as const });
   };
 }
 
@@ -124,5 +126,5 @@ function writeRow(
         return false;
       },
     );
-  return patienceMs === null ? work : within({ timers, limitMs: patienceMs, work, onLimit: () => false });
+  return patienceMs === null ? work : within({ timers, timeoutMs: patienceMs, work, onLimit: () => false });
 }

@@ -14,7 +14,7 @@ export async function countLostWrites({
   writes: readonly AcknowledgedWrite[];
   keyPrefix: string;
 }): Promise<number> {
-  const client = newRedisClient({ ...server, commandLimitMs: 5000 });
+  const client = newRedisClient({ ...server, commandTimeoutMs: 5000 });
   let lost = 0;
   try {
     await client.connect();

@@ -20,7 +20,7 @@ export interface MasterFinderParts {
 
 const CHANNEL = '+switch-master';
 const RESUBSCRIBE_AFTER_MS = 200;
-const ANSWER_LIMIT_MS = 300;
+const ANSWER_TIMEOUT_MS = 300;
 
 /** Subscribes at every monitor at once, and again whenever a monitor comes back. */
 export function findMaster({ monitors, group, timers, onSwitch }: MasterFinderParts): MasterFinder {
@@ -84,7 +84,7 @@ async function firstAnswer(monitors: readonly Endpoint[], group: string): Promis
 
 async function masterBy(monitor: Endpoint, group: string): Promise<Endpoint> {
   const command = ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', group] as const;
-  const answer = await askRedis({ ...monitor, command: [...command], limitMs: ANSWER_LIMIT_MS });
+  const answer = await askRedis({ ...monitor, command: [...command], timeoutMs: ANSWER_TIMEOUT_MS });
   if (!Array.isArray(answer) || answer.length !== 2) throw new TypeError(`no master of ${group}`);
   return { address: String(answer[0]), port: Number(answer[1]) };
 }

@@ -14,7 +14,7 @@ export interface WriterParts {
 }
 
 /** The most writes of one writer. Without this limit, a forgotten writer would fill the memory. */
-const MOST_WRITES = 100_000;
+const MAX_WRITES = 100_000;
 const FIND_AGAIN_AFTER_MS = 10;
 /**
  * After this time without an answer the server may be down, in ms. The writer then asks the monitors for the master.
@@ -63,7 +63,7 @@ export class Writer {
   #tick(): void {
     const { timers, everyMs } = this.#parts;
     const nowMs = timers.nowMs();
-    if (this.#issued < MOST_WRITES) this.#waiting.push({ number: this.#issued++, issuedMs: nowMs });
+    if (this.#issued < MAX_WRITES) this.#waiting.push({ number: this.#issued++, issuedMs: nowMs });
     this.#flush();
     if (this.#link !== null && this.#link.silentMs() > STALL_MS) this.#findSoon();
     const nextMs = this.#startedMs + Math.ceil((nowMs - this.#startedMs + 1) / everyMs) * everyMs;

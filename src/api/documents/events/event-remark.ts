@@ -1,11 +1,11 @@
-import type { Announcement, Forecast, GroupPicture } from '../../../../sentinel/index.js';
+import type { Announcement, Forecast, GroupSnapshot } from '../../../../sentinel/index.js';
 import type { EventRemark } from './event.js';
 import { replicasText } from '../../../texts/exclusion-text.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
 
 /** A group at the moment of an event. */
 export interface GroupAtEvent {
-  picture(): GroupPicture;
+  snapshot(): GroupSnapshot;
   forecast(): Forecast | null;
 }
 
@@ -17,12 +17,12 @@ export function remarkOn(event: Announcement, group: GroupAtEvent | undefined): 
     return replicas.length === 0 ? null : { text: `: ${replicasText(replicas, prospects)}`, data: {} };
   }
   if (event.kind !== 'promotionStarted' || group === undefined) return null;
-  const { servers, master } = group.picture();
+  const { servers, master } = group.snapshot();
   const lagBytes = servers.find(({ server }) => server === event.server)?.lagBytes ?? 0;
   // The same number as in the preview of the failover, if an operator had to accept the loss.
   const prospect = group.forecast()?.servers.find(({ server }) => server === event.server);
   const missingBytes = prospect !== undefined && 'missingBytes' in prospect ? prospect.missingBytes : lagBytes;
-  // In a planned move the server catches up before it is promoted.
+  // In a switchover the server catches up before it is promoted.
   const isLost = servers.some(({ server, isOdown }) => server === master && isOdown);
   if (!isLost || missingBytes <= 0) return null;
   return { text: `; it lacks ${sizeText(missingBytes)} of the writes`, data: { missing_bytes: missingBytes } };

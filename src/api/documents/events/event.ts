@@ -15,7 +15,7 @@ export interface EventDocument {
   /** One sentence for people; its words may change. */
   readonly text: string;
   /** The monitor that reports the event. */
-  readonly told_by: string;
+  readonly reported_by: string;
   /** Version of the table at that moment; 0 if there is none yet. */
   readonly epoch: number;
   readonly version: number;
@@ -34,7 +34,7 @@ export interface EventRemark {
 export function eventDocument(
   group: string,
   event: ToldEvent,
-  toldBy: MonitorId,
+  reportedBy: MonitorId,
   remark: EventRemark | null = null,
 ): EventDocument {
   const { id, kind, atUnixMs, version, master, ...data } = event;
@@ -43,8 +43,8 @@ export function eventDocument(
     group,
     event: eventName({ kind }),
     at: isoTime(atUnixMs),
-    text: eventText(event, toldBy) + (remark?.text ?? ''),
-    told_by: toldBy,
+    text: eventText(event, reportedBy) + (remark?.text ?? ''),
+    reported_by: reportedBy,
     epoch: version?.epoch ?? 0,
     version: version?.version ?? 0,
     master,

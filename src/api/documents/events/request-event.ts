@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../../sentinel/index.js';
 import type { AuditEntry } from '../../../net/client-limits/audit.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { isoTime } from '../../../platform/values/times.js';
@@ -6,10 +6,10 @@ import { requestText } from '../../../texts/request-text.js';
 import type { EventDocument } from './event.js';
 import { printable } from '../../../platform/values/printable.js';
 
-/** The event that an operator asked for something; `picture` is the group when the request had ended. Pure. */
-export function requestEvent(entry: AuditEntry, picture: GroupPicture, atUnixMs: number): EventDocument {
+/** The event that an operator asked for something; `snapshot` is the group when the request had ended. Pure. */
+export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixMs: number): EventDocument {
   const { from, user, request, given, outcome, text = outcome, durationMs } = entry;
-  const { group, epoch, version, self, master } = picture;
+  const { group, epoch, version, self, master } = snapshot;
   const { host } = splitAddress(from);
   const operator = user === undefined ? `somebody on ${host}` : `${user} on ${host}`;
   const result = outcome === 'done' ? outcome : `${outcome === 'failed' ? outcome : 'refused'}, ${text}`;
@@ -19,7 +19,7 @@ export function requestEvent(entry: AuditEntry, picture: GroupPicture, atUnixMs:
     event: 'request',
     at: isoTime(atUnixMs),
     text: printable(`${operator} asked for ${requestText(request, given, splitAddress(self).host)}: ${result}`),
-    told_by: self,
+    reported_by: self,
     epoch,
     version,
     master,

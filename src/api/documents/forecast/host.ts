@@ -1,5 +1,5 @@
-import { hostOf, type GroupPicture, type ServerPicture } from '../../../../sentinel/index.js';
-import { isDrained, isServing } from '../group-state.js';
+import { hostOf, type GroupSnapshot, type ServerSnapshot } from '../../../../sentinel/index.js';
+import { isDrained, isServing } from '../group-status.js';
 
 /** What a restart of this host would do. */
 export interface HostDocument {
@@ -33,30 +33,30 @@ export interface HostGroupDocument {
 }
 
 /** The server of the group on this host, if there is one. */
-export function ownServers({ servers, self }: GroupPicture): readonly ServerPicture[] {
+export function ownServers({ servers, self }: GroupSnapshot): readonly ServerSnapshot[] {
   return servers.filter(({ server }) => hostOf(server) === hostOf(self));
 }
 
 /** Why a group that the monitors lead cannot do without this host; null if it can. `least`: the servers that it needs. */
-export function ledObstacle(picture: GroupPicture, least: number): string | null {
-  const { monitors, majority, quorum, phase, nextVoters } = picture;
+export function ledObstacle(snapshot: GroupSnapshot, least: number): string | null {
+  const { monitors, majority, quorum, phase, nextVoters } = snapshot;
   if (!monitors.some(({ isSelf }) => isSelf)) return null;
   if (phase !== 'stable' || nextVoters !== null) return 'its master or its members are being chosen';
   const voters = monitors.filter(
-    (each) => !each.isSelf && each.isLive && each.muted === null && !isDrained(picture, each.monitor),
+    (each) => !each.isSelf && each.isLive && each.muted === null && !isDrained(snapshot, each.monitor),
   );
   const needed = Math.max(majority, quorum);
   if (voters.length < needed) return `${leftText(voters.length, 'monitor')} to vote, and the quorum is ${needed}`;
-  return serversObstacle(picture, least);
+  return serversObstacle(snapshot, least);
 }
 
 /** Why too few servers would be left; null if enough are, or if this host has none. */
-export function serversObstacle(picture: GroupPicture, least: number): string | null {
-  const own = ownServers(picture);
-  const drained = picture.monitors
-    .filter(({ monitor }) => isDrained(picture, monitor))
+export function serversObstacle(snapshot: GroupSnapshot, least: number): string | null {
+  const own = ownServers(snapshot);
+  const drained = snapshot.monitors
+    .filter(({ monitor }) => isDrained(snapshot, monitor))
     .map(({ monitor }) => hostOf(monitor));
-  const left = picture.servers.filter(
+  const left = snapshot.servers.filter(
     (each) => !own.includes(each) && isServing(each) && !drained.includes(hostOf(each.server)),
   );
   return own.length === 0 || left.length >= least

@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../../sentinel/index.js';
 import { shownAddresses } from '../../../platform/endpoint/shown-address.js';
 
 /** How far the replicas were behind their master in the last hour. */
@@ -14,7 +14,7 @@ export interface LagDocument {
 
 /** Makes the public document; pure. */
 export function lagDocument(
-  { order }: GroupPicture,
+  { order }: GroupSnapshot,
   lags: ReadonlyMap<string, readonly (number | null)[]>,
   everyMs: number,
 ): LagDocument {

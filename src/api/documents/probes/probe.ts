@@ -1,13 +1,13 @@
-import type { GroupPicture } from '../../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../../sentinel/index.js';
 import { statusText } from '../../../texts/status-text.js';
-import { groupState, type GroupState } from '../group-state.js';
+import { groupStatus, type GroupStatus } from '../group-status.js';
 import type { OwnServer } from './own-server.js';
 
 /** What a monitor tells a load balancer about the server on its own host. */
 export interface ProbeDocument {
   readonly group: string;
   /** The state of the group. */
-  readonly state: GroupState;
+  readonly state: GroupStatus;
   /** Null where the host has no server of the group, or several. */
   readonly server: string | null;
   readonly role: 'master' | 'replica' | null;
@@ -17,10 +17,10 @@ export interface ProbeDocument {
 }
 
 /** Makes the public document; pure. */
-export function probeDocument(picture: GroupPicture, own: OwnServer | null): ProbeDocument {
+export function probeDocument(snapshot: GroupSnapshot, own: OwnServer | null): ProbeDocument {
   return {
-    group: picture.group,
-    state: groupState(picture),
+    group: snapshot.group,
+    state: groupStatus(snapshot),
     server: own?.server.server ?? null,
     role: own?.server.role ?? null,
     lag_bytes: own?.server.lagBytes ?? null,

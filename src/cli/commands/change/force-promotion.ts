@@ -10,7 +10,7 @@ import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 
 /** After a power cut the monitors vote only when every lease has ended, which can take longer than one request. */
-const PATIENCE = { codes: ['E_BUSY', 'E_TIMEOUT'], limitMs: 60_000 } as const;
+const PATIENCE = { codes: ['E_BUSY', 'E_TIMEOUT'], timeoutMs: 60_000 } as const;
 
 /** `ts failover ADDRESS --force`: shows what may be lost, and with `--yes` promotes the server whatever data it has. */
 export async function forcePromotion(io: Io, address: string | undefined, options: FailoverOptions): Promise<number> {

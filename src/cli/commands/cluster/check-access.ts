@@ -22,7 +22,7 @@ import { groupsNamed, readOwnConfig } from '../host/own-config.js';
 import { exitCodeOf, renderResults } from './check-result.js';
 import { judgeAccess } from './judge-access.js';
 
-const ANSWER_LIMIT_MS = 3000;
+const ANSWER_TIMEOUT_MS = 3000;
 
 /** `ts check access ADDRESS`: connects as a client does, and says whether the address leads to the master. */
 export async function checkAccess(io: Io, text: string, options: ShowOptions): Promise<number> {
@@ -82,7 +82,7 @@ async function probe(group: GroupConfig, address: ServerId, localAddress?: strin
   });
   const server = engine.attach(address);
   try {
-    return await server.probe(ANSWER_LIMIT_MS);
+    return await server.probe(ANSWER_TIMEOUT_MS);
   } finally {
     await server.close();
   }

@@ -2,7 +2,7 @@ import type { AnsweredCheck } from './answered-check.js';
 import type { CheckResult } from './check-result.js';
 
 /** Smaller differences do not mix up the order of a history. */
-const MOST_MS = 1000;
+const MAX_MS = 1000;
 
 /** Compares what the clocks of the monitors show. Nothing but the order of histories and logs depends on it. */
 export function clockResults(answered: readonly AnsweredCheck[]): readonly CheckResult[] {
@@ -11,10 +11,10 @@ export function clockResults(answered: readonly AnsweredCheck[]): readonly Check
   if (slow === undefined || fast === undefined || slow === fast) return [];
   const hosts = answered.map(({ host }) => host);
   const [apartMs, doubtMs] = [fast.aheadMs - slow.aheadMs, slow.doubtMs + fast.doubtMs];
-  if (apartMs + doubtMs <= MOST_MS) {
+  if (apartMs + doubtMs <= MAX_MS) {
     return [{ result: 'pass', hosts, text: 'the same time on all clocks', hint: '' }];
   }
-  if (apartMs - doubtMs > MOST_MS) {
+  if (apartMs - doubtMs > MAX_MS) {
     const text = `the clock of ${fast.host} is ${(apartMs / 1000).toFixed(1)} s ahead of that of ${slow.host}`;
     const hint = 'let NTP set them: histories and logs are in the order of these clocks';
     return [{ result: 'warn', hosts: [slow.host, fast.host], text, hint }];

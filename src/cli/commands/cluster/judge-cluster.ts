@@ -65,7 +65,7 @@ function secretResults(answered: readonly AnsweredCheck[]): readonly CheckResult
   const between = links.filter(({ monitor }) => hosts.includes(splitAddress(monitor).host));
   if (between.every(({ linked_seconds }) => linked_seconds !== null)) return [pass(hosts, 'the same secret')];
   const text = 'monitors without a link cannot prove that they have the same secret';
-  return [{ result: 'unverified', hosts, text, hint: 'mend the links first' }];
+  return [{ result: 'unverified', hosts, text, hint: 'repair the links first' }];
 }
 
 function versionResults(answered: readonly AnsweredCheck[]): readonly CheckResult[] {

@@ -17,7 +17,7 @@ import { evenText } from '../../../texts/refusals.js';
 type Tell = (text: string) => void;
 
 /** Every request is an entry in the history, so it is not repeated often. No lease lasts longer than the limit. */
-const PATIENCE = { codes: ['E_BUSY'], limitMs: 3_600_000, everyMs: 2000 } as const;
+const PATIENCE = { codes: ['E_BUSY'], timeoutMs: 3_600_000, everyMs: 2000 } as const;
 
 /** `ts reset-cluster`: removes the hosts that do not answer; by a reset in the groups that have lost their majority. */
 export async function resetCluster(io: Io, options: ConfirmedOptions): Promise<number> {
@@ -87,7 +87,7 @@ async function reset(
 }
 
 function awaitMaster(io: Io, client: MonitorClient, name: string): Promise<string> {
-  return retry(io, { codes: ['E_NO_MASTER'], limitMs: 60_000 }, async () => {
+  return retry(io, { codes: ['E_NO_MASTER'], timeoutMs: 60_000 }, async () => {
     const [group] = await askGroups(client, name);
     if (group?.state === 'ok' || group?.state === 'degraded') return `${name}: ${group.master} takes writes.`;
     const hint = 'ts show server says why.';

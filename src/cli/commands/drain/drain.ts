@@ -144,7 +144,7 @@ export async function post(client: MonitorClient, path: string, body: object = {
 }
 
 function postInGroup(io: Io, client: MonitorClient, path: string, claim: Draining['claim']): Promise<string> {
-  return retry(io, { codes: PASSING, limitMs: PATIENCE_MS.step }, () => post(client, path, claim));
+  return retry(io, { codes: PASSING, timeoutMs: PATIENCE_MS.step }, () => post(client, path, claim));
 }
 
 async function moveAll(
@@ -171,10 +171,10 @@ async function moveAll(
 async function awaitHost(
   { timers = systemTimers }: Io,
   client: MonitorClient,
-  limitMs: number,
+  timeoutMs: number,
   isWanted: (host: HostDocument) => boolean,
 ): Promise<HostDocument> {
-  const untilMs = timers.nowMs() + limitMs;
+  const untilMs = timers.nowMs() + timeoutMs;
   for (;;) {
     const found = await checkHost(client);
     if (isWanted(found) || timers.nowMs() >= untilMs) return found;

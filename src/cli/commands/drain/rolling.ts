@@ -88,7 +88,7 @@ async function mayTakeOver(
 }
 
 function requireWell(io: Io, options: RollingOptions): Promise<void> {
-  return retry(io, { codes: ['E_UNSAFE'], limitMs: Math.min(5000, readWaitMs(options)) }, async () => {
+  return retry(io, { codes: ['E_UNSAFE'], timeoutMs: Math.min(5000, readWaitMs(options)) }, async () => {
     const trouble = await firstTrouble(io, options, null);
     if (trouble === null) return;
     throw new AppError('E_UNSAFE', `not all is well: ${trouble}`, {
@@ -106,8 +106,8 @@ async function rollHost(io: Io, options: RollingOptions, given: Draining, words:
   const { host, say } = given;
   const owned = { ...given, claim: { ...given.claim, force: false } };
   const codes = [...PASSING, 'E_NOT_STEERED', 'E_UNREACHABLE'] as const;
-  const persist = (limitMs: number, ask: (client: MonitorClient) => Promise<unknown>): Promise<unknown> =>
-    retry(io, { codes, limitMs: Math.min(limitMs, readWaitMs(options)) }, () => askHost(io, host, options, ask));
+  const persist = (timeoutMs: number, ask: (client: MonitorClient) => Promise<unknown>): Promise<unknown> =>
+    retry(io, { codes, timeoutMs: Math.min(timeoutMs, readWaitMs(options)) }, () => askHost(io, host, options, ask));
   if (given.claim.force) await persist(SHORT_FAULT_MS, (client) => post(client, '/api/v1/host/drain', given.claim));
   await persist(SHORT_FAULT_MS, async (client) => {
     const found = await drainHost(io, client, owned);

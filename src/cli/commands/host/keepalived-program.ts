@@ -12,7 +12,7 @@ export type KeepalivedVerdict =
   | { readonly kind: 'missing' }
   | { readonly kind: 'refused'; readonly output: string };
 
-const CHECK_LIMIT_MS = 10_000;
+const CHECK_TIMEOUT_MS = 10_000;
 const MAX_OUTPUT_BYTES = 256 * 1024;
 
 /** Runs `keepalived -t` on a text. It finds interfaces and addresses only on the host that the text is for. */
@@ -29,12 +29,12 @@ export async function checkWithKeepalived(program: string | null, text: string):
 }
 
 function run(program: string, file: string): Promise<KeepalivedVerdict> {
-  const limits = { timeout: CHECK_LIMIT_MS, killSignal: 'SIGKILL', maxBuffer: MAX_OUTPUT_BYTES } as const;
+  const limits = { timeout: CHECK_TIMEOUT_MS, killSignal: 'SIGKILL', maxBuffer: MAX_OUTPUT_BYTES } as const;
   return new Promise((resolve) => {
     execFile(program, ['-t', '-f', file], limits, (error, stdout, stderr) => {
       if (error === null) return resolve({ kind: 'accepted' });
       const said = `${stdout}${stderr}`.replaceAll(`${file}: `, '').trim();
-      const late = error.killed === true ? `it took longer than ${CHECK_LIMIT_MS} ms` : error.message;
+      const late = error.killed === true ? `it took longer than ${CHECK_TIMEOUT_MS} ms` : error.message;
       return resolve({ kind: 'refused', output: said === '' ? late : said });
     });
   });

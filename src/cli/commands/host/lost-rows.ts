@@ -1,10 +1,10 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { LostTable } from '../../../engines/contract/history-copy.js';
+import type { LostTable } from '../../../engines/contract/diverged-writes.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { GroupOptions } from '../../client/options.js';
 import type { Io } from '../../terminal/io.js';
-import { findLostHistory } from '../lost/lost-histories.js';
+import { findDivergence } from '../lost/lost-histories.js';
 import { readOwnConfig } from './own-config.js';
 
 export interface LostRowsOptions extends GroupOptions {
@@ -14,7 +14,7 @@ export interface LostRowsOptions extends GroupOptions {
 
 /** `ts lost show --sql` and `--csv`. The rows are read from this host's disk: no monitor sends them over the network. */
 export async function printLostRows(io: Io, id: string, options: LostRowsOptions): Promise<number> {
-  const { monitor, entry } = await findLostHistory(io, options, id);
+  const { monitor, entry } = await findDivergence(io, options, id);
   const { tables } = entry;
   if (tables === undefined)
     throw new AppError('E_USAGE', `${id} has no tables`, { hint: `ts lost show ${id} names its files.` });
@@ -25,7 +25,7 @@ export async function printLostRows(io: Io, id: string, options: LostRowsOptions
     basename(id),
   );
   if (!existsSync(directory))
-    throw new AppError('E_NO_HISTORY', `the rows of ${id} cannot be read here`, {
+    throw new AppError('E_NO_DIVERGED_WRITES', `the rows of ${id} cannot be read here`, {
       hint: `Run this command as root on ${monitor}.`,
     });
   for (const name of names) {

@@ -2,13 +2,13 @@ import { AppError, EXIT } from '../../../platform/errors.js';
 import { changeAnswer } from '../../client/answer-shapes.js';
 import { askEveryMonitor } from '../../client/every-monitor.js';
 import type { Io } from '../../terminal/io.js';
-import { findLostHistory } from './lost-histories.js';
+import { findDivergence } from './lost-histories.js';
 import type { GroupOptions } from '../../client/options.js';
 import { groupPath } from '../../client/questions.js';
 
 /** `ts lost drop`: removes a kept history before it expires. */
 export async function lostDrop(io: Io, id: string, options: GroupOptions): Promise<number> {
-  const { monitor } = await findLostHistory(io, options, id);
+  const { monitor } = await findDivergence(io, options, id);
   const said = await askEveryMonitor(io, options, async (client, group) => {
     if (client.monitor.host !== monitor) return null;
     const path = `${groupPath(group)}/lost/${encodeURIComponent(id)}/drop`;

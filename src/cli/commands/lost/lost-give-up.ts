@@ -24,7 +24,7 @@ export async function lostGiveUp(io: Io, server: string, options: GiveUpOptions)
     if (answer instanceof AppError) failures.push(answer);
     else io.stdout.write(`${answer.text}\n`);
   }
-  const worst = failures.find(({ code }) => code !== 'E_NO_HISTORY') ?? failures[0];
+  const worst = failures.find(({ code }) => code !== 'E_NO_DIVERGED_WRITES') ?? failures[0];
   if (failures.length === said.length && worst !== undefined) throw worst;
   return EXIT.ok;
 }

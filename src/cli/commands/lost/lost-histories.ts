@@ -7,7 +7,7 @@ import type { GroupOptions } from '../../client/options.js';
 import { groupPath } from '../../client/questions.js';
 
 /** The lost histories that the monitors of a group have kept. */
-export interface LostHistories {
+export interface Divergences {
   /** Newest first. */
   readonly found: readonly { readonly monitor: string; readonly entry: Manifest }[];
   /** Monitors that did not answer, and why: they may have more. */
@@ -15,7 +15,7 @@ export interface LostHistories {
 }
 
 /** Asks every monitor: a history is only on the host that kept it. */
-export async function findLostHistories(io: Io, options: GroupOptions): Promise<LostHistories> {
+export async function findDivergences(io: Io, options: GroupOptions): Promise<Divergences> {
   const said = await askEveryMonitor(io, options, (client, group) =>
     client.get(`${groupPath(group)}/lost`, lostAnswer),
   );
@@ -28,16 +28,12 @@ export async function findLostHistories(io: Io, options: GroupOptions): Promise<
   return { found: found.toSorted((a, b) => (a.entry.taken_at < b.entry.taken_at ? 1 : -1)), silent };
 }
 
-/** The history with that id. Throws AppError E_NO_HISTORY, which names the monitors that did not answer. */
-export async function findLostHistory(
-  io: Io,
-  options: GroupOptions,
-  id: string,
-): Promise<LostHistories['found'][number]> {
-  const { found, silent } = await findLostHistories(io, options);
+/** The history with that id. Throws AppError E_NO_DIVERGED_WRITES, which names the monitors that did not answer. */
+export async function findDivergence(io: Io, options: GroupOptions, id: string): Promise<Divergences['found'][number]> {
+  const { found, silent } = await findDivergences(io, options);
   const one = found.find(({ entry }) => entry.id === id);
   if (one !== undefined) return one;
-  throw new AppError('E_NO_HISTORY', `no monitor that answers has a history "${id}"`, {
+  throw new AppError('E_NO_DIVERGED_WRITES', `no monitor that answers has a history "${id}"`, {
     hint:
       silent.length === 0
         ? 'See ts lost list.'

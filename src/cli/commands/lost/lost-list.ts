@@ -2,14 +2,14 @@ import { EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
-import { findLostHistories } from './lost-histories.js';
+import { findDivergences } from './lost-histories.js';
 import { renderLostTable } from '../../tables/lost-table.js';
 import type { ShowOptions } from '../../client/options.js';
 import { printable } from '../../../platform/values/printable.js';
 
 /** `ts lost list`: the lost histories on all hosts. */
 export async function lostList(io: Io, options: ShowOptions): Promise<number> {
-  const { found, silent } = await findLostHistories(io, options);
+  const { found, silent } = await findDivergences(io, options);
   if (options.json === true) {
     io.stdout.write(renderJson({ lost: found.map(({ monitor, entry }) => ({ monitor, ...entry })), silent }));
   } else {

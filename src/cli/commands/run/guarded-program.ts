@@ -6,7 +6,7 @@ export interface GuardedProgramOptions {
   readonly timers: Timers;
   readonly say: (text: string) => void;
   /** The guard has ended, or could not be started. The program does not run any more. */
-  readonly onUnguarded: (reason: string) => void;
+  readonly onUnfenceable: (reason: string) => void;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -28,14 +28,14 @@ export class GuardedProgram {
 
   /** Resolves with the exit code, as a shell gives it, when none of its processes is left. */
   start(env: Environment, leaseMs: number | null): Promise<number> {
-    const { command, timers, say, onUnguarded } = this.#options;
+    const { command, timers, say, onUnfenceable } = this.#options;
     const onStuck = (processId: string): void =>
       say(`process ${processId} survives SIGKILL: kill it as root. Another host leads when the lease has ended`);
     const outputs = ['inherit', 'inherit'] as const;
-    this.#tree = new ProcessTree({ command, mode: 'leased', limitMs: leaseMs, outputs, env, timers, onStuck });
+    this.#tree = new ProcessTree({ command, mode: 'leased', timeoutMs: leaseMs, outputs, env, timers, onStuck });
     const ended = this.#tree.ended.then((end) => {
       this.#tree = null;
-      if (end.kind === 'unguarded') onUnguarded(end.reason);
+      if (end.kind === 'unfenceable') onUnfenceable(end.reason);
       return end.kind === 'exited' ? end.code : end.kind === 'killed' ? 128 + end.signal : 1;
     });
     this.#ended = ended;
@@ -52,9 +52,9 @@ export class GuardedProgram {
   }
 
   /** Asks it to end, and lets the guard kill it after the limit. Resolves when none of its processes is left. */
-  async stop(limitMs: number): Promise<void> {
-    if (limitMs > 0) this.#tree?.terminate();
-    this.allow(limitMs);
+  async stop(timeoutMs: number): Promise<void> {
+    if (timeoutMs > 0) this.#tree?.terminate();
+    this.allow(timeoutMs);
     await this.#ended;
   }
 }

@@ -58,7 +58,7 @@ export class Wrapper {
 
   constructor(options: WrapperOptions) {
     this.#options = options;
-    this.#program = new GuardedProgram({ ...options, onUnguarded: (reason) => this.#end(EXIT.failed, reason) });
+    this.#program = new GuardedProgram({ ...options, onUnfenceable: (reason) => this.#end(EXIT.failed, reason) });
     this.#member = new Member({
       ...options.identity,
       socket: options.socket,
@@ -139,17 +139,17 @@ export class Wrapper {
   }
 
   /** @returns why the program has not confirmed its new role */
-  async #tell(token: number | null, limitMs: number): Promise<string | null> {
+  async #tell(token: number | null, timeoutMs: number): Promise<string | null> {
     const { manner, timers } = this.#options;
     const env = this.#publish(token);
     if (manner.kind === 'signal') this.#program.signal(manner.signal);
     if (manner.kind === 'hook') {
       const [command, signal] = [[manner.hook, env.QUORATE_ROLE], token === null ? undefined : this.#promotion.signal];
-      return (await runToEnd({ command, env, limitMs, timers, signal, leftovers: 'kill' })).problem;
+      return (await runToEnd({ command, env, timeoutMs, timers, signal, leftovers: 'kill' })).problem;
     }
     if (manner.kind !== 'url') return null;
     const body = JSON.stringify({ role: env.QUORATE_ROLE, token });
-    return problemAt(manner.url, limitMs, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+    return problemAt(manner.url, timeoutMs, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
   }
 
   /** Writes the file with the role. @returns the environment with the same */
@@ -180,9 +180,9 @@ export class Wrapper {
     });
   }
 
-  async #stop(limitMs: number): Promise<void> {
+  async #stop(timeoutMs: number): Promise<void> {
     this.#isStopping = true;
-    await this.#program.stop(limitMs);
+    await this.#program.stop(timeoutMs);
     // The listeners of its end come first.
     await pause(this.#options.timers, 0);
     this.#isStopping = false;
@@ -221,8 +221,8 @@ export class Wrapper {
 }
 
 /** Null if the answer is a success. */
-function problemAt(url: string, limitMs: number, request: RequestInit = {}): Promise<string | null> {
-  return fetch(url, { ...request, signal: AbortSignal.timeout(Math.ceil(limitMs)) }).then(
+function problemAt(url: string, timeoutMs: number, request: RequestInit = {}): Promise<string | null> {
+  return fetch(url, { ...request, signal: AbortSignal.timeout(Math.ceil(timeoutMs)) }).then(
     async ({ ok, status, body }) => (await body?.cancel(), ok ? null : `${url} answers with the status ${status}`),
     (error: unknown) => `${url} does not answer (${String(error)})`,
   );

@@ -20,7 +20,7 @@ export interface SimulateSettings {
   readonly isJson: boolean;
 }
 
-const MOST = Number.MAX_SAFE_INTEGER;
+const MAX = Number.MAX_SAFE_INTEGER;
 
 /** The options that `--mixed` leaves to the seed. */
 const CHOSEN_BY_SEED = [
@@ -39,7 +39,7 @@ const CHOSEN_BY_SEED = [
 
 /** Reads the words of the command line. Throws AppError E_USAGE. */
 export function readSimulateOptions(words: SimulateWords): SimulateSettings {
-  const only = words.seed === undefined ? null : readWhole('--seed', words.seed, { least: 0, most: MOST });
+  const only = words.seed === undefined ? null : readWhole('--seed', words.seed, { least: 0, most: MAX });
   const monitors = readOptional('--monitors', words.monitors, { least: 2, most: 7 });
   const servers = readOptional('--servers', words.servers, { least: 2, most: monitors ?? 7 });
   const hasArbiters = words.arbiters === true;
@@ -70,7 +70,7 @@ export function readSimulateOptions(words: SimulateWords): SimulateSettings {
     throw wrong(`--mixed and --${chosen} cannot be used together`, 'With --mixed the seed chooses the kind of world.');
   }
   return {
-    from: only ?? readOptional('--from', words.from, { least: 0, most: MOST }) ?? 1,
+    from: only ?? readOptional('--from', words.from, { least: 0, most: MAX }) ?? 1,
     seeds: only === null ? (readOptional('--seeds', words.seeds, { least: 1, most: 10_000_000 }) ?? 100) : 1,
     jobs: readOptional('--jobs', words.jobs, { least: 1, most: 64 }),
     scenario: {
@@ -109,7 +109,7 @@ function readOptional(name: string, text: string | undefined, range: Range): num
 function readWhole(name: string, text: string, { least, most }: Range): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= least && value <= most) return value;
-  const range = most === MOST ? `of at least ${least}` : `from ${least} to ${most}`;
+  const range = most === MAX ? `of at least ${least}` : `from ${least} to ${most}`;
   throw wrong(`${name} needs a whole number ${range}, not "${text}"`, 'See ts simulate --help.');
 }
 

@@ -71,7 +71,7 @@ async function goThroughAll(io: Io, settings: SimulateSettings): Promise<number>
   const tell = progressTeller(io);
   const results = runExhaustively({
     ...settings,
-    limitMs: EXHAUSTIVE_MS,
+    timeoutMs: EXHAUSTIVE_MS,
     nowMs: nowOf(io),
     onProgress: (name, states) => tell(() => `${name}: ${states} states`),
   });

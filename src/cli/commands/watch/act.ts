@@ -34,8 +34,8 @@ export function moveMaster({ group }: GroupDocument, { server, role }: ServerDoc
 }
 
 /** Gives up the writes that only this server has, and that could not be kept. Null if there are none. */
-export function giveUpHistory({ group }: GroupDocument, { server, status }: ServerDocument): Act | null {
-  if (status.kind !== 'history-not-kept') return null;
+export function discardDivergedWrites({ group }: GroupDocument, { server, status }: ServerDocument): Act | null {
+  if (status.kind !== 'diverged-writes-not-saved') return null;
   return {
     group,
     question: `Give up the writes that only ${server} has?`,

@@ -1,6 +1,6 @@
 import type { ServerDocument } from '../../../api/documents/server.js';
 import { serversByAddress } from '../../tables/server-table.js';
-import { giveUpHistory, moveMaster, pauseOrResume, type Act } from './act.js';
+import { discardDivergedWrites, moveMaster, pauseOrResume, type Act } from './act.js';
 import type { WatchState } from './watch-state.js';
 
 /** A key of the table. */
@@ -59,7 +59,7 @@ export const KEYS: readonly Key[] = [
     names: ['g'],
     word: 'give up',
     help: 'give up the writes of a server whose status is "history not kept"',
-    press: (state) => askFirst(state, (server) => giveUpHistory(state.seen.group, server)),
+    press: (state) => askFirst(state, (server) => discardDivergedWrites(state.seen.group, server)),
   },
   {
     key: 'f',

@@ -12,7 +12,7 @@ import { keepWatching } from './keep-watching.js';
 import type { Seen } from './watch-state.js';
 
 /** More than fit on most screens. */
-const MOST_CHANGES = '50';
+const MAX_CHANGES = '50';
 
 /** `ts watch`: the table of `ts show server` on the whole screen, kept up to date, with keys for the usual changes. */
 export async function watch(io: Io, options: WatchOptions): Promise<number> {
@@ -59,7 +59,7 @@ async function createQuestion(
       const groups = all.filter(({ group }) => options.group === undefined || group === options.group);
       const [group] = await askGroups(client, chosen ?? groups[0]?.group);
       if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor shows no group');
-      const { history } = await askHistory(client, group.group, MOST_CHANGES);
+      const { history } = await askHistory(client, group.group, MAX_CHANGES);
       const monitor = joinAddress(client.monitor.host, client.monitor.port);
       monitors = [monitor, ...monitors.filter((each) => each !== monitor)];
       return { monitor, atMs: timers.nowMs(), groups, group, history: history.toReversed() };

@@ -10,7 +10,7 @@ export type Ask = (order?: Order) => Promise<Statement | Failure>;
 /** Sends the requests of this monitor to one process. */
 export interface AppClient {
   /** Runs a task with the process. At the limit, a request that is under way is cancelled. */
-  run<T>(limitMs: number, task: (ask: Ask) => Promise<T>, onLimit: (failure: Failure) => T): Promise<T>;
+  run<T>(timeoutMs: number, task: (ask: Ask) => Promise<T>, onLimit: (failure: Failure) => T): Promise<T>;
   /** The process closed a connection. */
   onLost(listener: () => void): void;
   /** A connection was made, to the process with this PID. */
@@ -55,15 +55,15 @@ export function createAppClient(requests: HttpRequests, timers: Timers): AppClie
     return silence('closed the connection without an answer');
   };
   return {
-    run: (limitMs, task, onLimit) => {
+    run: (timeoutMs, task, onLimit) => {
       const control = new AbortController();
       return within({
         timers,
-        limitMs,
+        timeoutMs,
         work: task((order) => ask(order, control.signal)),
         onLimit: () => {
           control.abort();
-          return onLimit(silence(`gave no answer within ${limitMs} ms`));
+          return onLimit(silence(`gave no answer within ${timeoutMs} ms`));
         },
       });
     },

@@ -55,10 +55,10 @@ function replyTo(sent: ClientRequest): Promise<HttpReply> {
     sent.on('error', fail);
     sent.on('response', (response) => {
       const { socket, statusCode: status = 0 } = response;
-      readText(response, MOST_BYTES).then((text) => resolve({ kind: 'answered', status, text, socket }), fail);
+      readText(response, MAX_BYTES).then((text) => resolve({ kind: 'answered', status, text, socket }), fail);
     });
   });
 }
 
 /** Longest answer that is read, in bytes. */
-const MOST_BYTES = 10_000;
+const MAX_BYTES = 10_000;

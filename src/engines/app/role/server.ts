@@ -8,17 +8,17 @@ type Answer = Statement | Failure;
 
 /** One application process. */
 export function createAppServer(server: ServerId, client: AppClient): EngineServer {
-  const say = (limitMs: number, order?: Order): Promise<Answer> =>
+  const say = (timeoutMs: number, order?: Order): Promise<Answer> =>
     client.run<Answer>(
-      limitMs,
+      timeoutMs,
       (ask) => ask(order),
       (failure) => failure,
     );
   const resultOf = (reason: string | null): ActionResult =>
     reason === null ? DONE : { isDone: false, reason: `${server} ${reason}` };
   let latest: ServerReport | null = null;
-  const probe: EngineServer['probe'] = async (limitMs) => {
-    const answer = await say(limitMs);
+  const probe: EngineServer['probe'] = async (timeoutMs) => {
+    const answer = await say(timeoutMs);
     if (answer.kind === 'failure') return answer.result;
     latest = reportOf(answer);
     return latest;
@@ -26,14 +26,14 @@ export function createAppServer(server: ServerId, client: AppClient): EngineServ
   return {
     server,
     probe,
-    pulse: async (limitMs) => {
+    pulse: async (timeoutMs) => {
       const before = latest;
-      const result = await probe(limitMs);
+      const result = await probe(timeoutMs);
       return isDeepStrictEqual(result, before) ? { kind: 'alive' } : result;
     },
-    promote: async ({ limitMs, opens, isReturn }) => {
+    promote: async ({ timeoutMs, opens, isReturn }) => {
       const promoted = await client.run<string | null>(
-        limitMs,
+        timeoutMs,
         async (ask) => {
           if (isReturn === true && whyNot(await ask(), isActive) === null) return null;
           return whyNot(await ask({ role: 'active', works: opens }), (now) => isActive(now) && now.works === opens);
@@ -42,23 +42,23 @@ export function createAppServer(server: ServerId, client: AppClient): EngineServ
       );
       return resultOf(promoted);
     },
-    fence: async ({ limitMs }) => {
-      const answer = await say(limitMs, { works: false });
+    fence: async ({ timeoutMs }) => {
+      const answer = await say(timeoutMs, { works: false });
       const result = resultOf(whyNot(answer, ({ works }) => !works));
       return result.isDone ? { ...DONE, doubt: null } : { ...result, server: stateIn(answer) };
     },
     // A process that does not work refuses its clients by itself.
     dismiss: () => Promise.resolve(DONE),
-    unfence: async ({ limitMs, isWanted }) => {
+    unfence: async ({ timeoutMs, isWanted }) => {
       if (isWanted?.() === false) return resultOf('stays fenced: opening it is no longer wanted');
-      return resultOf(whyNot(await say(limitMs, { works: true }), ({ works }) => works));
+      return resultOf(whyNot(await say(timeoutMs, { works: true }), ({ works }) => works));
     },
-    follow: async (master, { limitMs }) => {
-      const answer = await say(limitMs, { role: 'standby', follows: master });
+    follow: async (master, { timeoutMs }) => {
+      const answer = await say(timeoutMs, { role: 'standby', follows: master });
       return resultOf(whyNot(answer, ({ follows }) => follows === master));
     },
-    hold: async (forMs, limitMs) => resultOf(whyNot(await say(limitMs, { pause_ms: forMs }))),
-    resume: async ({ limitMs }) => resultOf(whyNot(await say(limitMs, { pause_ms: 0 }))),
+    hold: async (forMs, timeoutMs) => resultOf(whyNot(await say(timeoutMs, { pause_ms: forMs }))),
+    resume: async ({ timeoutMs }) => resultOf(whyNot(await say(timeoutMs, { pause_ms: 0 }))),
     onConnectionLost: (listener) => client.onLost(listener),
     onProcess: (listener) => client.onMet(listener),
     close: () => Promise.resolve(client.close()),

@@ -73,7 +73,7 @@ export function faulty(fault: Fault, detail: string): Failure {
 }
 
 /** All processes have the same position, because they have no data. */
-export const POSITION = { history: 'app', offset: 0, ancestors: [] };
+export const POSITION = { lineage: 'app', offset: 0, ancestors: [] };
 
 /** The same as a report for the core. */
 export function reportOf({ instance, follows, works }: Statement): ServerReport {

@@ -20,15 +20,20 @@ import { risksOf } from './risks.js';
 export interface AdviceOrder {
   readonly settings: PostgresGroup;
   readonly server: ServerId;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   readonly timers: Timers;
 }
 
 /** It asks the other servers, too, and each of its databases. */
-const LEAST_LIMIT_MS = 15_000;
+const MIN_TIMEOUT_MS = 15_000;
 
 /** What the agent will change, and what stands in its way. Changes nothing. It needs the rights of root or of the owner. */
-export async function adviseOn({ settings: group, server, limitMs, timers }: AdviceOrder): Promise<readonly Advice[]> {
+export async function adviseOn({
+  settings: group,
+  server,
+  timeoutMs,
+  timers,
+}: AdviceOrder): Promise<readonly Advice[]> {
   const { postgres } = group.engineKeys;
   if (postgres === undefined) return [];
   try {
@@ -42,7 +47,7 @@ export async function adviseOn({ settings: group, server, limitMs, timers }: Adv
     const work = ofDatabase(site, group);
     return [
       ...ofFiles(site, owner.uid),
-      ...(await within({ timers, limitMs: Math.max(limitMs, LEAST_LIMIT_MS), work, onLimit })),
+      ...(await within({ timers, timeoutMs: Math.max(timeoutMs, MIN_TIMEOUT_MS), work, onLimit })),
     ];
   } catch (error) {
     return [

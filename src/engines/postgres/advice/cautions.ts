@@ -11,7 +11,7 @@ export interface Access extends AgentPlace {
   readonly login: Login;
 }
 
-const AGENT_LIMIT_MS = 3000;
+const AGENT_TIMEOUT_MS = 3000;
 
 /** What the WAL does not bring to a new master. Never rejects. */
 export async function cautionsOf(access: Access, { from, to }: MasterChange): Promise<readonly Caution[]> {
@@ -21,7 +21,7 @@ export async function cautionsOf(access: Access, { from, to }: MasterChange): Pr
 
 /** The role of the group may not enter the databases, so the agent looks. */
 async function ofTables(agent: AgentPlace): Promise<readonly Caution[]> {
-  const answer = await askAgent(agent, { kind: 'unlogged' }, AGENT_LIMIT_MS);
+  const answer = await askAgent(agent, { kind: 'unlogged' }, AGENT_TIMEOUT_MS);
   if (answer.kind !== 'tables')
     return [
       {

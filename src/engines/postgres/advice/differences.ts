@@ -20,9 +20,9 @@ export function differences(one: readonly Row[], other: readonly Row[]): readonl
   });
 }
 
-const MOST_NAMES = 20;
+const MAX_NAMES = 20;
 
 /** A list for a sentence. */
 export function namesText(names: readonly string[]): string {
-  return `${names.slice(0, MOST_NAMES).join(', ')}${names.length > MOST_NAMES ? ' and more' : ''}`;
+  return `${names.slice(0, MAX_NAMES).join(', ')}${names.length > MAX_NAMES ? ' and more' : ''}`;
 }

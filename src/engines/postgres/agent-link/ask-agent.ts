@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net';
 import type { Cancel, Timers } from '../../../platform/timers.js';
-import type { CopyOrder, CopyResult, CopySink } from '../../contract/history-copy.js';
+import type { CopyOrder, CopyResult, CopySink } from '../../contract/diverged-writes.js';
 import { codeOf, reasonOf } from '../sql/session.js';
 import { linesOf, onEachLine } from './lines.js';
-import { answerShape, hostNowMs, type Answer, type Order } from './messages.js';
+import { answerSchema, hostNowMs, type Answer, type Order } from './messages.js';
 
 /** Where the agent is. */
 export interface AgentPlace {
@@ -18,9 +18,9 @@ export interface NoAnswer {
 }
 
 /** Sends one order on a connection of its own. The agent gives up an order whose connection ends. Never rejects. */
-export function askAgent(agent: AgentPlace, order: Order, limitMs: number): Promise<Answer | NoAnswer> {
+export function askAgent(agent: AgentPlace, order: Order, timeoutMs: number): Promise<Answer | NoAnswer> {
   const link = new AgentLink(agent);
-  return link.ask(order, limitMs).finally(() => link.close());
+  return link.ask(order, timeoutMs).finally(() => link.close());
 }
 
 /** A connection to the agent that is kept for the next order, and opened again when it has ended. */
@@ -35,10 +35,10 @@ export class AgentLink {
   }
 
   /** One order at a time. After the first one, an order may be sent twice. Never rejects. */
-  async ask(order: Order, limitMs: number): Promise<Answer | NoAnswer> {
-    const kept = this.#socket?.writable === true ? await this.#askOn(this.#socket, order, limitMs) : GONE;
+  async ask(order: Order, timeoutMs: number): Promise<Answer | NoAnswer> {
+    const kept = this.#socket?.writable === true ? await this.#askOn(this.#socket, order, timeoutMs) : GONE;
     // The end of a kept connection may be noticed late. Only a new one shows that no agent runs.
-    return kept.kind === 'absent' && !this.#isClosed ? this.#askOn(this.#connect(), order, limitMs) : kept;
+    return kept.kind === 'absent' && !this.#isClosed ? this.#askOn(this.#connect(), order, timeoutMs) : kept;
   }
 
   close(): void {
@@ -46,9 +46,9 @@ export class AgentLink {
     this.#socket?.destroy();
   }
 
-  #askOn(socket: Socket, order: Order, limitMs: number): Promise<Answer | NoAnswer> {
-    send(socket, order, limitMs);
-    const cancel = limit(this.#agent, socket, limitMs);
+  #askOn(socket: Socket, order: Order, timeoutMs: number): Promise<Answer | NoAnswer> {
+    send(socket, order, timeoutMs);
+    const cancel = limit(this.#agent, socket, timeoutMs);
     return new Promise<Answer | NoAnswer>((resolve) => void (this.#onAnswer = resolve)).finally(cancel);
   }
 
@@ -64,18 +64,18 @@ const GONE: NoAnswer = { kind: 'absent', reason: 'lost its agent quorate-postgre
 
 class Late extends Error {}
 
-function send(socket: Socket, order: Order, limitMs: number): void {
+function send(socket: Socket, order: Order, timeoutMs: number): void {
   const sentAtMs = hostNowMs();
-  socket.write(`${JSON.stringify({ order, sentAtMs, untilMs: sentAtMs + limitMs })}\n`);
+  socket.write(`${JSON.stringify({ order, sentAtMs, untilMs: sentAtMs + timeoutMs })}\n`);
 }
 
-function limit({ timers }: AgentPlace, socket: Socket, limitMs: number): Cancel {
-  return timers.after(limitMs, () => socket.destroy(new Late(`gave no answer within ${Math.round(limitMs)} ms`)));
+function limit({ timers }: AgentPlace, socket: Socket, timeoutMs: number): Cancel {
+  return timers.after(timeoutMs, () => socket.destroy(new Late(`gave no answer within ${Math.round(timeoutMs)} ms`)));
 }
 
 function answerIn(line: string): Answer | NoAnswer {
   try {
-    return answerShape.parse(JSON.parse(line));
+    return answerSchema.parse(JSON.parse(line));
   } catch (error) {
     return noAnswer(error);
   }
@@ -88,15 +88,15 @@ function noAnswer(error: unknown): NoAnswer {
 }
 
 /** For an order with many answers. The limit is for each of them. */
-async function* answersTo(agent: AgentPlace, order: Order, limitMs: number): AsyncGenerator<Answer | NoAnswer> {
+async function* answersTo(agent: AgentPlace, order: Order, timeoutMs: number): AsyncGenerator<Answer | NoAnswer> {
   const socket = connect(agent.socket);
-  send(socket, order, limitMs);
-  let cancel = limit(agent, socket, limitMs);
+  send(socket, order, timeoutMs);
+  let cancel = limit(agent, socket, timeoutMs);
   try {
     for await (const line of linesOf(socket)) {
       cancel();
       yield answerIn(line);
-      cancel = limit(agent, socket, limitMs);
+      cancel = limit(agent, socket, timeoutMs);
     }
   } catch (error) {
     yield noAnswer(error);

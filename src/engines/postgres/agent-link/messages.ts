@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { MOST_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
+import { MAX_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../platform/endpoint/host-port.js';
 import type { Home } from '../../contract/engine-kind.js';
 
@@ -18,14 +18,14 @@ const address = z.string().check(z.refine((id) => readAddress(id) !== null));
 const server = z.pipe(address, z.transform(serverId));
 const monitor = z.pipe(address, z.transform(monitorId));
 const group = z.object({
-  servers: z.readonly(z.array(server).check(z.maxLength(MOST_MEMBERS))),
+  servers: z.readonly(z.array(server).check(z.maxLength(MAX_MEMBERS))),
   leaving: z.optional(server),
-  voters: z.readonly(z.array(monitor).check(z.maxLength(MOST_MEMBERS))),
+  voters: z.readonly(z.array(monitor).check(z.maxLength(MAX_MEMBERS))),
   master: z.nullable(server),
   detachment: z.optional(z.object({ master: server, epoch: z.pipe(z.int().check(z.gte(0)), z.transform(epoch)) })),
 });
 
-const orderShape = z.discriminatedUnion('kind', [
+const orderSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('status'), group: z.nullable(group) }),
   z.object({ kind: z.enum(['ended', 'promote', 'fence', 'dismiss', 'resume', 'stop']) }),
   z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()) }),
@@ -41,12 +41,12 @@ const orderShape = z.discriminatedUnion('kind', [
 ]);
 
 /** What a monitor wants of its agent. `ended`: the port refuses; see to it that no process of the server is left. */
-export type Order = z.output<typeof orderShape>;
+export type Order = z.output<typeof orderSchema>;
 
 /** The one line that a monitor sends on a connection. The times are those of `hostNowMs`. */
-export const requestShape = z.object({ order: orderShape, sentAtMs: z.number(), untilMs: z.number() });
+export const requestSchema = z.object({ order: orderSchema, sentAtMs: z.number(), untilMs: z.number() });
 
-export type Request = z.output<typeof requestShape>;
+export type Request = z.output<typeof requestSchema>;
 
 const problem = z.object({ fault: z.enum(['not-ready', 'other-cluster']), detail: z.string() });
 
@@ -57,21 +57,21 @@ const concern = z.object({ word: z.nullable(z.string()), text: z.nullable(z.stri
 const count = z.number().check(z.gte(0));
 const name = z.string().check(z.regex(/^\w[\w.-]{0,200}$/));
 const position = z.object({
-  history: z.string(),
+  lineage: z.string(),
   offset: count,
-  ancestors: z.readonly(z.array(z.object({ history: z.string(), forkOffset: count }))),
+  ancestors: z.readonly(z.array(z.object({ lineage: z.string(), forkOffset: count }))),
 });
 const table = z.object({ database: z.string(), table: z.string(), rows: count, deleted: count, csv: name, sql: name });
 const found = z.object({
   position: z.nullable(position),
-  fork: z.nullable(z.object({ history: z.string(), offset: count, bytes: count })),
+  fork: z.nullable(z.object({ lineage: z.string(), offset: count, bytes: count })),
   writes: z.nullable(count),
   remarks: z.readonly(z.array(z.string())),
   tables: z.optional(z.readonly(z.array(table))),
 });
 
 /** The lines that the agent sends. The last one is of the first six kinds. */
-export const answerShape = z.discriminatedUnion('kind', [
+export const answerSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('done') }),
   z.object({ kind: z.literal('failed'), reason: z.string() }),
   /** `process`: `none` only when no process of the server is left. `restarts`: the agent has stopped it for a moment. */
@@ -88,7 +88,7 @@ export const answerShape = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('progress'), percent: count }),
 ]);
 
-export type Answer = z.output<typeof answerShape>;
+export type Answer = z.output<typeof answerSchema>;
 
 /** What the agent knows of its server. */
 export type AgentStatus = Extract<Answer, { readonly kind: 'status' }>;

@@ -76,7 +76,7 @@ export class Agent {
       isGroupKnown: () => this.#heardAtMs !== null,
       heardAtMs: () => this.#heardAtMs ?? startedAtMs,
       isUnfit: () => this.#chores.readiness.isUnfit,
-      leastStandbys: config.minHealthyReplicas,
+      minStandbys: config.minHealthyReplicas,
     });
     this.#parts = parts;
     this.#watch = watch;

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { onEachLine } from '../agent-link/lines.js';
-import { hostNowMs, requestShape, type Answer } from '../agent-link/messages.js';
+import { hostNowMs, requestSchema, type Answer } from '../agent-link/messages.js';
 import type { Agent } from './agent.js';
 
-const MOST_CONNECTIONS = 200;
+const MAX_CONNECTIONS = 200;
 
 /** A server that gives each order to the agent. The caller lets it listen. */
 export function orderServer(agent: () => Agent | undefined): Server {
@@ -18,7 +18,7 @@ export function orderServer(agent: () => Agent | undefined): Server {
     });
     socket.on('error', () => socket.destroy());
   });
-  server.maxConnections = MOST_CONNECTIONS;
+  server.maxConnections = MAX_CONNECTIONS;
   return server;
 }
 
@@ -29,7 +29,7 @@ interface Connection {
 }
 
 async function answer(agent: Agent, { socket, signal }: Connection, line: string): Promise<void> {
-  const request = requestShape.parse(JSON.parse(line));
+  const request = requestSchema.parse(JSON.parse(line));
   const send = (each: Answer): Promise<void> =>
     new Promise(
       (resolve, reject) =>

@@ -73,7 +73,7 @@ export async function follow(
     // It takes no write any more. If the shutdown takes too long, the successor goes on without it, and a rewind follows.
     return within({
       timers: site.timers,
-      limitMs: 0.8 * call.leftMs(),
+      timeoutMs: 0.8 * call.leftMs(),
       work: writes.demote(master),
       onLimit: () => undefined,
     });

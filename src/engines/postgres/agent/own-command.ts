@@ -10,10 +10,10 @@ const SCRIPT = 'while read -r _; do setsid -w "$@" </dev/null >&2; echo $?; done
  */
 export function prepareCommand(
   command: readonly string[],
-  limitSeconds: number | null = null,
+  timeoutSeconds: number | null = null,
 ): (() => Promise<void>) | null {
   if (command.length === 0) return null;
-  const limit = limitSeconds === null ? [] : ['timeout', '--signal=KILL', String(limitSeconds)];
+  const limit = timeoutSeconds === null ? [] : ['timeout', '--signal=KILL', String(timeoutSeconds)];
   const shell = spawn('/bin/sh', ['-c', SCRIPT, 'quorate-postgres', ...limit, ...command], {
     cwd: '/',
     stdio: ['pipe', 'pipe', 'inherit'],

@@ -31,11 +31,11 @@ export function unlistedConcern(told: GroupNote, own: ServerId, listed: Listed):
     ...told.voters.filter((voter) => !voters.includes(voter)),
   ];
   if (unlisted.length === 0) return null;
-  const hosts = [...new Set(unlisted.map(hostIn))].slice(0, MOST_NAMED).join(', ');
+  const hosts = [...new Set(unlisted.map(hostIn))].slice(0, MAX_NAMED).join(', ');
   return { word: null, text: `The agent of ${own} does not accept the member ${hosts}. ${remedy(own)}` };
 }
 
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 
 function remedy(own: ServerId): string {
   return `As root on ${hostIn(own)}, add it to quorate.yaml (peers, and servers unless it is an arbiter), and run: systemctl restart quorate-postgres`;

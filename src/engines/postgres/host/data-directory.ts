@@ -57,13 +57,13 @@ export function isBeingRestored({ dataDir }: Site): boolean {
 }
 
 /** Two files of WAL of the usual size. With less room the server is about to stop. */
-const LEAST_FREE_BYTES = 32 * 1024 * 1024;
+const MIN_FREE_BYTES = 32 * 1024 * 1024;
 
 /** Whether the disk of the data or that of the WAL is nearly full. */
 export function isDiskFull({ dataDir }: Site): boolean {
   return [dataDir, join(dataDir, 'pg_wal')].some((directory) => {
     const { bavail, bsize } = statfsSync(directory);
-    return bavail * bsize < LEAST_FREE_BYTES;
+    return bavail * bsize < MIN_FREE_BYTES;
   });
 }
 

@@ -6,7 +6,7 @@ import { openSession, type Session } from '../sql/session.js';
 import { using } from './local-session.js';
 import type { Site } from './site.js';
 
-const LIMIT_MS = 3000;
+const TIMEOUT_MS = 3000;
 
 /** Asks a server over the network, with the role of the group. Rejects if that fails or takes too long. */
 export function askServer<T>(
@@ -16,7 +16,7 @@ export function askServer<T>(
 ): Promise<T> {
   const session = openSession({ ...splitAddress(server), ...login, name: AGENT_NAME, isReplication: true });
   const onLimit = (): Promise<T> => Promise.reject(new Error(`${server} does not answer`));
-  return using(session, () => within({ timers, limitMs: LIMIT_MS, work: ask(session), onLimit }));
+  return using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work: ask(session), onLimit }));
 }
 
 /** The system identifier of each of these servers that lets the role of the group in. */

@@ -83,7 +83,7 @@ function rulesOf({ site, hosts, hasOtherSlots, now }: Situation): readonly Rule[
   ];
 }
 
-const targetsShape = z.object({
+const targetsSchema = z.object({
   is_standby: z.boolean(),
   in_force: z.record(z.string(), z.string()),
   in_files: z.record(z.string(), z.string()),
@@ -103,7 +103,7 @@ export async function leftRecoveryTargets(site: Site, session: Session): Promise
     in_force: inForce,
     in_files: inFiles,
     in_own_files: inOwnFiles,
-  } = await session.json(TARGETS_QUERY, targetsShape);
+  } = await session.json(TARGETS_QUERY, targetsSchema);
   if (isStandby && isBeingRestored(site)) return [];
   return Object.entries(NO_RECOVERY_TARGET).flatMap(([name, value]) => {
     const needsRestart = isStandby && inForce[name] !== value;

@@ -75,7 +75,7 @@ const postgres = z.strictObject({
   ),
   pgbouncer: optionalList(
     endpoint,
-    'PgBouncers that are paused during a planned move, so that their clients see no error. Default port: 6432.',
+    'PgBouncers that are paused during a switchover, so that their clients see no error. Default port: 6432.',
   ),
 });
 

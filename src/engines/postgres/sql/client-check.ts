@@ -18,7 +18,7 @@ const QUIET_PERIOD_MS = 10_000;
 const TOO_MANY_CONNECTIONS = '53300';
 const WRONG_PASSWORD = '28P01';
 /** PostgreSQL gives out no transaction ID when only three million are left. */
-const MOST_XID_AGE = 2 ** 31 - 1 - 3_000_000;
+const MAX_XID_AGE = 2 ** 31 - 1 - 3_000_000;
 
 const shape = z.object({
   is_read_only: z.boolean(),
@@ -79,7 +79,7 @@ export class ClientCheck {
     const round = this.#round;
     const session = openSession({ ...splitAddress(server), ...login, name: 'quorate-check', settings: null });
     const onLimit = (): Promise<ClientFacts> => Promise.reject(new Error(`no answer within ${PERIOD_MS / 1000} s`));
-    const [facts, concern] = await within({ timers, limitMs: PERIOD_MS, work: session.json(QUERY, shape), onLimit })
+    const [facts, concern] = await within({ timers, timeoutMs: PERIOD_MS, work: session.json(QUERY, shape), onLimit })
       .then((found) => [found, writeConcern(server, found, this.#before)] as const)
       .catch((error: unknown) => [null, loginConcern(server, error)] as const);
     session.close();
@@ -99,7 +99,7 @@ export function writeConcern(server: ServerId, facts: ClientFacts, before: Clien
     const text = `Each database of ${server} has default_transaction_read_only = on, so clients cannot write. Run: alter database NAME reset default_transaction_read_only`;
     return { word: 'read-only', text, stopsWrites: true };
   }
-  if (facts.xid_age >= MOST_XID_AGE) {
+  if (facts.xid_age >= MAX_XID_AGE) {
     const text = `${server} refuses writes to avoid a transaction ID wraparound. End old transactions, and run VACUUM in every database.`;
     return { word: 'wraparound', text, stopsWrites: true };
   }

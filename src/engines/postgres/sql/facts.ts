@@ -49,7 +49,7 @@ export function isDetached({ conninfo }: Pick<Facts, 'conninfo'>): boolean {
 const text = z.nullable(z.string());
 const number = z.nullable(z.number());
 
-const factsShape = z.object({
+const factsSchema = z.object({
   version: z.number(),
   started: z.string(),
   is_standby: z.boolean(),
@@ -70,7 +70,7 @@ const factsShape = z.object({
 });
 
 /** What a server says of its role and its replication. */
-export type Facts = z.output<typeof factsShape>;
+export type Facts = z.output<typeof factsSchema>;
 
 /** Only a superuser on the server's own host counts as the agent. Connections of monitors are senders that never start. */
 const FACTS_QUERY = `select json_build_object(
@@ -115,7 +115,7 @@ export function readerOf(session: Session): Reader {
   return {
     facts: async () => {
       await (prepared ??= session.query(`prepare quorate_facts as ${FACTS_QUERY}`));
-      return session.json('execute quorate_facts', factsShape);
+      return session.json('execute quorate_facts', factsSchema);
     },
     place: async () => {
       const [row] = await session.query('IDENTIFY_SYSTEM');
@@ -173,14 +173,14 @@ export function isReplaying({ received, replayed, startup_wait }: Facts): boolea
 }
 
 /** With more WAL left to replay, a promotion could outlast the lease. So it is not begun yet. */
-const MOST_BACKLOG_BYTES = 32 * 1024 * 1024;
+const MAX_BACKLOG_BYTES = 32 * 1024 * 1024;
 
 /** Whether a standby has so much WAL to replay that it cannot be promoted at once, or WAL that it holds back. */
 export function hasBacklog(facts: Facts): boolean {
   const { received, replayed, startup_wait: wait } = facts;
   if (wait === 'RecoveryRetrieveRetryInterval') return false;
-  const mostBytes = isPaused(facts) || wait === 'RecoveryApplyDelay' ? 0 : MOST_BACKLOG_BYTES;
-  return offsetOf(received ?? '0/0') - offsetOf(replayed ?? '0/0') > mostBytes;
+  const maxBytes = isPaused(facts) || wait === 'RecoveryApplyDelay' ? 0 : MAX_BACKLOG_BYTES;
+  return offsetOf(received ?? '0/0') - offsetOf(replayed ?? '0/0') > maxBytes;
 }
 
 /** Whether the replay is paused: by an operator, at a recovery target, or because the master has higher limits. */

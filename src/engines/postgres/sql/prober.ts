@@ -53,14 +53,14 @@ export class Prober {
   }
 
   /** Never rejects. */
-  probe(depth: 'pulse' | 'report', limitMs: number): Promise<ProbeResult> {
+  probe(depth: 'pulse' | 'report', timeoutMs: number): Promise<ProbeResult> {
     const { timers } = this.#options;
-    const attempt = { isOver: false, limitMs, knocking: null };
+    const attempt = { isOver: false, timeoutMs, knocking: null };
     const onLimit = (): ProbeResult => {
       this.#giveUp(attempt);
       return { kind: 'silent' };
     };
-    return within({ timers, limitMs, work: this.#try(depth, attempt), onLimit });
+    return within({ timers, timeoutMs, work: this.#try(depth, attempt), onLimit });
   }
 
   close(): void {
@@ -86,7 +86,7 @@ export class Prober {
   async #ask(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
     const { server, isFar, timers } = this.#options;
     if (this.#link?.session.isOpen() === false) this.#drop();
-    const gapMs = Math.max(KNOCK_MS, attempt.limitMs) * (isFar && this.#isStandby ? FAR_STANDBY_FACTOR : 1);
+    const gapMs = Math.max(KNOCK_MS, attempt.timeoutMs) * (isFar && this.#isStandby ? FAR_STANDBY_FACTOR : 1);
     if (timers.nowMs() - this.#knockedAtMs >= gapMs) {
       const said = await this.#knock(attempt);
       if (said !== '')
@@ -151,7 +151,7 @@ export class Prober {
 }
 
 interface Attempt {
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   isOver: boolean;
   knocking: Knock | null;
 }

@@ -1,4 +1,4 @@
-import { MOST_ANCESTORS, type Position } from '../../../../sentinel/index.js';
+import { MAX_ANCESTORS, type Position } from '../../../../sentinel/index.js';
 
 /** A timeline, and the place in the WAL where it begins. The first one begins at 0. */
 export interface Timeline {
@@ -26,12 +26,12 @@ export function lineOf(number: number, history: string): WalPlace['line'] {
  * The place as the core compares it. Two promotions can give the same number to their timelines, so the name of a history
  * also says where it begins.
  */
-export function positionOf({ systemId, line, offset }: WalPlace, mostAncestors = MOST_ANCESTORS): Position {
+export function positionOf({ systemId, line, offset }: WalPlace, maxAncestors = MAX_ANCESTORS): Position {
   const nameOf = ({ number, begin }: Timeline): string => `${systemId}/${number}@${begin.toString(16)}`;
   const ancestors = line
-    .slice(1, mostAncestors + 1)
-    .map((timeline, place) => ({ history: nameOf(timeline), forkOffset: line[place]?.begin ?? 0 }));
-  return { history: nameOf(line[0]), offset, ancestors };
+    .slice(1, maxAncestors + 1)
+    .map((timeline, place) => ({ lineage: nameOf(timeline), forkOffset: line[place]?.begin ?? 0 }));
+  return { lineage: nameOf(line[0]), offset, ancestors };
 }
 
 /** An LSN such as `1/3A0` as a number of bytes. It is exact up to 9 PB of WAL. */

@@ -7,11 +7,11 @@ import type { SessionOptions } from '../session/session.js';
  * Ends a script or function that keeps the server busy and has not written yet. True when the server serves again. It has
  * a connection of its own, because a busy server does not answer the greeting of a session.
  */
-export async function endScript(options: SessionOptions, limitMs: number): Promise<boolean> {
+export async function endScript(options: SessionOptions, timeoutMs: number): Promise<boolean> {
   const { address, tls, timers } = options;
   const link = openRedisLink({ address, tls, onEnd: () => undefined });
   const work = kill(link, options).catch(ignoreLoss);
-  const isEnded = await within({ timers, limitMs, work, onLimit: () => false });
+  const isEnded = await within({ timers, timeoutMs, work, onLimit: () => false });
   link.drop();
   return isEnded === true;
 }

@@ -33,7 +33,7 @@ export async function fence(peer: RedisPeer, { keepLimits }: Pick<FenceOptions, 
 }
 
 /** Gives a server limits under which it takes writes, and reads them back. Its data are those of the group now. */
-export async function unfence(peer: RedisPeer, order: Omit<UnfenceOptions, 'limitMs'>): Promise<ActionResult> {
+export async function unfence(peer: RedisPeer, order: Omit<UnfenceOptions, 'timeoutMs'>): Promise<ActionResult> {
   const limits = await limitsFor(peer, order);
   if (peer.fullSync?.takeFirstOpening() === true) await persistFence(peer);
   if (order.isWanted?.() === false) return { isDone: false, reason: 'stays fenced: opening it is no longer wanted' };
@@ -62,7 +62,7 @@ async function persistFence({ link }: RedisPeer): Promise<void> {
 
 async function limitsFor(
   { link }: RedisPeer,
-  { limits, limitsOver }: Omit<UnfenceOptions, 'limitMs'>,
+  { limits, limitsOver }: Omit<UnfenceOptions, 'timeoutMs'>,
 ): Promise<RedisLimits> {
   if (limitsOver === undefined) return redisLimits(limits);
   const found = limitsIn(await link.call(...READ_LIMITS));

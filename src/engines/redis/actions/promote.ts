@@ -17,7 +17,7 @@ import {
 } from '../session/write-limits.js';
 
 /** The state in which a promotion leaves a server. */
-export type PromoteOrder = Omit<PromoteOptions, 'limitMs'>;
+export type PromoteOrder = Omit<PromoteOptions, 'timeoutMs'>;
 
 /**
  * Makes a server a master, and confirms it. Clients of the replica stay connected and go on reading. Fence and role

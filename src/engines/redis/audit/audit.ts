@@ -23,7 +23,7 @@ export interface AuditOptions extends SessionOptions {
 }
 
 /** How long the login with the questions may take, and how long the write, in ms. */
-const LIMIT_MS = 2000;
+const TIMEOUT_MS = 2000;
 
 /**
  * Tries with a connection of its own what a failover needs, and what a new client does. The connection of the probes is
@@ -34,7 +34,7 @@ export async function audit(options: AuditOptions, { triesWrite }: { triesWrite:
   try {
     const found = await session.run<Audit>({
       kind: 'question',
-      limitMs: LIMIT_MS,
+      timeoutMs: TIMEOUT_MS,
       task: async (peer) => ({ setup: await checkSetup(peer, options), access: [] }),
       otherwise: (failure) => ({ setup: null, access: [refusing(failure)] }),
     });
@@ -77,7 +77,7 @@ function refusing({ result, why }: Failure): Finding {
 /** A paused server blocks a write even before it queues it. Any answer will do: the probes judge the refusals. */
 function checkWrite(session: Session): Promise<readonly Finding[]> {
   const task = ({ link }: RedisPeer) => link.call('PERSIST', 'quorate:fence-probe:audit').then(() => []);
-  return session.run<readonly Finding[]>({ kind: 'question', limitMs: LIMIT_MS, task, otherwise: () => [PAUSED] });
+  return session.run<readonly Finding[]>({ kind: 'question', timeoutMs: TIMEOUT_MS, task, otherwise: () => [PAUSED] });
 }
 
 const PAUSED: Finding = {

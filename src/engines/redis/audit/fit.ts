@@ -61,7 +61,7 @@ const CLOSED: Finding = {
   isMisconfigured: true,
 };
 
-const LOGIN_LIMIT_MS = 2000;
+const LOGIN_TIMEOUT_MS = 2000;
 
 /** Quorate's own login needs no trial. A connection that has tried another one is of no further use. */
 async function refusesLogin(others: readonly Profile[], options: SessionOptions): Promise<boolean> {
@@ -72,7 +72,7 @@ async function refusesLogin(others: readonly Profile[], options: SessionOptions)
     (await Promise.all(logins.map((login) => link.call('AUTH', ...login)))).some(({ kind }) => kind === 'error');
   const session = createSession(options);
   try {
-    return await session.run({ kind: 'question', limitMs: LOGIN_LIMIT_MS, task, otherwise: () => false });
+    return await session.run({ kind: 'question', timeoutMs: LOGIN_TIMEOUT_MS, task, otherwise: () => false });
   } finally {
     await session.close();
   }

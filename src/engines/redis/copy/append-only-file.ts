@@ -1,5 +1,5 @@
 import type { ServerId } from '../../../../sentinel/index.js';
-import type { CopySink } from '../../contract/history-copy.js';
+import type { CopySink } from '../../contract/diverged-writes.js';
 import { openProgram, type OpenProgram } from '../../../platform/processes/open-program.js';
 import type { ProgramWay } from '../../../platform/processes/program-way.js';
 import type { Timers } from '../../../platform/timers.js';
@@ -12,7 +12,7 @@ export interface AppendOnlyCopyOptions {
 }
 
 /** How much of the end of the file is copied, in bytes. */
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 /** Longest time without any data, in ms. */
 const STALL_MS = 30_000;
 const MAX_HEAD_BYTES = 1024;
@@ -27,7 +27,7 @@ export async function copyAppendOnlyFile(
   open: () => Promise<CopySink>,
 ): Promise<string | null> {
   const program = openProgram(way);
-  program.input.write(`tail ${server} ${MOST_BYTES}\n`);
+  program.input.write(`tail ${server} ${MAX_BYTES}\n`);
   const pieces = piecesOf(program, timers);
   try {
     const head = await readHead(pieces);

@@ -1,7 +1,7 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import { wayTo } from '../../../platform/processes/program-way.js';
 import type { Timers } from '../../../platform/timers.js';
-import type { CopyOrder } from '../../contract/history-copy.js';
+import type { CopyOrder } from '../../contract/diverged-writes.js';
 import { copyAppendOnlyFile } from './append-only-file.js';
 
 export interface AppendOnlyOptions {

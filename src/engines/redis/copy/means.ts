@@ -1,13 +1,13 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import type { CopyOrder } from '../../contract/history-copy.js';
+import type { CopyOrder } from '../../contract/diverged-writes.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { ALLOW_COPIES, isWithholding, WITHHOLD_COPIES } from '../session/full-sync.js';
 import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
 import { copyAppendOnly } from './append-only.js';
-import type { CopyMeans } from './copy-history.js';
+import type { CopyMeans } from './copy-diverged-writes.js';
 
 interface Given {
   readonly session: Session;
@@ -22,7 +22,7 @@ const DETACH_MS = 5000;
 /** The questions of a copy on the server's ordinary connection, while the data come on a separate one. */
 export function meansOf({ session, order, server, options: { auth, tls, timers } }: Given): CopyMeans {
   const ask = <T>(task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> =>
-    session.run({ kind: 'question', limitMs: QUESTION_MS, task, otherwise: () => null });
+    session.run({ kind: 'question', timeoutMs: QUESTION_MS, task, otherwise: () => null });
   return {
     order,
     address: splitAddress(server),
@@ -32,7 +32,7 @@ export function meansOf({ session, order, server, options: { auth, tls, timers }
     detach: () =>
       session.run({
         kind: 'action',
-        limitMs: DETACH_MS,
+        timeoutMs: DETACH_MS,
         task: (peer) => promote(peer, { opens: false, limits: null }),
         otherwise: ({ why }) => ({ isDone: false, reason: why }),
       }),

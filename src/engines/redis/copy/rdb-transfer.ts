@@ -1,4 +1,4 @@
-import type { CopySink } from '../../contract/history-copy.js';
+import type { CopySink } from '../../contract/diverged-writes.js';
 import { CopyFailure, type ReplicationSocket } from './replication-socket.js';
 
 /** Called for every piece with the bytes so far and the total; the total is null when the server does not tell. */

@@ -56,7 +56,7 @@ export async function isWithholding(link: RedisLink): Promise<boolean> {
 
 /**
  * A process that was promoted or opened has no delay. Any other delay is made endless, by the first monitor that sees
- * it. The keeper may have opened the server meanwhile: then this is undone.
+ * it. The local monitor may have opened the server meanwhile: then this is undone.
  */
 async function withhold(link: RedisLink): Promise<void> {
   const delay = await readDelay(link);

@@ -4,7 +4,7 @@ import { completed, type Position, type ServerReport } from '../../../../sentine
 export type Lineage = (report: ServerReport) => ServerReport;
 
 /**
- * Remembers the ancestors of a master's history, of which Redis names only the nearest. A master without a replication
+ * Remembers the ancestors of a master's lineage, of which Redis names only the nearest. A master without a replication
  * backlog names none: it takes a new replication ID when its first replica connects, and forgets the former one. The
  * process and its data are the same. So this is reported as a fork at the last known position; otherwise the master
  * would look like one that came back empty.
@@ -23,7 +23,7 @@ export function createLineage(): Lineage {
   };
 }
 
-function continued({ history, offset }: Position, position: Position): Position {
-  const isNew = position.history !== history && position.ancestors.length === 0 && position.offset >= offset;
-  return isNew ? { ...position, ancestors: [{ history, forkOffset: offset }] } : position;
+function continued({ lineage, offset }: Position, position: Position): Position {
+  const isNew = position.lineage !== lineage && position.ancestors.length === 0 && position.offset >= offset;
+  return isNew ? { ...position, ancestors: [{ lineage, forkOffset: offset }] } : position;
 }

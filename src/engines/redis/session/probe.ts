@@ -47,7 +47,7 @@ export async function readReport(peer: RedisPeer): Promise<ServerReport | Failur
   const refusal = ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas');
   const countedReplicas = limits === null ? [] : countedReplicasOf(fields, limits.min_replicas_max_lag);
   const counted = countedReplicas.length === 0 ? {} : { countedReplicas };
-  return peer.lineage({ ...report, ...counted, isFenced, refusal, shortage, hasData: vitals.hasData });
+  return peer.lineages({ ...report, ...counted, isFenced, refusal, shortage, hasData: vitals.hasData });
 }
 
 /** PING shows whether a master can save its data at present. In Redis 6.2 it does not show this for a replica. */

@@ -1,5 +1,5 @@
 import {
-  MOST_MEMBERS,
+  MAX_MEMBERS,
   serverId,
   type Position,
   type ServerId,
@@ -83,18 +83,18 @@ function replicaReport(fields: InfoFields, context: ReportContext): ReplicationR
 }
 
 function positionOf(fields: InfoFields, offsetField: string): Position | null {
-  const history = fields.get('master_replid');
+  const lineage = fields.get('master_replid');
   const offset = parseWhole(fields.get(offsetField));
-  if (history === undefined || NO_HISTORY.test(history) || offset === null || offset < 0) return null;
-  return { history, offset, ancestors: parentOf(fields) };
+  if (lineage === undefined || NO_HISTORY.test(lineage) || offset === null || offset < 0) return null;
+  return { lineage, offset, ancestors: parentOf(fields) };
 }
 
 /** Redis names only the nearest ancestor, with the first offset that is no longer shared; the fork is one before it. */
 function parentOf(fields: InfoFields): Position['ancestors'] {
-  const history = fields.get('master_replid2') ?? '';
+  const lineage = fields.get('master_replid2') ?? '';
   const second = parseWhole(fields.get('second_repl_offset'));
-  if (NO_HISTORY.test(history) || second === null || second < 1) return [];
-  return [{ history, forkOffset: second - 1 }];
+  if (NO_HISTORY.test(lineage) || second === null || second < 1) return [];
+  return [{ lineage, forkOffset: second - 1 }];
 }
 
 function upstreamOf(fields: InfoFields): Upstream {
@@ -124,7 +124,7 @@ function replicasOf(fields: InfoFields, isWanted: (pairs: InfoFields) => boolean
     if (!/^slave\d+$/.test(name)) continue;
     const pairs = parsePairs(value);
     const replica = serverOf(pairs.get('ip'), pairs.get('port'));
-    if (replica !== null && isWanted(pairs) && replicas.size < MOST_MEMBERS) replicas.add(replica);
+    if (replica !== null && isWanted(pairs) && replicas.size < MAX_MEMBERS) replicas.add(replica);
   }
   return [...replicas];
 }

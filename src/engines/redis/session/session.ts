@@ -27,7 +27,7 @@ export interface RedisPeer {
   /** Whether the latest probe on this connection brought a report. */
   readonly latestProbe: { hasReported: boolean };
   /** Must be given every report. */
-  readonly lineage: Lineage;
+  readonly lineages: Lineage;
   /** Null in a group without leases: nobody would allow copies again. */
   readonly fullSync: FullSyncGuard | null;
 }
@@ -36,7 +36,7 @@ export interface RedisPeer {
 export interface Job<T> {
   /** A probe must not close the connection while an action uses it. */
   readonly kind: 'question' | 'action';
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** For a fence, which is better late than never. Others end with the limit, also if this process was paused. */
   readonly mayBeLate?: boolean;
   readonly task: (peer: RedisPeer) => Promise<T>;
@@ -83,7 +83,7 @@ interface State {
   readonly underWay: Record<Job<unknown>['kind'], number>;
   readonly listeners: Set<() => void>;
   readonly metListeners: Set<(identity: RedisIdentity) => void>;
-  readonly lineage: Lineage;
+  readonly lineages: Lineage;
   readonly fullSync: FullSyncGuard | null;
 }
 
@@ -100,7 +100,7 @@ export function createSession(options: SessionOptions): Session {
     underWay: { question: 0, action: 0 },
     listeners: new Set(),
     metListeners: new Set(),
-    lineage: createLineage(),
+    lineages: createLineage(),
     fullSync: options.hasLeases === true ? createFullSyncGuard() : null,
   };
   return {
@@ -122,21 +122,21 @@ async function runJob<T>(state: State, options: SessionOptions, job: Job<T>): Pr
     return job.otherwise(silence('has not answered earlier commands'));
   underWay[job.kind] += 1;
   const { timers } = options;
-  const { limitMs, mayBeLate = false } = job;
-  const endMs = timers.nowMs() + limitMs;
+  const { timeoutMs, mayBeLate = false } = job;
+  const endMs = timers.nowMs() + timeoutMs;
   const isOver = (): boolean => !mayBeLate && timers.nowMs() >= endMs;
   const giveUp = (): T => {
     if (job.kind === 'action' || underWay.action === 0) state.current?.link.drop();
-    return job.otherwise(silence(`gave no answer within ${limitMs} ms`));
+    return job.otherwise(silence(`gave no answer within ${timeoutMs} ms`));
   };
   try {
     const work = tryJob({ state, options, job, isOver });
     // A timer that is late shows that this process was paused: its answer may have arrived, and was not read yet.
     const onLimit = (): T | Promise<T> =>
-      mayBeLate && timers.nowMs() - endMs > PAUSE_PART * limitMs
-        ? within({ timers, limitMs, work, onLimit: giveUp })
+      mayBeLate && timers.nowMs() - endMs > PAUSE_PART * timeoutMs
+        ? within({ timers, timeoutMs, work, onLimit: giveUp })
         : giveUp();
-    return await within({ timers, limitMs, work, onLimit });
+    return await within({ timers, timeoutMs, work, onLimit });
   } finally {
     underWay[job.kind] -= 1;
   }
@@ -202,7 +202,7 @@ function connect(state: State, options: SessionOptions): Connection {
         identity,
         ...readers,
         latestProbe,
-        lineage: state.lineage,
+        lineages: state.lineages,
         fullSync: state.fullSync,
       };
     }

@@ -13,8 +13,8 @@ export interface AmqpOptions {
 }
 
 /** How long the broker may take for all, in ms. */
-const LIMIT_MS = 10_000;
-const MOST_TOGETHER = 500;
+const TIMEOUT_MS = 10_000;
+const MAX_TOGETHER = 500;
 
 /**
  * Publishes events to a durable topic exchange, with the routing key `GROUP.EVENT`. An event is sent when the broker has
@@ -26,10 +26,10 @@ export function createAmqp(options: AmqpOptions): Carrier {
     name: `amqp ${new URL(url).host} ${exchange}`,
     isLocal: false,
     collectMs: 0,
-    mostTogether: MOST_TOGETHER,
+    maxTogether: MAX_TOGETHER,
     send: (events) => {
-      const onLimit = (): Promise<never> => Promise.reject(new Error(`the broker took longer than ${LIMIT_MS} ms`));
-      return within({ timers, limitMs: LIMIT_MS, work: publish(events, options), onLimit });
+      const onLimit = (): Promise<never> => Promise.reject(new Error(`the broker took longer than ${TIMEOUT_MS} ms`));
+      return within({ timers, timeoutMs: TIMEOUT_MS, work: publish(events, options), onLimit });
     },
   };
 }
@@ -45,10 +45,10 @@ async function publish(events: Batch, { url, password, exchange }: AmqpOptions):
       hostname: host,
       port,
       vhost: new URL(url).pathname.slice(1),
-      heartbeat: LIMIT_MS / 1000,
+      heartbeat: TIMEOUT_MS / 1000,
       ...(user === null ? {} : { username: user, password: password() ?? '' }),
     },
-    { timeout: LIMIT_MS, clientProperties: { connection_name: 'quorate' } },
+    { timeout: TIMEOUT_MS, clientProperties: { connection_name: 'quorate' } },
   );
   // Without listeners an error would end the process. The promises below report it.
   connection.on('error', () => undefined);

@@ -15,8 +15,8 @@ export interface Carrier {
   /** How long to wait for further events, so that they are sent together, in ms. In a flood the wait grows. */
   readonly collectMs: number;
   /** Most events that are sent together. */
-  readonly mostTogether: number;
-  /** Resolves when the other side has taken the events. Ends within its own time limit. */
+  readonly maxTogether: number;
+  /** Resolves when the other side has taken the events. Ends within its own timeout. */
   send(events: Batch): Promise<void>;
 }
 

@@ -13,9 +13,9 @@ export interface MailOptions {
 /** Events of this time come in one mail, in ms: a failover has several. */
 const COLLECT_MS = 10_000;
 /** More events of one mail are only counted. */
-const MOST_LINES = 200;
+const MAX_LINES = 200;
 /** How long the mail server may take for each step, in ms. */
-const LIMIT_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 /** Sends events as plain text. In a flood there is one mail for many events. */
 export function createMail({ url, password, from, to }: MailOptions): Carrier {
@@ -25,7 +25,7 @@ export function createMail({ url, password, from, to }: MailOptions): Carrier {
     name: `mail ${to.join(', ')}`,
     isLocal: false,
     collectMs: COLLECT_MS,
-    mostTogether: Number.POSITIVE_INFINITY,
+    maxTogether: Number.POSITIVE_INFINITY,
     send: async (events) => {
       // Loaded when the first mail is sent: most monitors never need it.
       const { createTransport } = await import('nodemailer');
@@ -37,9 +37,9 @@ export function createMail({ url, password, from, to }: MailOptions): Carrier {
         // certificate.
         tls: { rejectUnauthorized: isSecure },
         ...(user === null ? {} : { auth: { user, pass: password() ?? '' } }),
-        connectionTimeout: LIMIT_MS,
-        greetingTimeout: LIMIT_MS,
-        socketTimeout: LIMIT_MS,
+        connectionTimeout: TIMEOUT_MS,
+        greetingTimeout: TIMEOUT_MS,
+        socketTimeout: TIMEOUT_MS,
       });
       await transport.sendMail({ from, to: [...to], subject: subjectOf(events), text: textOf(events) });
     },
@@ -54,7 +54,7 @@ function subjectOf(events: Batch): string {
 }
 
 function textOf(events: Batch): string {
-  const lines = events.slice(-MOST_LINES).map(({ at, text }) => `${at}  ${text}`);
+  const lines = events.slice(-MAX_LINES).map(({ at, text }) => `${at}  ${text}`);
   const left = events.length - lines.length;
   const more = left > 0 ? [`${left} earlier events are not listed here.`] : [];
   return [...more, ...lines, '', 'What happened before: ts history', ''].join('\n');

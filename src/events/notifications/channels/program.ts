@@ -7,7 +7,7 @@ export interface ProgramOptions {
 }
 
 /** How long the program may run, in ms. */
-const LIMIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /**
  * Runs a program of the operator on every host. Its last arguments are the event, the group, the old and the new master,
@@ -18,11 +18,11 @@ export function createProgram({ command, run }: ProgramOptions): Carrier {
     name: `program ${command[0] ?? ''}`,
     isLocal: true,
     collectMs: 0,
-    mostTogether: 1,
+    maxTogether: 1,
     send: async ([{ event, group, data, master, epoch, text, details }]) => {
       const former = typeof data['former'] === 'string' ? data['former'] : '-';
       const words = [event, group, former, master ?? '-', String(epoch), text, details.join('; ') || '-'];
-      const problem = await run([...command, ...words], LIMIT_MS);
+      const problem = await run([...command, ...words], TIMEOUT_MS);
       if (problem !== null) throw new Error(problem);
     },
   };

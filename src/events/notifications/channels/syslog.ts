@@ -21,7 +21,7 @@ export function createSyslog({ url, hostName }: SyslogOptions): Carrier {
     name: `syslog ${host}`,
     isLocal: false,
     collectMs: 0,
-    mostTogether: 1,
+    maxTogether: 1,
     send: ([{ at, event, group, text }]) =>
       new Promise((resolve, reject) => {
         const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');

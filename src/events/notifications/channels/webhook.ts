@@ -9,7 +9,7 @@ export interface WebhookOptions {
 }
 
 /** How long the receiver may take to answer, in ms. */
-const LIMIT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /** Sends each event as a POST request. Any answer of 2xx means that it has arrived. */
 export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Carrier {
@@ -18,7 +18,7 @@ export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Carri
     name: `webhook ${new URL(url).host}`,
     isLocal: false,
     collectMs: 0,
-    mostTogether: 1,
+    maxTogether: 1,
     send: async ([event]) => {
       const body = JSON.stringify(event);
       const key = secret();
@@ -26,7 +26,7 @@ export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Carri
         'Content-Type': 'application/json',
         ...(key === null ? {} : { 'Quorate-Signature': signatureOf(body, key, nowUnixMs()) }),
       };
-      const signal = AbortSignal.timeout(LIMIT_MS);
+      const signal = AbortSignal.timeout(TIMEOUT_MS);
       // A redirected POST would arrive as a GET, without the event.
       const response = await fetch(url, { method: 'POST', headers, body, redirect: 'manual', signal });
       await response.body?.cancel();

@@ -24,7 +24,7 @@ export interface HoldGuardOptions {
 }
 
 /** The guard answers in less than 1 ms. One that takes longer than this limit hangs, and is replaced. */
-const ANSWER_LIMIT_MS = 500;
+const ANSWER_TIMEOUT_MS = 500;
 
 /** Starts the program `quorate-hold`, which is a process of its own and outlives this one. */
 export function openHoldGuard({ trackFile, timers, log, way = wayTo('quorate-hold') }: HoldGuardOptions): HoldGuard {
@@ -35,7 +35,7 @@ export function openHoldGuard({ trackFile, timers, log, way = wayTo('quorate-hol
   });
   return {
     order: async (afterMs) => {
-      const answer = await program.ask(uptimeAfter(afterMs), ANSWER_LIMIT_MS);
+      const answer = await program.ask(uptimeAfter(afterMs), ANSWER_TIMEOUT_MS);
       return answer.isAnswered ? null : answer.reason;
     },
     close: () => program.close(),

@@ -26,7 +26,7 @@ export interface KeepalivedMoverOptions {
 const LOOK_MS = 10;
 /** Extra time for keepalived, beyond the adverts that it waits for. */
 const GRACE_MS = 1500;
-const CLOSE_LIMIT_MS = 1000;
+const CLOSE_TIMEOUT_MS = 1000;
 /** The guard acts this much later than this process, in ms, so that keepalived sees only one change. */
 const GUARD_LAG_MS = 40;
 
@@ -84,12 +84,12 @@ class TrackFileMover implements VirtualAddressMover {
     return work;
   }
 
-  async release(limitMs: number): Promise<VirtualAddressResult> {
+  async release(timeoutMs: number): Promise<VirtualAddressResult> {
     const { request, written } = this.#letGo();
-    const failure = await this.#within(limitMs, written);
+    const failure = await this.#within(timeoutMs, written);
     // If the file is not written, keepalived may still take the addresses later, so nobody may rely on this release.
     if (failure !== null) return this.#end(failure);
-    const areGone = await this.#await(limitMs, request, () => this.#here().length === 0);
+    const areGone = await this.#await(timeoutMs, request, () => this.#here().length === 0);
     if (areGone) return this.#end(null);
     const left = this.#here().map(virtualAddressText).join(', ');
     return this.#end(`keepalived does not remove ${left}: check whether it runs on this host`);
@@ -113,7 +113,7 @@ class TrackFileMover implements VirtualAddressMover {
   async close(): Promise<void> {
     const { guard, watch } = this.#options;
     watch.close();
-    await this.#within(CLOSE_LIMIT_MS, this.#letGo().written);
+    await this.#within(CLOSE_TIMEOUT_MS, this.#letGo().written);
     await guard.close();
   }
 
@@ -123,9 +123,9 @@ class TrackFileMover implements VirtualAddressMover {
   async #takeOver(guarded: Promise<string | null>): Promise<VirtualAddressResult> {
     const { advertMs, timers } = this.#options;
     const request = ++this.#request;
-    const unguarded = await guarded;
+    const unfenceable = await guarded;
     if (request !== this.#request) return failed('they are to be released');
-    if (unguarded !== null) return this.#end(unguarded);
+    if (unfenceable !== null) return this.#end(unfenceable);
     const failure = await this.#within(GRACE_MS, this.#write(true));
     if (request !== this.#request) return failed('they are to be released');
     if (failure !== null) return this.#end(failure);
@@ -162,9 +162,9 @@ class TrackFileMover implements VirtualAddressMover {
   }
 
   /** A disk may hang for ever. */
-  #within(limitMs: number, written: Promise<string | null>): Promise<string | null> {
+  #within(timeoutMs: number, written: Promise<string | null>): Promise<string | null> {
     const onLimit = (): string => 'the track file is not written yet: check its disk';
-    return within({ timers: this.#options.timers, limitMs, work: written, onLimit });
+    return within({ timers: this.#options.timers, timeoutMs, work: written, onLimit });
   }
 
   /** If the kernel cannot be asked, an address counts as present here, and as absent in `#missing`. */
@@ -177,9 +177,9 @@ class TrackFileMover implements VirtualAddressMover {
   }
 
   /** Polls until the condition holds, another request comes, or the time is over. */
-  async #await(limitMs: number, request: number, isSo: () => boolean): Promise<boolean> {
+  async #await(timeoutMs: number, request: number, isSo: () => boolean): Promise<boolean> {
     const { timers } = this.#options;
-    const endMs = timers.nowMs() + limitMs;
+    const endMs = timers.nowMs() + timeoutMs;
     while (request === this.#request && !isSo() && timers.nowMs() < endMs) {
       await pause(timers, LOOK_MS);
     }

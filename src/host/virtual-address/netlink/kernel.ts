@@ -24,22 +24,22 @@ export interface KernelOptions extends NetlinkRequestsOptions {
  * done in order.
  */
 export interface Kernel {
-  list(limitMs: number): Promise<KernelResult<readonly KernelAddress[]>>;
+  list(timeoutMs: number): Promise<KernelResult<readonly KernelAddress[]>>;
   /** Adds the copy, or extends its lifetime. */
-  add(copy: Copy, validSeconds: number, limitMs: number): Promise<KernelResult<null>>;
+  add(copy: Copy, validSeconds: number, timeoutMs: number): Promise<KernelResult<null>>;
   /** Removes the copy. Succeeds as well when there is no such copy. */
-  remove(copy: Copy, limitMs: number): Promise<KernelResult<null>>;
+  remove(copy: Copy, timeoutMs: number): Promise<KernelResult<null>>;
   /**
    * Closes the address: packets to it are not accepted, and ARP requests for it are not answered. Succeeds as well when
    * it is closed already.
    */
-  close(address: string, limitMs: number): Promise<KernelResult<null>>;
+  close(address: string, timeoutMs: number): Promise<KernelResult<null>>;
   /** The route to an address, through one interface if its index is given; null when there is no route. */
-  route(address: string, interfaceIndex: number | null, limitMs: number): Promise<KernelResult<Route | null>>;
+  route(address: string, interfaceIndex: number | null, timeoutMs: number): Promise<KernelResult<Route | null>>;
   /** Resets every TCP connection of an address. The clients are only told while the address is still there. */
-  resetConnections(address: string, limitMs: number): Promise<KernelResult<null>>;
+  resetConnections(address: string, timeoutMs: number): Promise<KernelResult<null>>;
   /** The MAC addresses of other hosts by IP address, from the neighbour table of this host. */
-  neighbours(limitMs: number): Promise<KernelResult<readonly NeighbourEntry[]>>;
+  neighbours(timeoutMs: number): Promise<KernelResult<readonly NeighbourEntry[]>>;
   /** Takes the bytes that netlink has sent. */
   receive(bytes: Buffer): void;
 }
@@ -53,21 +53,22 @@ const NO_WAY = new Set(['ENETUNREACH', 'EHOSTUNREACH', 'EACCES', 'EINVAL', 'ENOD
 export function createKernel({ onChange, ...options }: KernelOptions): Kernel {
   const requests = new NetlinkRequests(options);
   return {
-    list: async (limitMs) => mapped(await requests.askForList(limitMs, listRequest), readAddressMessage),
-    add: async (copy, seconds, limitMs) =>
-      empty(await requests.ask('R', limitMs, (own) => addRequest(copy, seconds, own))),
-    remove: async (copy, limitMs) => gone(await requests.ask('R', limitMs, (own) => removeRequest(copy, own))),
-    close: async (address, limitMs) => gone(await requests.ask('R', limitMs, (own) => closeRequest(address, own))),
-    route: async (address, interfaceIndex, limitMs) => {
-      const result = await requests.ask('R', limitMs, (own) => routeRequest(address, interfaceIndex, own));
+    list: async (timeoutMs) => mapped(await requests.askForList(timeoutMs, listRequest), readAddressMessage),
+    add: async (copy, seconds, timeoutMs) =>
+      empty(await requests.ask('R', timeoutMs, (own) => addRequest(copy, seconds, own))),
+    remove: async (copy, timeoutMs) => gone(await requests.ask('R', timeoutMs, (own) => removeRequest(copy, own))),
+    close: async (address, timeoutMs) => gone(await requests.ask('R', timeoutMs, (own) => closeRequest(address, own))),
+    route: async (address, interfaceIndex, timeoutMs) => {
+      const result = await requests.ask('R', timeoutMs, (own) => routeRequest(address, interfaceIndex, own));
       if (!result.isDone && NO_WAY.has(result.reason)) return { isDone: true, value: null };
       const routes = mapped(result, readRoute);
       return routes.isDone ? { isDone: true, value: routes.value[0] ?? null } : routes;
     },
-    neighbours: async (limitMs) => mapped(await requests.askForList(limitMs, neighboursRequest), readNeighbourEntry),
-    resetConnections: async (address, limitMs) => {
+    neighbours: async (timeoutMs) =>
+      mapped(await requests.askForList(timeoutMs, neighboursRequest), readNeighbourEntry),
+    resetConnections: async (address, timeoutMs) => {
       const ask = (family: SocketFamily): Promise<Answers> =>
-        requests.ask('D', limitMs, (own) => socketsRequest(address, family, own));
+        requests.ask('D', timeoutMs, (own) => socketsRequest(address, family, own));
       const failed = (await Promise.all(familiesOf(address).map(ask))).find(({ isDone }) => !isDone);
       return failed === undefined ? DONE : empty(failed);
     },

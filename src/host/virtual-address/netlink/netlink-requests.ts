@@ -32,8 +32,8 @@ interface Pending {
 }
 
 /** Most messages that are kept for one answer, and most requests that may be under way. */
-const MOST_PARTS = 100_000;
-const MOST_PENDING = 10_000;
+const MAX_PARTS = 100_000;
+const MAX_PENDING = 10_000;
 
 /** Netlink requests and their answers. Each ends within its limit. A failure is an error name or a sentence. */
 export class NetlinkRequests {
@@ -49,7 +49,7 @@ export class NetlinkRequests {
   }
 
   /** Sends at once. The kernel handles requests in the order in which they are sent. */
-  ask(channel: KernelChannel, limitMs: number, make: MakeRequest): Promise<Answers> {
+  ask(channel: KernelChannel, timeoutMs: number, make: MakeRequest): Promise<Answers> {
     const { timers, send } = this.#options;
     return new Promise((resolve) => {
       this.#sequence = (this.#sequence % 0x7fff_ffff) + 1;
@@ -59,21 +59,21 @@ export class NetlinkRequests {
         this.#pending.delete(own);
         resolve(result);
       };
-      const reason = `the kernel did not answer within ${Math.round(limitMs)} ms`;
-      const cancel = timers.after(limitMs, () => end({ isDone: false, reason }));
+      const reason = `the kernel did not answer within ${Math.round(timeoutMs)} ms`;
+      const cancel = timers.after(timeoutMs, () => end({ isDone: false, reason }));
       this.#pending.set(own, { parts: [], end, cancel });
-      if (this.#pending.size > MOST_PENDING) return end({ isDone: false, reason: 'too many requests' });
+      if (this.#pending.size > MAX_PENDING) return end({ isDone: false, reason: 'too many requests' });
       if (!send(channel, make(own)))
         end({ isDone: false, reason: 'netlink is not available: quorate-wire does not run' });
     });
   }
 
   /** Asks for a list when earlier lists have ended. Callers that ask for the same list before that share the answer. */
-  askForList(limitMs: number, make: MakeRequest): Promise<Answers> {
+  askForList(timeoutMs: number, make: MakeRequest): Promise<Answers> {
     const { timers } = this.#options;
     const known = this.#unsent.get(make);
     if (known !== undefined) return known;
-    const endMs = timers.nowMs() + limitMs;
+    const endMs = timers.nowMs() + timeoutMs;
     const next = this.#lists(async () => {
       await Promise.resolve();
       this.#unsent.delete(make);
@@ -90,7 +90,7 @@ export class NetlinkRequests {
     if (message.type === NETLINK.done) return waiting.end({ isDone: true, value: waiting.parts });
     if (message.type !== NETLINK.error) {
       const isAnswer = message.isPart || message.type === ROUTE_TOLD;
-      if (isAnswer && waiting.parts.length < MOST_PARTS) waiting.parts.push(message);
+      if (isAnswer && waiting.parts.length < MAX_PARTS) waiting.parts.push(message);
       return;
     }
     const error = errorNumberOf(message);

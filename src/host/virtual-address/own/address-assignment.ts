@@ -14,9 +14,9 @@ export type FailureReason = string | null;
 
 /** The announcements that also go to the gateway. */
 const GATEWAY_SHOTS: ReadonlySet<number> = new Set([0, 3, 6]);
-const GATEWAY_LIMIT_MS = 500;
+const GATEWAY_TIMEOUT_MS = 500;
 /** Limit for a reaction to an observed change. */
-const WATCH_LIMIT_MS = 500;
+const WATCH_TIMEOUT_MS = 500;
 /** Shortest time between two findings of the same kind. */
 const QUIET_MS = 10_000;
 
@@ -27,7 +27,7 @@ export class AddressAssignment {
   readonly #announcer: Announcer;
   readonly #detector: ConflictDetector;
   readonly #stopWatching: () => void;
-  #mendedAtMs = Number.NEGATIVE_INFINITY;
+  #repairedAtMs = Number.NEGATIVE_INFINITY;
   /** The copy that this monitor holds; null when it holds none. */
   #held: { readonly copy: Copy; readonly mac: Buffer; readonly sinceMs: number; untilMs: number } | null = null;
   #problem: string | null = null;
@@ -54,15 +54,15 @@ export class AddressAssignment {
   }
 
   /** Puts the address on the interface, unless `isWanted` turns false before that. */
-  async claim({ untilMs, limitMs, isWanted, onHolding }: ClaimOptions): Promise<FailureReason> {
+  async claim({ untilMs, timeoutMs, isWanted, onHolding }: ClaimOptions): Promise<FailureReason> {
     const { link, timers } = this.#options;
-    const copies = await link.kernel.list(limitMs);
+    const copies = await link.kernel.list(timeoutMs);
     if (!copies.isDone) return this.#refuse(copies.reason);
     const mine = copies.value.filter(({ address }) => address === this.wanted.address);
     const hindrance = obstacleOf(this.wanted, link.readState());
     if (hindrance !== null) return this.#refuse(hindrance);
     const doubt =
-      mine.length > 0 ? await this.#clearIfClosed(mine, limitMs) : await this.#detector.findConflict(limitMs);
+      mine.length > 0 ? await this.#clearIfClosed(mine, timeoutMs) : await this.#detector.findConflict(timeoutMs);
     if (doubt !== null) return this.#refuse(doubt);
     const state = link.readState();
     const obstacle = obstacleOf(this.wanted, state);
@@ -71,13 +71,13 @@ export class AddressAssignment {
     const copy = { address: this.wanted.address, prefix: this.wanted.prefix, interfaceIndex: state.index };
     this.#held = { copy, mac: state.mac, sinceMs: timers.nowMs(), untilMs };
     onHolding();
-    const refusal = await this.#put(limitMs);
+    const refusal = await this.#put(timeoutMs);
     if (refusal !== null) return this.#refuse(refusal);
     await this.#removeAll(
       mine.filter((other) => !isSame(other, copy)),
-      limitMs,
+      timeoutMs,
     );
-    const outcome = await link.kernel.list(limitMs);
+    const outcome = await link.kernel.list(timeoutMs);
     if (!isWanted()) return 'it is to be released';
     if (!outcome.isDone || !outcome.value.some((each) => isSame(each, copy))) return this.#refuse('it was taken away');
     this.#problem = null;
@@ -86,7 +86,7 @@ export class AddressAssignment {
   }
 
   /** Extends the lifetime of the held address; puts it back if it was removed. */
-  async renew(untilMs: number, limitMs: number): Promise<FailureReason> {
+  async renew(untilMs: number, timeoutMs: number): Promise<FailureReason> {
     const { link } = this.#options;
     if (this.#held === null) return 'it is not held';
     const state = link.readState();
@@ -98,7 +98,7 @@ export class AddressAssignment {
     if (obstacle !== null) this.#problem = obstacle;
     if (state?.index !== this.#held.copy.interfaceIndex) return this.#refuse(obstacle ?? 'the interface was replaced');
     this.#held.untilMs = untilMs;
-    const refusal = await this.#put(limitMs);
+    const refusal = await this.#put(timeoutMs);
     if (refusal !== null) this.#problem = refusal;
     else if (obstacle === null) this.#problem = null;
     // Other hosts may have learnt another MAC address for it meanwhile.
@@ -113,17 +113,17 @@ export class AddressAssignment {
   }
 
   /** Closes the address, resets its connections while the clients can still be told, and removes every copy. */
-  async remove(limitMs: number): Promise<FailureReason> {
+  async remove(timeoutMs: number): Promise<FailureReason> {
     const { link } = this.#options;
     const { kernel } = link;
-    const before = await kernel.list(limitMs);
+    const before = await kernel.list(timeoutMs);
     if (!before.isDone) return link.isWithout(this.wanted.address) ? null : before.reason;
     const copies = before.value.filter(({ address }) => address === this.wanted.address);
     // The kernel works in the order of the requests, so there is no need to wait between them.
-    const closing = copies.map(() => kernel.close(this.wanted.address, limitMs));
-    const resetting = kernel.resetConnections(this.wanted.address, limitMs);
-    const removing = this.#removeAll(copies, limitMs);
-    const listing = kernel.list(limitMs);
+    const closing = copies.map(() => kernel.close(this.wanted.address, timeoutMs));
+    const resetting = kernel.resetConnections(this.wanted.address, timeoutMs);
+    const removing = this.#removeAll(copies, timeoutMs);
+    const listing = kernel.list(timeoutMs);
     const reset = await resetting;
     if (!reset.isDone) this.#problem = `its connections could not be reset: ${reset.reason}`;
     await Promise.all(closing);
@@ -138,24 +138,24 @@ export class AddressAssignment {
    * Removes copies of the address without a lifetime. Copies with one expire by themselves.
    * @returns why the address would be useless on this host; null when it would work
    */
-  async inspect(limitMs: number): Promise<FailureReason> {
+  async inspect(timeoutMs: number): Promise<FailureReason> {
     const { link } = this.#options;
     // An empty frame makes `quorate-wire` try again: the problem may be gone.
     if (link.problem() !== null) link.sendFrame(Buffer.alloc(0));
-    const list = await link.kernel.list(limitMs);
+    const list = await link.kernel.list(timeoutMs);
     if (!list.isDone) return list.reason;
     const lasting = list.value.filter((each) => each.address === this.wanted.address && each.validSeconds === null);
-    if (lasting.length > 0) await this.#limit(lasting, limitMs);
+    if (lasting.length > 0) await this.#limit(lasting, timeoutMs);
     return problemOf(this.wanted, link, list.value);
   }
 
-  async report(limitMs: number): Promise<VirtualAddressReport> {
+  async report(timeoutMs: number): Promise<VirtualAddressReport> {
     const { link, timers } = this.#options;
-    const list = await link.kernel.list(limitMs);
+    const list = await link.kernel.list(timeoutMs);
     const all = list.isDone ? list.value : [];
     const doubt = list.isDone ? problemOf(this.wanted, link, all) : list.reason;
     const here = all.find(({ address }) => address === this.wanted.address) ?? null;
-    const other = here === null ? await this.#detector.findHolder(limitMs) : null;
+    const other = here === null ? await this.#detector.findHolder(timeoutMs) : null;
     const state = link.readState();
     return {
       address: virtualAddressText(this.wanted),
@@ -175,18 +175,18 @@ export class AddressAssignment {
   }
 
   /** The kernel counts whole seconds. If enough time is left, the lifetime ends before the right to the address. */
-  async #put(limitMs: number): Promise<FailureReason> {
+  async #put(timeoutMs: number): Promise<FailureReason> {
     const { link, timers } = this.#options;
     if (this.#held === null) return 'it is to be released';
     const leftMs = this.#held.untilMs - timers.nowMs();
     if (leftMs <= 0) return 'the right to it is over';
-    const added = await link.kernel.add(this.#held.copy, Math.max(1, Math.floor(leftMs / 1000)), limitMs);
+    const added = await link.kernel.add(this.#held.copy, Math.max(1, Math.floor(leftMs / 1000)), timeoutMs);
     return added.isDone ? null : added.reason;
   }
 
-  async #removeAll(copies: readonly KernelAddress[], limitMs: number): Promise<FailureReason> {
+  async #removeAll(copies: readonly KernelAddress[], timeoutMs: number): Promise<FailureReason> {
     const { kernel } = this.#options.link;
-    const results = await Promise.all(copies.map((copy) => kernel.remove(copy, limitMs)));
+    const results = await Promise.all(copies.map((copy) => kernel.remove(copy, timeoutMs)));
     const failed = results.find(({ isDone }) => !isDone);
     return failed === undefined || failed.isDone ? null : failed.reason;
   }
@@ -196,21 +196,21 @@ export class AddressAssignment {
     const { address, isRemoved, validSeconds } = change;
     if (address !== this.wanted.address) return;
     const held = this.#held;
-    if (!isRemoved && validSeconds === null) void this.#limit([change], WATCH_LIMIT_MS);
+    if (!isRemoved && validSeconds === null) void this.#limit([change], WATCH_TIMEOUT_MS);
     else if (isRemoved && held !== null && isSame(change, held.copy)) void this.#putBack(validSeconds === 0);
   }
 
   /** No copy may be without a lifetime: the held copy gets one, others are removed. */
-  async #limit(copies: readonly KernelAddress[], limitMs: number): Promise<void> {
+  async #limit(copies: readonly KernelAddress[], timeoutMs: number): Promise<void> {
     const held = this.#held?.copy ?? null;
     const own = copies.find((copy) => held !== null && isSame(copy, held));
-    if (own !== undefined) await this.#put(limitMs);
+    if (own !== undefined) await this.#put(timeoutMs);
     const others = copies.filter((copy) => copy !== own);
     if (others.length === 0) return;
-    const refusal = await this.#removeAll(others, limitMs);
+    const refusal = await this.#removeAll(others, timeoutMs);
     const where = others.map((copy) => `${copy.address}/${copy.prefix}`).join(', ');
     const then = refusal === null ? 'taken away' : `it cannot be removed: ${refusal}`;
-    this.#tellMended(
+    this.#tellRepaired(
       `was permanently on this host (${where}), probably by the system's own configuration: ${then}; remove it there, or it comes back`,
     );
   }
@@ -222,18 +222,18 @@ export class AddressAssignment {
     const { link, timers } = this.#options;
     // An interface that goes down takes addresses of IPv6 with it; they come back with it.
     if (obstacleOf(this.wanted, link.readState()) !== null || timers.nowMs() >= (this.#held?.untilMs ?? 0)) return;
-    const refusal = await this.#put(WATCH_LIMIT_MS);
+    const refusal = await this.#put(WATCH_TIMEOUT_MS);
     if (refusal === null && this.#held !== null) this.#announcer.start();
     if (hasExpired) return;
     const then = refusal === null ? 'it is back' : `it could not be put back: ${refusal}`;
-    this.#tellMended(`was removed from this host by another program: ${then}; find out which program does that`);
+    this.#tellRepaired(`was removed from this host by another program: ${then}; find out which program does that`);
   }
 
-  #tellMended(text: string): void {
+  #tellRepaired(text: string): void {
     const { timers, onFinding } = this.#options;
-    if (timers.nowMs() - this.#mendedAtMs < QUIET_MS) return;
-    this.#mendedAtMs = timers.nowMs();
-    onFinding({ kind: 'mended', text: `${virtualAddressText(this.wanted)} ${text}` });
+    if (timers.nowMs() - this.#repairedAtMs < QUIET_MS) return;
+    this.#repairedAtMs = timers.nowMs();
+    onFinding({ kind: 'repaired', text: `${virtualAddressText(this.wanted)} ${text}` });
   }
 
   #announce(shot: number): boolean {
@@ -245,16 +245,16 @@ export class AddressAssignment {
     const { mac, copy } = held;
     for (const frame of announcementsOf(address, mac)) link.sendFrame(frame);
     const { interfaceIndex } = copy;
-    const limitMs = GATEWAY_LIMIT_MS;
-    if (GATEWAY_SHOTS.has(shot)) void introduceToGateway({ link, address, mac, interfaceIndex, isHeld, limitMs });
+    const timeoutMs = GATEWAY_TIMEOUT_MS;
+    if (GATEWAY_SHOTS.has(shot)) void introduceToGateway({ link, address, mac, interfaceIndex, isHeld, timeoutMs });
     return true;
   }
 
   /** After an incomplete release the address is there but closed. Then it is removed, so that it can be added again. */
-  async #clearIfClosed(copies: readonly KernelAddress[], limitMs: number): Promise<FailureReason> {
-    const way = await this.#options.link.kernel.route(this.wanted.address, null, limitMs);
+  async #clearIfClosed(copies: readonly KernelAddress[], timeoutMs: number): Promise<FailureReason> {
+    const way = await this.#options.link.kernel.route(this.wanted.address, null, timeoutMs);
     if (!way.isDone) return way.reason;
-    return way.value?.isLocal === true ? null : this.#removeAll(copies, limitMs);
+    return way.value?.isLocal === true ? null : this.#removeAll(copies, timeoutMs);
   }
 
   #refuse(reason: string): string {
@@ -267,7 +267,7 @@ export class AddressAssignment {
 /** How an address is to be claimed. */
 export interface ClaimOptions {
   readonly untilMs: number;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   readonly isWanted: () => boolean;
   /** Called before the address is added: from then on something must ensure that it is removed in time. */
   readonly onHolding: () => void;

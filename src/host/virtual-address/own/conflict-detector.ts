@@ -24,7 +24,7 @@ const FRESH_MS = 500;
 const QUIET_MS = 10_000;
 /** How long a conflict is shown. */
 const RECENT_MS = 60_000;
-const WHO_LIMIT_MS = 1000;
+const WHO_TIMEOUT_MS = 1000;
 
 /** Finds other machines that have an address, by listening and probing on the link. */
 export class ConflictDetector {
@@ -58,24 +58,24 @@ export class ConflictDetector {
    * Waits for the rest of the probe. A host of the group is no obstacle: the epoch has decided against it.
    * @returns why the address cannot be claimed; null when no stranger has it
    */
-  async findConflict(limitMs: number): Promise<string | null> {
+  async findConflict(timeoutMs: number): Promise<string | null> {
     const { link, overridesStrangers } = this.#options;
     const silence = linkProblemOf(link);
     if (silence !== null) return silence;
     await this.#probed();
     const seen = this.#holder;
-    if (seen === null || overridesStrangers || (await this.#isOurs(seen.mac, limitMs))) return null;
+    if (seen === null || overridesStrangers || (await this.#isOurs(seen.mac, timeoutMs))) return null;
     return `another machine has it: ${seen.mac} on ${link.interfaceName} sent ${seen.evidence}; find it by its MAC address and remove the address there (or see address_conflict)`;
   }
 
   /** The MAC address that answers for the address now, or the one in the neighbour table; null when none is known. */
-  async findHolder(limitMs: number): Promise<string | null> {
+  async findHolder(timeoutMs: number): Promise<string | null> {
     const { link, timers, wanted } = this.#options;
     const untilMs = timers.nowMs() + REPORT_WAIT_MS;
     await this.#probed();
     while (this.#holder === null && timers.nowMs() < untilMs) await pause(timers, PROBE_MS);
     if (this.#holder !== null) return this.#holder.mac;
-    const entries = await link.kernel.neighbours(limitMs);
+    const entries = await link.kernel.neighbours(timeoutMs);
     const known = entries.isDone ? entries.value : [];
     return known.find(({ address }) => address === wanted.address)?.mac ?? null;
   }
@@ -99,13 +99,13 @@ export class ConflictDetector {
   }
 
   async #lookUp(): Promise<void> {
-    if (this.#holder !== null) await this.#isOurs(this.#holder.mac, WHO_LIMIT_MS);
+    if (this.#holder !== null) await this.#isOurs(this.#holder.mac, WHO_TIMEOUT_MS);
   }
 
-  async #isOurs(mac: string, limitMs: number): Promise<boolean> {
+  async #isOurs(mac: string, timeoutMs: number): Promise<boolean> {
     const { link, hosts, timers } = this.#options;
     if (mac === this.#peer.mac && timers.nowMs() - this.#peer.atMs < FRESH_MS) return true;
-    const entries = await link.kernel.neighbours(limitMs);
+    const entries = await link.kernel.neighbours(timeoutMs);
     const isOurs = entries.isDone && entries.value.some((each) => each.mac === mac && hosts.includes(each.address));
     if (isOurs) this.#peer = { mac, atMs: timers.nowMs() };
     return isOurs;
@@ -129,7 +129,7 @@ export class ConflictDetector {
    */
   async #tell({ mac, evidence }: Holder): Promise<void> {
     const { link, wanted, onFinding, isHeld, onPeer, overridesStrangers } = this.#options;
-    const isOurs = await this.#isOurs(mac, WHO_LIMIT_MS);
+    const isOurs = await this.#isOurs(mac, WHO_TIMEOUT_MS);
     const who = isOurs ? `a host of this group (${mac})` : `another machine (${mac})`;
     const isAnswered = isOurs || overridesStrangers;
     const then = isAnswered ? 'it is announced again from here' : 'remove it there: this host does nothing against it';

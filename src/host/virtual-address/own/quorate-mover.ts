@@ -22,8 +22,8 @@ export interface QuorateMoverOptions {
 }
 
 /** Limit for reading the present state, at the start and for reports. */
-const READ_LIMIT_MS = 500;
-const CLOSE_LIMIT_MS = 1000;
+const READ_TIMEOUT_MS = 500;
+const CLOSE_TIMEOUT_MS = 1000;
 /** Interval of inspections. */
 const INSPECT_MS = 5000;
 /**
@@ -77,11 +77,11 @@ class OwnMover implements VirtualAddressMover {
     for (const assignment of this.#assignments) assignment.probe();
   }
 
-  claim(untilMs: number, limitMs: number): Promise<VirtualAddressResult> {
+  claim(untilMs: number, timeoutMs: number): Promise<VirtualAddressResult> {
     if (untilMs <= this.#options.timers.nowMs()) return Promise.resolve(failed('the right to them is over'));
     this.#untilMs = untilMs;
     if (this.#claiming !== null) return this.#claiming;
-    const work = this.#claimAll(limitMs);
+    const work = this.#claimAll(timeoutMs);
     this.#claiming = work;
     void work.finally(() => {
       if (this.#claiming === work) this.#claiming = null;
@@ -89,11 +89,11 @@ class OwnMover implements VirtualAddressMover {
     return work;
   }
 
-  async release(limitMs: number): Promise<VirtualAddressResult> {
+  async release(timeoutMs: number): Promise<VirtualAddressResult> {
     this.#request += 1;
     this.#claiming = null;
     for (const assignment of this.#assignments) assignment.letGo();
-    const refusals = await Promise.all(this.#assignments.map((assignment) => assignment.remove(limitMs)));
+    const refusals = await Promise.all(this.#assignments.map((assignment) => assignment.remove(timeoutMs)));
     const result = this.#resultOf(refusals);
     // If the release failed, the guard stays armed: it may succeed later.
     if (result.isDone) this.#arm();
@@ -101,27 +101,27 @@ class OwnMover implements VirtualAddressMover {
   }
 
   report() {
-    return Promise.all(this.#assignments.map((assignment) => assignment.report(READ_LIMIT_MS)));
+    return Promise.all(this.#assignments.map((assignment) => assignment.report(READ_TIMEOUT_MS)));
   }
 
   async close(): Promise<void> {
     const { log } = this.#options;
     this.#cancelInspection();
-    const result = await this.release(CLOSE_LIMIT_MS);
+    const result = await this.release(CLOSE_TIMEOUT_MS);
     if (!result.isDone) log.warn({ reason: result.reason }, 'the virtual addresses stay until the kernel ends them');
     for (const assignment of this.#assignments) assignment.close();
     await Promise.all(this.#links.map((link) => link.close()));
   }
 
-  async #claimAll(limitMs: number): Promise<VirtualAddressResult> {
+  async #claimAll(timeoutMs: number): Promise<VirtualAddressResult> {
     const request = ++this.#request;
     const isWanted = () => request === this.#request;
     const untilMs = this.#untilMs;
     const onHolding = (): void => this.#arm();
     const claims = this.#assignments.map((assignment) =>
       assignment.held === null
-        ? assignment.claim({ untilMs, limitMs, isWanted, onHolding })
-        : assignment.renew(untilMs, limitMs),
+        ? assignment.claim({ untilMs, timeoutMs, isWanted, onHolding })
+        : assignment.renew(untilMs, timeoutMs),
     );
     this.#arm();
     const refusals = await Promise.all(claims);
@@ -133,7 +133,7 @@ class OwnMover implements VirtualAddressMover {
   async #inspect(): Promise<void> {
     const text = textOf(
       this.#assignments,
-      await Promise.all(this.#assignments.map((assignment) => assignment.inspect(READ_LIMIT_MS))),
+      await Promise.all(this.#assignments.map((assignment) => assignment.inspect(READ_TIMEOUT_MS))),
     );
     if (text === this.#doubt) return;
     this.#doubt = text;

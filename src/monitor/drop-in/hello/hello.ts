@@ -1,4 +1,4 @@
-import type { GroupPicture, ServerId } from '../../../../sentinel/index.js';
+import type { GroupSnapshot, ServerId } from '../../../../sentinel/index.js';
 import type { Log } from '../../../platform/log.js';
 import { createQuietLog } from '../../../platform/quiet-log.js';
 import type { Timers } from '../../../platform/timers.js';
@@ -14,10 +14,10 @@ export interface HelloState {
 }
 
 /**
- * A Sentinel takes the first master that it hears for an epoch, and ignores all later ones. During a change the table
- * has the new epoch, but still the old master. So only a stable table claims its epoch.
+ * A Sentinel takes the first master that it hears for an epoch, and ignores all later ones. During a change the group state
+ * has the new epoch, but still the old master. So only a stable group state claims its epoch.
  */
-export function helloStateOf({ epoch, phase, master, order }: GroupPicture): HelloState {
+export function helloStateOf({ epoch, phase, master, order }: GroupSnapshot): HelloState {
   return { currentEpoch: epoch, master: master ?? order[0] ?? null, configEpoch: phase === 'stable' ? epoch : 0 };
 }
 

@@ -3,7 +3,7 @@ import { encodeProbe, LINK_COMMAND } from '../../../net/peers/handshake/greeting
 import { encodeCommand } from '../../../net/resp-codec/request-encoder.js';
 import type { Timers } from '../../../platform/timers.js';
 
-const PROBE_LIMIT_MS = 1000;
+const PROBE_TIMEOUT_MS = 1000;
 /** The beginning of a Quorate monitor's answer to a greeting: an array of three, and its first text. */
 const NATIVE_ANSWER = Buffer.from('*3\r\n$7\r\nQUORATE\r\n');
 
@@ -20,11 +20,11 @@ export function probeNative(options: {
     const socket = connect({ host: options.ip, port: options.port });
     let answer = Buffer.alloc(0);
     const end = (isNative: boolean | null): void => {
-      cancelLimit();
+      cancelTimeout();
       socket.destroy();
       resolve(isNative);
     };
-    const cancelLimit = options.timers.after(PROBE_LIMIT_MS, () => end(null));
+    const cancelTimeout = options.timers.after(PROBE_TIMEOUT_MS, () => end(null));
     socket.on('connect', () => socket.write(encodeCommand([...LINK_COMMAND, encodeProbe()])));
     socket.on('error', () => end(null));
     socket.on('close', () => end(null));

@@ -36,11 +36,11 @@ export interface ServerChannelOptions {
 }
 
 const RETRY_MS = 1000;
-const ANSWER_LIMIT_MS = 1000;
+const ANSWER_TIMEOUT_MS = 1000;
 /**
  * A subscription also receives this monitor's own messages. After this time without any it is dead (as in Sentinel).
  */
-const SILENCE_LIMIT_MS = 15_000;
+const SILENCE_TIMEOUT_MS = 15_000;
 
 /** Null when the id is no `host:port`. Both connections are opened again when they end, until `close`. */
 export function createServerChannel(options: ServerChannelOptions): ServerChannel | null {
@@ -49,7 +49,7 @@ export function createServerChannel(options: ServerChannelOptions): ServerChanne
   if (address === null) return null;
   const redisOptions: LegacyOptions = { ...FIXED_OPTIONS, ...accessOptions(options.access), ...address };
   const listening = new Redis(redisOptions);
-  const speaking = new Redis({ ...redisOptions, commandTimeout: ANSWER_LIMIT_MS });
+  const speaking = new Redis({ ...redisOptions, commandTimeout: ANSWER_TIMEOUT_MS });
   let heardAtMs = timers.nowMs();
   let isPublishing = false;
 
@@ -58,7 +58,7 @@ export function createServerChannel(options: ServerChannelOptions): ServerChanne
     if (redis.status === 'ready') redis.disconnect(true);
   };
   const publish = (): void => {
-    if (listening.status === 'ready' && timers.nowMs() - heardAtMs > SILENCE_LIMIT_MS) {
+    if (listening.status === 'ready' && timers.nowMs() - heardAtMs > SILENCE_TIMEOUT_MS) {
       heardAtMs = timers.nowMs();
       listening.disconnect(true);
     }

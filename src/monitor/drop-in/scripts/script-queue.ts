@@ -13,7 +13,7 @@ export interface ScriptQueue {
 
 export interface ScriptQueueOptions {
   /** Runs a script to its end. Never rejects. */
-  readonly run: (command: readonly string[], limitMs: number) => Promise<CommandEnd>;
+  readonly run: (command: readonly string[], timeoutMs: number) => Promise<CommandEnd>;
   readonly timers: Timers;
   readonly log: Pick<Log, 'warn'>;
 }
@@ -24,10 +24,10 @@ interface Job {
   state: 'due' | 'running' | 'resting';
 }
 
-const MOST_RUNNING = 16;
-const MOST_JOBS = 256;
-const MOST_ATTEMPTS = 10;
-const LIMIT_MS = 60_000;
+const MAX_RUNNING = 16;
+const MAX_JOBS = 256;
+const MAX_ATTEMPTS = 10;
+const TIMEOUT_MS = 60_000;
 /** Pause before the second attempt, in ms. Each further attempt doubles it. */
 const RETRY_MS = 30_000;
 
@@ -39,7 +39,7 @@ export function createScriptQueue({ run, timers, log }: ScriptQueueOptions): Scr
   const startDue = (): void => {
     let running = countRunning();
     for (const job of jobs) {
-      if (job.state !== 'due' || running >= MOST_RUNNING) continue;
+      if (job.state !== 'due' || running >= MAX_RUNNING) continue;
       running += 1;
       void start(job);
     }
@@ -47,10 +47,10 @@ export function createScriptQueue({ run, timers, log }: ScriptQueueOptions): Scr
   const start = async (job: Job): Promise<void> => {
     job.state = 'running';
     job.attempts += 1;
-    const { exitCode, problem } = await run(job.command, LIMIT_MS);
+    const { exitCode, problem } = await run(job.command, TIMEOUT_MS);
     if (problem !== null) log.warn({ command: job.command, attempt: job.attempts, reason: problem }, 'a script failed');
     // A script asks for another attempt by 1, and gets one if it was killed.
-    if ((exitCode === null || exitCode === 1) && job.attempts < MOST_ATTEMPTS) {
+    if ((exitCode === null || exitCode === 1) && job.attempts < MAX_ATTEMPTS) {
       job.state = 'resting';
       timers.after(RETRY_MS * 2 ** (job.attempts - 1), () => {
         job.state = 'due';
@@ -63,9 +63,9 @@ export function createScriptQueue({ run, timers, log }: ScriptQueueOptions): Scr
     add: (command) => {
       jobs.add({ command, attempts: 0, state: 'due' });
       const waiting = [...jobs].find(({ state }) => state !== 'running');
-      if (jobs.size > MOST_JOBS && waiting !== undefined) {
+      if (jobs.size > MAX_JOBS && waiting !== undefined) {
         jobs.delete(waiting);
-        log.warn({ command: waiting.command, waiting: MOST_JOBS }, 'a script is left out: too many are waiting');
+        log.warn({ command: waiting.command, waiting: MAX_JOBS }, 'a script is left out: too many are waiting');
       }
       startDue();
     },

@@ -22,7 +22,7 @@ export interface SentinelScriptsOptions {
 export function startSentinelScripts(options: SentinelScriptsOptions): Pick<ScriptQueue, 'counts' | 'close'> {
   const { scripts, timers, log } = options;
   const { directory } = scripts;
-  const run: ScriptQueueOptions['run'] = (command, limitMs) => runToEnd({ command, limitMs, directory, timers });
+  const run: ScriptQueueOptions['run'] = (command, timeoutMs) => runToEnd({ command, timeoutMs, directory, timers });
   const queue = createScriptQueue({ run, timers, log });
   const stopListening = callScripts(options, (command) => queue.add(command));
   return {
@@ -70,12 +70,12 @@ export function callScripts(
     const { host, port } = wireAddress(servers[0] ?? null);
     notify(name, '+monitor', `master ${name} ${host} ${port} quorum ${quorum}`);
   }
-  /** Groups of which another monitor has sent the new table: that one leads. */
+  /** Groups of which another monitor has sent the new group state: that one leads. */
   const observed = new Set<string>();
   return supervisor.listen((group, event) => {
     const channel = eventChannel(event);
     if (NOTIFIED.has(channel)) notify(group, channel, eventPayload(group, event, runIdOf(supervisor)));
-    if (event.kind === 'tableReceived') observed.add(group);
+    if (event.kind === 'groupStateReceived') observed.add(group);
     if (event.kind === 'leaderElected') observed.delete(group);
     const script = scripts.groups.get(group)?.reconfiguration ?? null;
     if (event.kind !== 'masterChanged' || script === null) return;

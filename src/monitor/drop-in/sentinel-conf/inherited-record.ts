@@ -5,8 +5,8 @@ export function inheritedRecord(knownEpoch: number): DurableRecord {
   return {
     promised: epoch(knownEpoch),
     votedFor: null,
-    table: null,
-    floor: null,
+    groupState: null,
+    highWaterMark: null,
     longestLeaseMs: 0,
     discovered: { servers: [], monitors: [] },
   };

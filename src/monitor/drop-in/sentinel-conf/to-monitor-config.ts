@@ -5,7 +5,7 @@ import { canonicalHost, isLoopback, joinAddress } from '../../../platform/endpoi
 import type { GroupConfig, LogLevel, MonitorConfig } from '../../../config/config.js';
 import { NO_NOTIFICATIONS } from '../../../config/notifications.js';
 import type { Auth } from '../../../engines/contract/engine-kind.js';
-import { MOST_SECRETS } from '../../../platform/secrets.js';
+import { MAX_SECRETS } from '../../../platform/secrets.js';
 import { inheritedRecord } from './inherited-record.js';
 import type { KnownSentinel, Scripts, SentinelConf, SentinelGroup } from './conf.js';
 
@@ -112,8 +112,8 @@ function toGroup(group: SentinelGroup, self: MonitorConfig['monitor']): GroupCon
     ),
     // A Sentinel promotes the best replica however far behind it is.
     maxLagBytes: Number.MAX_SAFE_INTEGER,
-    handoverLimitMs: 2000,
-    actionLimitMs: 1000,
+    switchoverTimeoutMs: 2000,
+    actionTimeoutMs: 1000,
     // A Sentinel never keeps a master from taking writes.
     lease: null,
     hasVirtualAddress: false,
@@ -139,7 +139,7 @@ function toGroup(group: SentinelGroup, self: MonitorConfig['monitor']): GroupCon
  */
 function derivedSecrets(passwords: readonly (string | null)[]): readonly string[] {
   const different = [...new Set(passwords.filter((password) => password !== null))].toSorted();
-  return different.slice(0, MOST_SECRETS).map(deriveSecret);
+  return different.slice(0, MAX_SECRETS).map(deriveSecret);
 }
 
 /** HKDF-SHA256 (RFC 5869), in hex: the password cannot be read from the result. */

@@ -50,7 +50,7 @@ export function monitorsOf({ monitor, peers }: DropInConfig): readonly MonitorId
 const REDIS_PORT = 6379;
 /** The limits of `down_after` and `reboot_after` in quorate.yaml, in ms. */
 const DOWN_AFTER_MS = { least: 100, most: 600_000 };
-const MOST_REBOOT_MS = 86_400_000;
+const MAX_REBOOT_MS = 86_400_000;
 
 const INSTEAD = 'notifications.program is similar, but has other arguments';
 
@@ -73,7 +73,7 @@ interface GroupSurroundings {
 function groupTree(group: GroupConfig, { voters, adjusted }: GroupSurroundings): object {
   const { name, servers, quorum, parallelSyncs, auth } = group;
   const downAfterMs = Math.min(Math.max(group.downAfterMs, DOWN_AFTER_MS.least), DOWN_AFTER_MS.most);
-  const rebootAfterMs = Math.min(Math.max(group.rebootAfterMs, downAfterMs), MOST_REBOOT_MS);
+  const rebootAfterMs = Math.min(Math.max(group.rebootAfterMs, downAfterMs), MAX_REBOOT_MS);
   const isQuorumPossible = quorum !== null && quorum <= voters;
   if (downAfterMs !== group.downAfterMs) adjusted.push(`down_after of ${name} was ${group.downAfterMs} ms`);
   if (!isQuorumPossible) adjusted.push(`the quorum of ${name} was ${quorum}, more than the monitors that are known`);

@@ -35,9 +35,9 @@ export interface Admission {
 }
 
 /** Limit for connections from all addresses without a peer. Those with a valid greeting are counted separately. */
-const MOST_STRANGERS = 64;
+const MAX_STRANGERS = 64;
 /** Limit for connections from one address, a peer's or not. Those with a valid greeting are counted separately. */
-const MOST_FROM_ONE = 8;
+const MAX_FROM_ONE = 8;
 
 interface Place {
   readonly link: IncomingLink;
@@ -57,8 +57,8 @@ export function createAdmission({ isPeerHost, onAdmitted, onCrowded }: Admission
     const all = [...places.values()].filter((other) => other !== place && other.isConfirmed === isConfirmed);
     const fromHere = all.filter((other) => other.host === host);
     const strangers = isStranger ? all.filter((other) => other.isStranger) : [];
-    const isFull = fromHere.length >= MOST_FROM_ONE || strangers.length >= MOST_STRANGERS;
-    const oldest = fromHere.length >= MOST_FROM_ONE ? fromHere[0] : strangers[0];
+    const isFull = fromHere.length >= MAX_FROM_ONE || strangers.length >= MAX_STRANGERS;
+    const oldest = fromHere.length >= MAX_FROM_ONE ? fromHere[0] : strangers[0];
     if (!isFull || oldest === undefined) return;
     leave(oldest.link.socket).destroy();
     onCrowded(oldest.host);

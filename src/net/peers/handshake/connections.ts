@@ -36,7 +36,7 @@ export interface ConnectionsOptions {
 /** All open connections to other monitors, in both directions, also during the handshake. */
 export interface PeerConnections {
   /** Starts the handshake on a connection that this monitor has opened. */
-  greet(expected: MonitorId, socket: Socket, limitMs: number): void;
+  greet(expected: MonitorId, socket: Socket, timeoutMs: number): void;
   /** Starts the handshake on a connection that the other end has opened. */
   receive(link: IncomingLink): void;
   /** Ends all connections, during a handshake at once. Resolves when all are closed. */
@@ -44,7 +44,7 @@ export interface PeerConnections {
 }
 
 /** A long limit does no harm, because each accepted handshake has its own place until it ends. */
-const RECEIVING_LIMIT_MS = 60_000;
+const RECEIVING_TIMEOUT_MS = 60_000;
 const NONCE_BYTES = 32;
 
 /** Opens no connection by itself. */
@@ -65,7 +65,7 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
     });
     return wire;
   };
-  const begin = (wire: Wire, { handshake, limitMs, dialled }: Beginning): void => {
+  const begin = (wire: Wire, { handshake, timeoutMs, dialled }: Beginning): void => {
     const end = (): void => {
       if (wires.has(wire)) wires.set(wire, null);
     };
@@ -73,7 +73,7 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
       wire,
       handshake,
       timers: options.timers,
-      limitMs,
+      timeoutMs,
       onAgreed: (agreed, tookMs) => {
         end();
         options.onAgreed({ wire, agreed, tookMs });
@@ -93,17 +93,17 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
   });
 
   return {
-    greet: (expected, socket, limitMs) => {
+    greet: (expected, socket, timeoutMs) => {
       const wire = wireOver(socket);
       const handshake = createDiallingHandshake({ ...handshakeOptions(wire), expected });
-      begin(wire, { handshake, limitMs, dialled: expected });
+      begin(wire, { handshake, timeoutMs, dialled: expected });
       wire.send(handshake.opening);
     },
     receive: ({ socket, args, rest }) => {
       const wire = wireOver(socket);
       const judges = { isWelcome: options.isWelcome, onGreeted: () => options.onGreeted(socket) };
       const handshake = createAcceptingHandshake({ ...handshakeOptions(wire), ...judges });
-      begin(wire, { handshake, limitMs: RECEIVING_LIMIT_MS, dialled: null });
+      begin(wire, { handshake, timeoutMs: RECEIVING_TIMEOUT_MS, dialled: null });
       wire.feed(Buffer.concat([encodeCommand([...LINK_COMMAND, args.at(-1) ?? '']), rest]));
     },
     close: () =>
@@ -121,6 +121,6 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
 
 interface Beginning {
   readonly handshake: Handshake;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   readonly dialled: MonitorId | null;
 }

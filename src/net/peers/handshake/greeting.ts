@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../../sentinel/index.js';
-import { countShape as count, monitorShape as monitor } from '../../../store/core-values.js';
-import { MOST_SECRETS } from '../../../platform/secrets.js';
+import { countSchema as count, monitorSchema as monitor } from '../../../store/core-values.js';
+import { MAX_SECRETS } from '../../../platform/secrets.js';
 
 /** Version of the protocol between monitors. Both ends must have the same. */
 export const LINK_PROTOCOL = 13;
@@ -61,12 +61,12 @@ const greeting = {
   nonce: hex(64),
   peer: monitor,
 };
-const openingShape: z.ZodMiniType<Opening> = z.object({
+const openingSchema: z.ZodMiniType<Opening> = z.object({
   ...greeting,
-  proofs: z.array(hex(64)).check(z.maxLength(MOST_SECRETS)),
+  proofs: z.array(hex(64)).check(z.maxLength(MAX_SECRETS)),
 });
-const challengeShape: z.ZodMiniType<Challenge> = z.object({ ...greeting, chosen: z.nullable(count) });
-const headShape = z.object({ protocol: z.int(), isProbe: z.optional(z.boolean()) });
+const challengeSchema: z.ZodMiniType<Challenge> = z.object({ ...greeting, chosen: z.nullable(count) });
+const headSchema = z.object({ protocol: z.int(), isProbe: z.optional(z.boolean()) });
 
 /** As JSON, which the other end reads with `readOpening` or `readChallenge`. */
 export function encodeGreeting(words: Opening | Challenge): string {
@@ -80,18 +80,18 @@ export function encodeProbe(): string {
 
 /** Reads the first message of the dialler. */
 export function readOpening(text: string): Read<Opening> {
-  return read(text, openingShape);
+  return read(text, openingSchema);
 }
 
 /** Reads the answer of the acceptor. */
 export function readChallenge(text: string): Read<Challenge> {
-  return read(text, challengeShape);
+  return read(text, challengeSchema);
 }
 
 /** The version is read first, to distinguish a greeting of another version from garbage. */
 function read<T extends Greeting>(text: string, shape: z.ZodMiniType<T>): Read<T> {
   const json = jsonOf(text);
-  const head = headShape.safeParse(json);
+  const head = headSchema.safeParse(json);
   if (!head.success) return { kind: 'malformed' };
   if (head.data.isProbe === true) return { kind: 'probe' };
   if (head.data.protocol !== LINK_PROTOCOL) return { kind: 'otherProtocol', protocol: head.data.protocol };

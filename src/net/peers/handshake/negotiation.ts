@@ -11,7 +11,7 @@ export interface NegotiationOptions {
   readonly handshake: Handshake;
   readonly timers: Timers;
   /** How long both ends together may take to agree. */
-  readonly limitMs: number;
+  readonly timeoutMs: number;
   /** From here on the wire belongs to the caller. `tookMs`: a measure of the network delay. */
   readonly onAgreed: (agreed: Agreed, tookMs: number) => void;
   /** The wire is closed or closing. */
@@ -23,20 +23,20 @@ export function negotiate(options: NegotiationOptions): { cancel(): void } {
   const { wire, handshake, timers } = options;
   const beganAtMs = timers.nowMs();
   const failed = (reason: RefusalReason): void => {
-    cancelLimit();
+    cancelTimeout();
     options.onRefused({ reason, claimed: null, theirProtocol: null });
   };
   const giveUp = (): void => {
     wire.destroy();
     failed('timeout');
   };
-  let cancelLimit = timers.after(options.limitMs, () => {
-    cancelLimit = timers.after(GRACE_MS, giveUp);
+  let cancelTimeout = timers.after(options.timeoutMs, () => {
+    cancelTimeout = timers.after(GRACE_MS, giveUp);
   });
   const take = (step: HandshakeStep): void => {
     if (step.args !== null) wire.send(step.args);
     if (step.kind === 'reply') return;
-    cancelLimit();
+    cancelTimeout();
     if (step.kind === 'done') return options.onAgreed(step.agreed, timers.nowMs() - beganAtMs);
     wire.finish();
     options.onRefused(step.refusal);
@@ -45,5 +45,5 @@ export function negotiate(options: NegotiationOptions): { cancel(): void } {
     onCommand: (args) => take(handshake.receive(args)),
     onEnd: ({ kind }) => failed(kind === 'garbage' ? 'malformed' : kind === 'tls' ? 'no-tls' : 'closed'),
   });
-  return { cancel: () => cancelLimit() };
+  return { cancel: () => cancelTimeout() };
 }

@@ -51,7 +51,7 @@ export interface WireEnd {
 const NO_ANSWER: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENETDOWN', 'EPIPE']);
 
 const KEEPALIVE_MS = 1000;
-const FINISH_LIMIT_MS = 200;
+const FINISH_TIMEOUT_MS = 200;
 const BINDING_BYTES = 32;
 
 export interface WireOptions {
@@ -145,7 +145,7 @@ class SocketWire implements Wire {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     this.socket.end();
-    this.#cancelFinish = this.#timers.after(FINISH_LIMIT_MS, () => this.socket.destroy());
+    this.#cancelFinish = this.#timers.after(FINISH_TIMEOUT_MS, () => this.socket.destroy());
   }
 
   destroy(): void {

@@ -17,7 +17,7 @@ export interface ArrivalsOptions {
 }
 
 /** The limits for clients begin with the admission. So only this many connections wait, and only for so long. */
-const MOST_WAITING = 16;
+const MAX_WAITING = 16;
 const WAIT_MS = 250;
 
 /** Starts empty. */
@@ -42,11 +42,11 @@ export function createArrivals({ answers, timers, admit }: ArrivalsOptions): Arr
   };
   return {
     add: (socket) => {
-      if (waiting.length >= MOST_WAITING) admitOldest(1);
+      if (waiting.length >= MAX_WAITING) admitOldest(1);
       waiting.push(socket.on('error', ignore).on('data', onFirstBytes));
       cancel ??= timers.after(WAIT_MS, () => {
         cancel = null;
-        admitOldest(MOST_WAITING);
+        admitOldest(MAX_WAITING);
       });
     },
     close: () => {

@@ -72,7 +72,7 @@ export class Gate extends Duplex implements Guest {
       })
       .on('error', () => this.destroy())
       .on('close', () => this.destroy());
-    this.#cancelWatch = timers.after(IDLE_LIMITS_MS.stranger, () => this.#watch());
+    this.#cancelWatch = timers.after(IDLE_TIMEOUTS_MS.stranger, () => this.#watch());
   }
 
   /** The next answer is the last one on this connection. The same request may get it again, as long as it is true. */
@@ -177,16 +177,16 @@ export class Gate extends Duplex implements Guest {
 
   /** Ends an idle connection. */
   #watch(): void {
-    const limitMs = this.isTrusted ? IDLE_LIMITS_MS.trusted : IDLE_LIMITS_MS.stranger;
+    const timeoutMs = this.isTrusted ? IDLE_TIMEOUTS_MS.trusted : IDLE_TIMEOUTS_MS.stranger;
     const idleMs = this.#timers.nowMs() - this.#activeAtMs;
-    if (idleMs >= limitMs) this.destroy();
-    else this.#cancelWatch = this.#timers.after(limitMs - idleMs, () => this.#watch());
+    if (idleMs >= timeoutMs) this.destroy();
+    else this.#cancelWatch = this.#timers.after(timeoutMs - idleMs, () => this.#watch());
   }
 }
 
 const EMPTY = Buffer.alloc(0);
 /** A trusted client has more time, because nothing is sent while a change is carried out. */
-const IDLE_LIMITS_MS = { stranger: 10_000, trusted: 90_000 };
+const IDLE_TIMEOUTS_MS = { stranger: 10_000, trusted: 90_000 };
 const [CR, LF] = [13, 10];
 
 /** Index after the first empty line, or the length if there is none. A body may be cut anywhere. */

@@ -15,8 +15,8 @@ export interface RepeatedAnswers {
   keep(request: Buffer, answer: SentAnswer): void;
 }
 
-const MOST_ANSWERS = 256;
-const MOST_REQUEST_BYTES = 1024;
+const MAX_ANSWERS = 256;
+const MAX_REQUEST_BYTES = 1024;
 
 /** An answer has the time in its header `Date`, in whole seconds. */
 const LIFE_MS = 1000;
@@ -26,12 +26,12 @@ export function createRepeatedAnswers(nowMs: () => number): RepeatedAnswers {
   const kept = new Map<string, { readonly answer: SentAnswer; readonly untilMs: number }>();
   return {
     find: (request) => {
-      const known = request.length > MOST_REQUEST_BYTES ? undefined : kept.get(request.toString('latin1'));
+      const known = request.length > MAX_REQUEST_BYTES ? undefined : kept.get(request.toString('latin1'));
       return known !== undefined && nowMs() < known.untilMs && known.answer.isStillTrue() ? known.answer.bytes : null;
     },
     keep: (request, answer) => {
-      if (request.length > MOST_REQUEST_BYTES) return;
-      if (kept.size >= MOST_ANSWERS) kept.clear();
+      if (request.length > MAX_REQUEST_BYTES) return;
+      if (kept.size >= MAX_ANSWERS) kept.clear();
       kept.set(request.toString('latin1'), { answer, untilMs: nowMs() + LIFE_MS });
     },
   };

@@ -6,7 +6,7 @@ export interface ProbeQuery {
   /** Null: the first group of the configuration. */
   readonly group: string | null;
   /** How many bytes a replica may lack; null means no limit. */
-  readonly mostLagBytes: number | null;
+  readonly maxLagBytes: number | null;
 }
 
 /** What may follow the question mark of a probe. The ping paths name the group themselves. */
@@ -16,7 +16,7 @@ export function probeKeys(path: string): readonly string[] {
 
 /** Reads `?group=telemetry&lag=10MB`. Throws AppError E_USAGE. */
 export function readProbeQuery(query: URLSearchParams): ProbeQuery {
-  return { group: query.get('group'), mostLagBytes: readLag(query.get('lag')) };
+  return { group: query.get('group'), maxLagBytes: readLag(query.get('lag')) };
 }
 
 const lag = size('0B', '1000GB');

@@ -1,7 +1,7 @@
 import type { Request, RequestHandler, Response } from 'express';
-import type { GroupPicture } from '../../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../../sentinel/index.js';
 import { probeDocument } from '../../../api/documents/probes/probe.js';
-import { findPicture } from '../../../api/find-picture.js';
+import { findSnapshot } from '../../../api/find-snapshot.js';
 import {
   findOwnServer,
   isLinkedReplica,
@@ -34,22 +34,22 @@ type ProbePath = (typeof PROBE_PATHS)[number];
 /** One handler for each probe. The role probes are those of Patroni, the ping paths those of NetSpyGlass. */
 export function createProbes(supervisor: Supervisor): Readonly<Record<ProbePath, RequestHandler>> {
   const answer = createAnswering(supervisor);
-  const probe = (test: (own: OwnServer | null, mostLagBytes: number | null) => boolean): RequestHandler => {
+  const probe = (test: (own: OwnServer | null, maxLagBytes: number | null) => boolean): RequestHandler => {
     return (request, response) => {
-      const { group, mostLagBytes } = readProbeQuery(queryOf(request));
-      answer(request, response, group ?? supervisor.groupNames()[0] ?? '', (picture) => {
-        const own = findOwnServer(picture);
-        return { status: test(own, mostLagBytes) ? 200 : 503, body: probeDocument(picture, own) };
+      const { group, maxLagBytes } = readProbeQuery(queryOf(request));
+      answer(request, response, group ?? supervisor.groupNames()[0] ?? '', (snapshot) => {
+        const own = findOwnServer(snapshot);
+        return { status: test(own, maxLagBytes) ? 200 : 503, body: probeDocument(snapshot, own) };
       });
     };
   };
-  const probeServer = (test: (own: OwnServer, mostLagBytes: number | null) => boolean): RequestHandler =>
-    probe((own, mostLagBytes) => own !== null && test(own, mostLagBytes));
+  const probeServer = (test: (own: OwnServer, maxLagBytes: number | null) => boolean): RequestHandler =>
+    probe((own, maxLagBytes) => own !== null && test(own, maxLagBytes));
   const ping = (standbyStatus: 200 | 503): RequestHandler => {
     return (request, response) => {
       const group = groupAt(supervisor, String(request.params['netid']));
-      answer(request, response, group, (picture) => {
-        const word = pingWord(findOwnServer(picture));
+      answer(request, response, group, (snapshot) => {
+        const word = pingWord(findOwnServer(snapshot));
         return { status: { ok: 200, standby: standbyStatus, down: 503 }[word], body: word };
       });
     };
@@ -59,8 +59,8 @@ export function createProbes(supervisor: Supervisor): Readonly<Record<ProbePath,
     '/master': probeServer(takesWrites),
     '/read-write': probeServer(takesWrites),
     '/replica': probeServer(isLinkedReplica),
-    '/read-only': probeServer((own, mostLagBytes) => isMaster(own) || isLinkedReplica(own, mostLagBytes)),
-    '/readiness': probeServer((own, mostLagBytes) => takesWrites(own) || isLinkedReplica(own, mostLagBytes)),
+    '/read-only': probeServer((own, maxLagBytes) => isMaster(own) || isLinkedReplica(own, maxLagBytes)),
+    '/readiness': probeServer((own, maxLagBytes) => takesWrites(own) || isLinkedReplica(own, maxLagBytes)),
     '/health': probeServer(isRunning),
     // An answer is proof enough: requests and the monitor's own work share one thread.
     '/liveness': probe(() => true),
@@ -80,22 +80,23 @@ function pingWord(own: OwnServer | null): 'ok' | 'standby' | 'down' {
   return takesWrites(own) ? 'ok' : 'standby';
 }
 
-type Judge = (picture: GroupPicture) => { readonly status: number; readonly body: object | string };
+type Judge = (snapshot: GroupSnapshot) => { readonly status: number; readonly body: object | string };
 
 /** Changes without an event, such as a growing lag, may reach a repeated answer this late. */
-const PICTURE_AGE_MS = 100;
+const SNAPSHOT_AGE_MS = 100;
 
 /** Each request is judged again, also one that gets a repeated answer. */
 function createAnswering(supervisor: Supervisor) {
   return (request: Request, response: Response, group: string, judge: Judge): void => {
-    let judged = findPicture(supervisor, group);
+    let judged = findSnapshot(supervisor, group);
     const { status, body } = judge(judged);
     if (request.socket instanceof Gate && !response.shouldKeepAlive) {
       const told = JSON.stringify({ status, body });
       request.socket.repeatAnswer(() => {
-        const picture = supervisor.picture(group, PICTURE_AGE_MS);
-        if (picture !== undefined && picture !== judged && JSON.stringify(judge(picture)) === told) judged = picture;
-        return picture === judged;
+        const snapshot = supervisor.snapshot(group, SNAPSHOT_AGE_MS);
+        if (snapshot !== undefined && snapshot !== judged && JSON.stringify(judge(snapshot)) === told)
+          judged = snapshot;
+        return snapshot === judged;
       });
     }
     response.status(status);

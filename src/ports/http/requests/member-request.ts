@@ -2,7 +2,7 @@ import {
   monitorId,
   serverId,
   type Change,
-  type GroupPicture,
+  type GroupSnapshot,
   type MonitorId,
   type ServerId,
 } from '../../../../sentinel/index.js';
@@ -18,7 +18,7 @@ const REMOVE_SAMPLE = '{"host": "10.0.0.7"}';
  * Reads `{"host": "10.0.0.8", "before": "10.0.0.6"}` or `{"arbiter": "10.0.0.8"}`. A monitor gets the RESP port of the
  * group; a server without a port gets that of the other servers. Throws AppError E_USAGE or E_HOST_NAME.
  */
-export function readAdd(body: unknown, picture: GroupPicture): Extract<Change, { kind: 'add' }> {
+export function readAdd(body: unknown, snapshot: GroupSnapshot): Extract<Change, { kind: 'add' }> {
   const given = readText(body, ['host', 'arbiter', 'before'], ADD_SAMPLE);
   const [host, arbiter] = [given.get('host'), given.get('arbiter')];
   const text = host ?? arbiter;
@@ -28,38 +28,38 @@ export function readAdd(body: unknown, picture: GroupPicture): Extract<Change, {
     });
   }
   const address = parseAddress(text);
-  const monitor = monitorId(joinAddress(address.host, splitAddress(picture.self).port));
+  const monitor = monitorId(joinAddress(address.host, splitAddress(snapshot.self).port));
   if (host === undefined) return { kind: 'add', monitor, server: null, before: null };
-  const server = serverId(joinAddress(address.host, address.port ?? usualPort(picture)));
-  return { kind: 'add', monitor, server, before: serverAt(picture, given.get('before')) };
+  const server = serverId(joinAddress(address.host, address.port ?? usualPort(snapshot)));
+  return { kind: 'add', monitor, server, before: serverAt(snapshot, given.get('before')) };
 }
 
 /** Reads `{"host": "10.0.0.7"}`: what the group has, or had, on that host. Throws AppError E_USAGE or E_HOST_NAME. */
-export function readRemove(body: unknown, picture: GroupPicture): Extract<Change, { kind: 'remove' }> {
+export function readRemove(body: unknown, snapshot: GroupSnapshot): Extract<Change, { kind: 'remove' }> {
   const text = readText(body, ['host'], REMOVE_SAMPLE).get('host');
   if (text === undefined) throw new AppError('E_USAGE', '"host" is missing', { hint: `Send ${REMOVE_SAMPLE}.` });
   const { host } = parseAddress(text);
-  const former = picture.former.findLast((each) => isOn(host, each.monitor) || isOn(host, each.server));
+  const former = snapshot.former.findLast((each) => isOn(host, each.monitor) || isOn(host, each.server));
   return {
     kind: 'remove',
     monitor:
-      monitorAt(picture, host) ?? former?.monitor ?? monitorId(joinAddress(host, splitAddress(picture.self).port)),
-    server: serverAt(picture, text) ?? former?.server ?? null,
+      monitorAt(snapshot, host) ?? former?.monitor ?? monitorId(joinAddress(host, splitAddress(snapshot.self).port)),
+    server: serverAt(snapshot, text) ?? former?.server ?? null,
   };
 }
 
-function usualPort({ order }: GroupPicture): number {
+function usualPort({ order }: GroupSnapshot): number {
   const ports = [...new Set(order.map((server) => splitAddress(server).port))];
   const [only] = ports;
   if (only !== undefined && ports.length === 1) return only;
   throw new AppError('E_USAGE', 'the servers of this group have several ports', { hint: 'Write HOST:PORT.' });
 }
 
-function monitorAt({ monitors }: GroupPicture, host: string): MonitorId | null {
+function monitorAt({ monitors }: GroupSnapshot, host: string): MonitorId | null {
   return monitors.find(({ monitor }) => isOn(host, monitor))?.monitor ?? null;
 }
 
-function serverAt({ order }: GroupPicture, text: string | undefined): ServerId | null {
+function serverAt({ order }: GroupSnapshot, text: string | undefined): ServerId | null {
   if (text === undefined) return null;
   const { host, port } = parseAddress(text);
   return order.find((server) => isOn(host, server) && (port === null || splitAddress(server).port === port)) ?? null;

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import type { NextFunction, Request, Response } from 'express';
-import { MOST_MEMBERS, type PreviewedChange, type ServerId } from '../../../../sentinel/index.js';
+import { MAX_MEMBERS, type PreviewedChange, type ServerId } from '../../../../sentinel/index.js';
 import type { DrainClaim } from '../../../api/supervisor.js';
 import { AppError } from '../../../platform/errors.js';
 import { duration } from '../../../platform/values/quantity.js';
@@ -10,9 +10,9 @@ import { resolveServer } from './resolve-server.js';
 /** Reads `{"order": ["10.0.0.5", ...]}`. Throws AppError E_USAGE. */
 export function readOrder(body: unknown): readonly string[] {
   const order = readField(body, 'order', '{"order": ["10.0.0.5", "10.0.0.6"]}');
-  const isList = Array.isArray(order) && order.length > 0 && order.length <= MOST_MEMBERS;
+  const isList = Array.isArray(order) && order.length > 0 && order.length <= MAX_MEMBERS;
   if (!isList || !order.every((item): item is string => typeof item === 'string')) {
-    throw new AppError('E_USAGE', `"order" must be a list of 1 to ${MOST_MEMBERS} addresses`, {
+    throw new AppError('E_USAGE', `"order" must be a list of 1 to ${MAX_MEMBERS} addresses`, {
       hint: 'Send {"order": ["10.0.0.5", "10.0.0.6"]}; the first becomes master.',
     });
   }

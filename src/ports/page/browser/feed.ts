@@ -83,8 +83,8 @@ export function openFeed(onNews: () => void): Feed {
   return {
     news: () => news,
     isSilent: () => {
-      const limitMs = document.hidden ? SILENT_MS.hidden : SILENT_MS.shown;
-      return Date.now() - Math.max(news?.heardAtMs ?? 0, shownAtMs) > limitMs;
+      const timeoutMs = document.hidden ? SILENT_MS.hidden : SILENT_MS.shown;
+      return Date.now() - Math.max(news?.heardAtMs ?? 0, shownAtMs) > timeoutMs;
     },
     look: (next) => {
       if (next === looksAt) return;

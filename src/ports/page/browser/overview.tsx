@@ -5,11 +5,11 @@ import { bySeriousness, summaryOf, summaryOfAll } from './pieces/summary.js';
 import { Verdict } from './pieces/verdict.js';
 
 /** With more groups than this, those that are well show no tables. */
-const MOST_TABLES = 12;
+const MAX_TABLES = 12;
 
 /** All groups, those with a problem first. */
 export function Overview({ overviews }: { overviews: readonly GroupOverview[] }) {
-  const isShort = ({ state }: GroupOverview): boolean => state === 'ok' && overviews.length > MOST_TABLES;
+  const isShort = ({ state }: GroupOverview): boolean => state === 'ok' && overviews.length > MAX_TABLES;
   const sorted = overviews.toSorted(bySeriousness);
   return (
     <>

@@ -36,7 +36,7 @@ export const SENTINEL_ACTIONS: readonly Subcommand[] = [
 
 async function failover({ args, context }: Call): Promise<Reply> {
   const group = args[2] ?? '';
-  if (context.supervisor.picture(group) === undefined) return NO_SUCH_MASTER;
+  if (context.supervisor.snapshot(group) === undefined) return NO_SUCH_MASTER;
   return failoverReply(await context.supervisor.request(group, { kind: 'failover', acceptLossBytes: 0 }));
 }
 

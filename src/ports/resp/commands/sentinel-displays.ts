@@ -52,9 +52,9 @@ export const SENTINEL_DISPLAYS: readonly Subcommand[] = [
 ];
 
 function masterAddress({ args, context }: Call): Reply {
-  const picture = context.supervisor.picture(args[2] ?? '');
-  if (picture === undefined || picture.clientMaster === null) return { kind: 'nullArray' };
-  const { host, port } = wireAddress(picture.clientMaster);
+  const snapshot = context.supervisor.snapshot(args[2] ?? '');
+  if (snapshot === undefined || snapshot.clientMaster === null) return { kind: 'nullArray' };
+  const { host, port } = wireAddress(snapshot.clientMaster);
   return bulks([host, port]);
 }
 
@@ -79,7 +79,7 @@ function replicas(call: Call): Reply {
   return inGroup(call, (group) => {
     const view = settled(group);
     if (view === null) return array([]);
-    const others = view.picture.servers.filter((server) => server !== view.master);
+    const others = view.snapshot.servers.filter((server) => server !== view.master);
     return array(others.map((server) => instance(replicaFields(view, server))));
   });
 }
@@ -88,7 +88,7 @@ function sentinels(call: Call): Reply {
   const { supervisor } = call.context;
   const nameOf = runIdOf(supervisor);
   return inGroup(call, (group) => {
-    const peers = group.picture.monitors.filter((monitor) => !monitor.isSelf);
+    const peers = group.snapshot.monitors.filter((monitor) => !monitor.isSelf);
     return array(
       peers.map((peer) => instance(peerFields(group, heardByHello(peer, supervisor.helloAgoMs(peer.monitor)), nameOf))),
     );

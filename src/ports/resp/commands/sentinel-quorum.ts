@@ -1,4 +1,4 @@
-import type { GroupPicture } from '../../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../../sentinel/index.js';
 import { joinAddress } from '../../../platform/endpoint/host-port.js';
 import { array, bulk, error, integer, NOT_AN_INTEGER, readInteger, status } from '../../../net/resp-codec/answers.js';
 import type { Subcommand } from '../context/container.js';
@@ -25,17 +25,17 @@ export const SENTINEL_QUORUM: readonly Subcommand[] = [
 ];
 
 function checkQuorum({ args, context }: Call): Reply {
-  const picture = context.supervisor.picture(args[2] ?? '');
-  if (picture === undefined) return NO_SUCH_MASTER;
-  const usable = picture.monitors.filter((monitor) => monitor.isLive && monitor.muted === null).length;
-  const problems = quorumProblems(picture, usable);
+  const snapshot = context.supervisor.snapshot(args[2] ?? '');
+  if (snapshot === undefined) return NO_SUCH_MASTER;
+  const usable = snapshot.monitors.filter((monitor) => monitor.isLive && monitor.muted === null).length;
+  const problems = quorumProblems(snapshot, usable);
   if (problems.length === 0) {
     return status(`OK ${usable} usable Sentinels. Quorum and failover authorization can be reached`);
   }
   return error(`NOQUORUM ${usable} usable Sentinels. ${problems.join('. ')}`);
 }
 
-function quorumProblems({ quorum, majority }: GroupPicture, usable: number): string[] {
+function quorumProblems({ quorum, majority }: GroupSnapshot, usable: number): string[] {
   return [
     ...(usable < quorum ? ['Not enough available Sentinels to reach the specified quorum for this master'] : []),
     ...(usable < majority ? ['Not enough available Sentinels to reach the majority and authorize a failover'] : []),
@@ -53,9 +53,9 @@ function isMasterDown({ args, context }: Call): Reply {
 
 function isSdownAt({ supervisor, sentinelState }: Context, address: string): boolean {
   for (const group of supervisor.groupNames()) {
-    const picture = supervisor.picture(group);
-    if (picture?.master?.toLowerCase() !== address.toLowerCase()) continue;
-    const master = picture.servers.find((server) => server.server === picture.master);
+    const snapshot = supervisor.snapshot(group);
+    if (snapshot?.master?.toLowerCase() !== address.toLowerCase()) continue;
+    const master = snapshot.servers.find((server) => server.server === snapshot.master);
     return master?.isSdown === true && !sentinelState.tiltSinceMs.has(group);
   }
   return false;

@@ -31,18 +31,18 @@ export function eventPayload(group: string, event: Announcement, runIdOf: RunIdO
 /** Events that Redis Sentinel does not know, and that need an explanation. */
 const EXPLAINED: ReadonlySet<Announcement['kind']> = new Set<Announcement['kind']>([
   'writesLost',
-  'historyKept',
-  'historyNotKept',
-  'historyGivenUp',
+  'divergedWritesSaved',
+  'divergedWritesNotSaved',
+  'divergedWritesDiscarded',
   'virtualAddressProblem',
   'virtualAddressConflict',
-  'virtualAddressMended',
+  'virtualAddressRepaired',
   'virtualAddressDoubt',
   'monitorMuted',
   'memoryOutdated',
   'epochIgnored',
   'orderChanged',
-  'handoverUndone',
+  'switchoverUndone',
   'hostRemoved',
 ]);
 

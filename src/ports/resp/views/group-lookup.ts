@@ -12,11 +12,11 @@ export const NO_MASTER_YET: Reply = error(
 
 /** Null for an unknown group. */
 export function groupView({ supervisor, unixNowMs }: Context, group: string): GroupView | null {
-  const picture = supervisor.picture(group);
+  const snapshot = supervisor.snapshot(group);
   const settings = supervisor.settings(group);
-  if (picture === undefined || settings === undefined) return null;
+  if (snapshot === undefined || settings === undefined) return null;
   const now = unixNowMs();
-  return { picture, settings, unixNowMs: now, upMs: now - supervisor.startedUnixMs };
+  return { snapshot, settings, unixNowMs: now, upMs: now - supervisor.startedUnixMs };
 }
 
 /**
@@ -24,7 +24,7 @@ export function groupView({ supervisor, unixNowMs }: Context, group: string): Gr
  * writes: some libraries find it by SENTINEL MASTERS.
  */
 export function settled(view: GroupView): SettledView | null {
-  const { clientMaster, servers } = view.picture;
+  const { clientMaster, servers } = view.snapshot;
   const master = servers.find(({ server }) => server === clientMaster);
   return master === undefined ? null : { ...view, master };
 }

@@ -28,15 +28,15 @@ function crashFlags({ sentinelState }: Context): number {
 
 /** A group without a master is shown as down, with Sentinel's placeholder for an unknown address. */
 function groupLine({ supervisor }: Context, group: string, place: number): InfoField[] {
-  const picture = supervisor.picture(group);
-  if (picture === undefined) return [];
-  const master = picture.servers.find((one) => one.server === picture.clientMaster);
-  const { host, port } = wireAddress(picture.clientMaster);
-  const { workers } = picture;
+  const snapshot = supervisor.snapshot(group);
+  if (snapshot === undefined) return [];
+  const master = snapshot.servers.find((one) => one.server === snapshot.clientMaster);
+  const { host, port } = wireAddress(snapshot.clientMaster);
+  const { workers } = snapshot;
   const isDown = workers?.isActiveActive === true ? workers.working < workers.needed : (master?.isOdown ?? true);
   const status = isDown ? 'odown' : master?.isSdown === true ? 'sdown' : 'ok';
-  const replicas = picture.servers.length - (master === undefined ? 0 : 1);
+  const replicas = snapshot.servers.length - (master === undefined ? 0 : 1);
   const address = joinAddress(host, port);
-  const value = `name=${group},status=${status},address=${address},slaves=${replicas},sentinels=${picture.monitors.length}`;
+  const value = `name=${group},status=${status},address=${address},slaves=${replicas},sentinels=${snapshot.monitors.length}`;
   return [[`master${place}`, value]];
 }

@@ -3,12 +3,12 @@ import { contactFields, reportFields, serverFlags, wholeMs, type Field, type Set
 
 /** SENTINEL MASTER: the master of a group, and the group's settings. */
 export function masterFields(group: SettledView): readonly Field[] {
-  const { picture, settings, master } = group;
+  const { snapshot, settings, master } = group;
   const { host, port } = wireAddress(master.server);
   const contact = contactFields(group, master);
   const downMs = wholeMs(master.sdownForMs ?? 0);
   return [
-    ['name', picture.group],
+    ['name', snapshot.group],
     ['ip', host],
     ['port', port],
     ['runid', master.instance ?? ''],
@@ -20,10 +20,10 @@ export function masterFields(group: SettledView): readonly Field[] {
     ...optional(master.isOdown, ['o-down-time', downMs]),
     ['down-after-milliseconds', String(settings.downAfterMs)],
     ...reportFields(group, master, 'master'),
-    ['config-epoch', String(picture.epoch)],
-    ['num-slaves', String(picture.servers.length - 1)],
-    ['num-other-sentinels', String(picture.monitors.filter((monitor) => !monitor.isSelf).length)],
-    ['quorum', String(picture.quorum)],
+    ['config-epoch', String(snapshot.epoch)],
+    ['num-slaves', String(snapshot.servers.length - 1)],
+    ['num-other-sentinels', String(snapshot.monitors.filter((monitor) => !monitor.isSelf).length)],
+    ['quorum', String(snapshot.quorum)],
     ['failover-timeout', String(settings.failoverTimeoutMs ?? USUAL_FAILOVER_TIMEOUT_MS)],
     ['parallel-syncs', String(settings.parallelSyncs)],
   ];
@@ -32,8 +32,8 @@ export function masterFields(group: SettledView): readonly Field[] {
 /** The default of Redis Sentinel: its clients expect a value. */
 const USUAL_FAILOVER_TIMEOUT_MS = 180_000;
 
-function isChanging({ picture }: SettledView): boolean {
-  return picture.phase === 'promoting' || picture.phase === 'handover';
+function isChanging({ snapshot }: SettledView): boolean {
+  return snapshot.phase === 'promoting' || snapshot.phase === 'switchover';
 }
 
 function flags(group: SettledView): string[] {

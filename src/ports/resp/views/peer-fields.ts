@@ -1,4 +1,4 @@
-import type { MonitorPicture } from '../../../../sentinel/index.js';
+import type { MonitorSnapshot } from '../../../../sentinel/index.js';
 import { wireAddress } from './wire-address.js';
 import type { RunIdOf } from './event-payload.js';
 import { wholeMs, type Field, type GroupView } from './instance-view.js';
@@ -7,13 +7,13 @@ import { wholeMs, type Field, type GroupView } from './instance-view.js';
 const HELLO_LIFE_MS = 10_000;
 
 /** A genuine Sentinel has no link with this monitor: only its hellos show that it lives. */
-export function heardByHello(peer: MonitorPicture, helloAgoMs: number | null): MonitorPicture {
+export function heardByHello(peer: MonitorSnapshot, helloAgoMs: number | null): MonitorSnapshot {
   if (peer.isLive || peer.speaksNative || helloAgoMs === null) return peer;
   return { ...peer, isLive: helloAgoMs < HELLO_LIFE_MS, heardAgoMs: helloAgoMs };
 }
 
 /** SENTINEL SENTINELS: another monitor of a group. */
-export function peerFields(group: GroupView, peer: MonitorPicture, runIdOf: RunIdOf): readonly Field[] {
+export function peerFields(group: GroupView, peer: MonitorSnapshot, runIdOf: RunIdOf): readonly Field[] {
   const { host, port } = wireAddress(peer.monitor);
   const runId = runIdOf(peer.monitor);
   const age = wholeMs(peer.heardAgoMs ?? group.upMs);
@@ -37,11 +37,11 @@ export function peerFields(group: GroupView, peer: MonitorPicture, runIdOf: RunI
 }
 
 /** The down time begins when the silence has lasted for `downAfterMs`. */
-function downFields({ settings, upMs }: GroupView, peer: MonitorPicture): readonly Field[] {
+function downFields({ settings, upMs }: GroupView, peer: MonitorSnapshot): readonly Field[] {
   if (peer.isLive) return [];
   return [['s-down-time', wholeMs((peer.heardAgoMs ?? upMs) - settings.downAfterMs)]];
 }
 
-function votedLeader(peer: MonitorPicture, runIdOf: RunIdOf): string {
+function votedLeader(peer: MonitorSnapshot, runIdOf: RunIdOf): string {
   return peer.votedFor === null ? '?' : (runIdOf(peer.votedFor) ?? '?');
 }

@@ -1,4 +1,4 @@
-import type { ServerPicture } from '../../../../sentinel/index.js';
+import type { ServerSnapshot } from '../../../../sentinel/index.js';
 import { wireAddress } from './wire-address.js';
 import {
   contactFields,
@@ -11,7 +11,7 @@ import {
 } from './instance-view.js';
 
 /** SENTINEL REPLICAS: one replica of a group. */
-export function replicaFields(group: SettledView, replica: ServerPicture): readonly Field[] {
+export function replicaFields(group: SettledView, replica: ServerSnapshot): readonly Field[] {
   const { host, port } = wireAddress(replica.server);
   const upstream = wireAddress(ownView(group, replica)?.follows ?? null);
   const contact = contactFields(group, replica);
@@ -39,16 +39,16 @@ export function replicaFields(group: SettledView, replica: ServerPicture): reado
 /** The default of Redis. */
 const DEFAULT_PRIORITY = 100;
 
-function flags(group: SettledView, replica: ServerPicture): string[] {
-  const isTarget = replica.server === group.picture.target;
+function flags(group: SettledView, replica: ServerSnapshot): string[] {
+  const isTarget = replica.server === group.snapshot.target;
   return [...serverFlags(group, replica, 'slave'), ...(isTarget ? ['promoted'] : [])];
 }
 
-function downFields(replica: ServerPicture): readonly Field[] {
+function downFields(replica: ServerSnapshot): readonly Field[] {
   return replica.isSdown ? [['s-down-time', wholeMs(replica.sdownForMs ?? 0)]] : [];
 }
 
 /** The link went down with the master or with the replica. If both are up, only the present state is known: 1 ms. */
-function unlinkedMs({ master }: SettledView, replica: ServerPicture): number {
+function unlinkedMs({ master }: SettledView, replica: ServerSnapshot): number {
   return Math.max(master.sdownForMs ?? 0, replica.sdownForMs ?? 0, 1);
 }

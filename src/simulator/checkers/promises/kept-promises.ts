@@ -1,4 +1,4 @@
-import { hostOf, type Heartbeat, type MonitorId, type Table } from '../../../../sentinel/index.js';
+import { hostOf, type Heartbeat, type MonitorId, type GroupState } from '../../../../sentinel/index.js';
 import type { Host } from '../../model/host.js';
 import type { Observer, Site } from '../../model/site.js';
 import { Violation } from '../../model/violation.js';
@@ -6,11 +6,11 @@ import { electoratesOf, isSameVoters } from '../../model/voters.js';
 
 /** A lease that a voter has promised. */
 interface Promised {
-  readonly keeper: MonitorId;
+  readonly localMonitor: MonitorId;
   readonly untilMs: number;
   /** The process of the voter that has promised. */
   readonly life: number;
-  /** The voters of the table at that time. */
+  /** The voters of the group state at that time. */
   readonly electorates: readonly (readonly MonitorId[])[];
 }
 
@@ -18,37 +18,37 @@ interface Promised {
 const ROUNDING_MS = 1;
 
 /**
- * Checks that a voter keeps each promise of a lease to its end, unless the keeper releases it. The voter never tells an
+ * Checks that a voter keeps each promise of a lease to its end, unless the local monitor releases it. The voter never tells an
  * earlier end, and agrees to no second change of the voters meanwhile.
  */
 export function watchPromises(site: Site): Observer {
   const promises = new Map<MonitorId, readonly Promised[]>();
   const askedMs = new Map<MonitorId, number>();
-  /** The tables that reached a voter while no promise forbade them. */
+  /** The group states that reached a voter while no promise forbade them. */
   const allowed = new Set<string>();
   const running = (voter: MonitorId): readonly Promised[] =>
     (promises.get(voter) ?? []).filter(({ untilMs }) => site.agenda.now + ROUNDING_MS < untilMs);
-  const note = ({ monitor, clock, life, state }: Host, keeper: MonitorId): void => {
+  const note = ({ monitor, clock, life, state }: Host, localMonitor: MonitorId): void => {
     const untilMs = site.agenda.now + (askedMs.get(monitor) ?? 0) / clock.rate;
     const electorates = electoratesOf(site, state?.record ?? null);
-    // A keeper drops the promises that it has got when another server becomes master.
-    const earlier = running(monitor).filter((each) => each.keeper === keeper);
-    promises.set(monitor, [...earlier, { keeper, untilMs, life, electorates }]);
+    // A local monitor drops the promises that it has got when another server becomes master.
+    const earlier = running(monitor).filter((each) => each.localMonitor === localMonitor);
+    promises.set(monitor, [...earlier, { localMonitor, untilMs, life, electorates }]);
   };
   return {
     onForgotten: ({ monitor }) => void promises.delete(monitor),
     onDelivered: ({ monitor }, from, message) => {
       if (message.kind === 'heartbeat' && message.lease !== null) askedMs.set(monitor, message.lease.lengthMs);
-      if (message.kind === 'release' && promises.get(monitor)?.[0]?.keeper === from) promises.delete(monitor);
-      if (message.kind === 'write' && running(monitor).every((each) => allows(each, message.table)))
-        allowed.add(`${monitor} ${message.epoch}/${message.table.version}`);
+      if (message.kind === 'release' && promises.get(monitor)?.[0]?.localMonitor === from) promises.delete(monitor);
+      if (message.kind === 'write' && running(monitor).every((each) => allows(each, message.groupState)))
+        allowed.add(`${monitor} ${message.epoch}/${message.groupState.version}`);
     },
     onEffect: (host, effect) => {
       if (effect.kind !== 'send') return;
       const { message, to } = effect;
       if (message.kind === 'leased') note(host, to);
-      const keeper = promises.get(host.monitor)?.[0]?.keeper;
-      if (keeper !== undefined && hasMoved(host, keeper)) promises.delete(host.monitor);
+      const localMonitor = promises.get(host.monitor)?.[0]?.localMonitor;
+      if (localMonitor !== undefined && hasMoved(host, localMonitor)) promises.delete(host.monitor);
       if (message.kind === 'heartbeat') checkToldEnd(site, host, message, promises.get(host.monitor) ?? []);
       if (message.kind !== 'written' || !message.isStored) return;
       if (allowed.has(`${host.monitor} ${message.epoch}/${message.version}`)) return;
@@ -57,13 +57,13 @@ export function watchPromises(site: Site): Observer {
   };
 }
 
-/** Whether the voter knows of another master. `one-writer` checks that the old keeper does not rely on it any more. */
-function hasMoved({ state }: Host, keeper: MonitorId): boolean {
-  const master = state?.record.table?.master;
-  return master !== undefined && hostOf(master) !== hostOf(keeper);
+/** Whether the voter knows of another master. `one-writer` checks that the old local monitor does not rely on it any more. */
+function hasMoved({ state }: Host, localMonitor: MonitorId): boolean {
+  const master = state?.record.groupState?.master;
+  return master !== undefined && hostOf(master) !== hostOf(localMonitor);
 }
 
-function allows({ electorates }: Promised, { voters, next }: Table): boolean {
+function allows({ electorates }: Promised, { voters, next }: GroupState): boolean {
   return next === null || electorates.some((each) => isSameVoters(each, voters));
 }
 
@@ -72,6 +72,6 @@ function checkToldEnd(site: Site, host: Host, { promise }: Heartbeat, promises: 
   const toldMs = site.agenda.now + (promise?.leftMs ?? 0) / host.clock.rate;
   const broken = promises.find(({ life, untilMs }) => life === host.life && toldMs + ROUNDING_MS < untilMs);
   if (broken === undefined) return;
-  const text = `${host.monitor} ends its promise to ${broken.keeper} ${Math.round(broken.untilMs - toldMs)} ms early`;
+  const text = `${host.monitor} ends its promise to ${broken.localMonitor} ${Math.round(broken.untilMs - toldMs)} ms early`;
   throw new Violation('kept-promise', text);
 }

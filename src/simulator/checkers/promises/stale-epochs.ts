@@ -3,7 +3,7 @@ import type { Observer } from '../../model/site.js';
 import { Violation } from '../../model/violation.js';
 
 /**
- * Checks that a voter helps nobody in an epoch below the one that it has promised: it gives no vote, confirms no table
+ * Checks that a voter helps nobody in an epoch below the one that it has promised: it gives no vote, confirms no group state
  * and promises no lease. An answer may wait for the disk, so the promise at the arrival of the request counts.
  */
 export function watchStaleEpochs(): Observer {
@@ -38,6 +38,6 @@ function isConsent(message: Message): message is Answer {
 
 /** The same name for a request and for its answer. */
 function requestName(message: Answer | Extract<Message, { kind: 'voteRequest' | 'write' }>): string {
-  if (message.kind === 'write') return `table ${message.epoch}/${message.table.version}`;
-  return message.kind === 'written' ? `table ${message.epoch}/${message.version}` : `vote ${message.epoch}`;
+  if (message.kind === 'write') return `group state ${message.epoch}/${message.groupState.version}`;
+  return message.kind === 'written' ? `group state ${message.epoch}/${message.version}` : `vote ${message.epoch}`;
 }

@@ -58,7 +58,7 @@ export class AddressCloud {
     this.#dir = cloudOf(lab.host(1).dir);
   }
 
-  /** Causes a fault that lasts until `mend`. */
+  /** Causes a fault that lasts until `repair`. */
   let(verb: CloudVerb, host: number, fault: CloudFault): void {
     writeFileSync(join(this.#dir, `${verb}-${host}`), fault);
   }
@@ -68,7 +68,7 @@ export class AddressCloud {
     for (const verb of VERBS) this.let(verb, host, 'fails');
   }
 
-  mend(): void {
+  repair(): void {
     for (const verb of VERBS) for (const host of [1, 2, 3]) rmSync(join(this.#dir, `${verb}-${host}`), { force: true });
   }
 

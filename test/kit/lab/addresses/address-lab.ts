@@ -82,7 +82,7 @@ export async function expectToOutliveMonitor(lab: Lab, watch: AddressWatch, host
  */
 export async function moveAway(lab: Lab, from: number): Promise<number> {
   let askedMs = 0;
-  await lab.waitFor('a planned move', async () => {
+  await lab.waitFor('a switchover', async () => {
     askedMs = sharedNowMs();
     try {
       await lab.host(from).ask('resp', 'SENTINEL', 'FAILOVER', LAB_GROUP);

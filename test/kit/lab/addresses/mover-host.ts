@@ -13,7 +13,7 @@ const { log } = createLog({ level: 'error', destination: 'stdout', name: 'mover'
 const findings: string[] = [];
 const connections: Socket[] = [];
 const ENOUGH_CONNECTIONS = 200;
-const MOST_CONNECTIONS = 5000;
+const MAX_CONNECTIONS = 5000;
 const mover = createQuorateMover({
   overridesStrangers: false,
   ...plan,
@@ -59,7 +59,7 @@ async function carryOut(question: MoverQuestion): Promise<unknown> {
 function flood(address: string): Promise<boolean> {
   return new Promise((resolve) => {
     const open = (): void => {
-      if (connections.length >= MOST_CONNECTIONS) return;
+      if (connections.length >= MAX_CONNECTIONS) return;
       const socket = connect(7000, address, open);
       socket.on('error', () => undefined);
       connections.push(socket);

@@ -22,8 +22,8 @@ export interface ClientLinkOptions {
 }
 
 /** So many writes may wait for their answers. A server that hangs gets no more. */
-const MOST_OWED = 400;
-const CONNECT_LIMIT_MS = 500;
+const MAX_OWED = 400;
+const CONNECT_TIMEOUT_MS = 500;
 
 /** Connects at once. It hardly parses the answers, so their times are those at which the bytes arrived. */
 export function openClientLink({ server, key, password, onEnd, onClosed }: ClientLinkOptions): ClientLink {
@@ -32,7 +32,7 @@ export function openClientLink({ server, key, password, onEnd, onClosed }: Clien
   let isLoggedIn = password === undefined;
   let isReady = false;
   const socket = connect({ host: server.address, port: server.port, noDelay: true });
-  socket.setTimeout(CONNECT_LIMIT_MS, () => socket.destroy());
+  socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy());
   socket.setEncoding('latin1');
   socket.on('connect', () => {
     socket.setTimeout(0);
@@ -58,7 +58,7 @@ export function openClientLink({ server, key, password, onEnd, onClosed }: Clien
   });
   return {
     server,
-    isReady: () => isReady && owed.length < MOST_OWED,
+    isReady: () => isReady && owed.length < MAX_OWED,
     owedMs: () => (owed[0] === undefined ? 0 : sharedNowMs() - owed[0].sentMs),
     add: (value) => {
       owed.push({ value, sentMs: sharedNowMs() });

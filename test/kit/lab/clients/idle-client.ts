@@ -42,10 +42,10 @@ export class IdleClient {
   }
 
   /** Waits for the first note of a kind after `sinceMs`. */
-  async next(what: IdleNote['what'], sinceMs: number, limitMs = 10_000): Promise<IdleNote> {
+  async next(what: IdleNote['what'], sinceMs: number, timeoutMs = 10_000): Promise<IdleNote> {
     const find = () => this.notes().find((note) => note.what === what && note.atMs > sinceMs);
     const missing = () => (find() === undefined ? `it noted ${JSON.stringify(this.notes())}` : null);
-    await waitUntil({ what: `an idle client to note "${what}"`, limitMs, timers, missing });
+    await waitUntil({ what: `an idle client to note "${what}"`, timeoutMs, timers, missing });
     const found = find();
     if (found === undefined) throw new Error('a note was lost');
     return found;

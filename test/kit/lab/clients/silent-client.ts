@@ -5,7 +5,7 @@ import { sharedNowMs } from './client-plan.js';
 import type { IdleNote, IdlePlan } from './idle-plan.js';
 
 /** If an attempt takes longer, its host no longer has the address. The system itself would try again only after 1 s. */
-const CONNECT_LIMIT_MS = 50;
+const CONNECT_TIMEOUT_MS = 50;
 const RETRY_MS = 10;
 
 // Connects through an address, sends PING once, and then nothing. When its connection ends it connects again until a
@@ -20,7 +20,7 @@ function converse(words: string, what: IdleNote['what'], isWanted: (answers: str
   let isSilent = false;
   let failure = 'FIN';
   const socket: Socket = connect({ host: plan.address, port: plan.port }, () => socket.write(words));
-  const cancel = timers.after(CONNECT_LIMIT_MS, () => socket.destroy());
+  const cancel = timers.after(CONNECT_TIMEOUT_MS, () => socket.destroy());
   socket.setEncoding('latin1');
   socket.on('data', (text: string) => {
     answers += text;

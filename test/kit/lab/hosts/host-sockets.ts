@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 
-const LIMIT_MS = 2000;
+const TIMEOUT_MS = 2000;
 
 /** The JSON that a monitor answers to a GET request. */
 export async function getDocument(socket: string, path: string): Promise<unknown> {
@@ -10,7 +10,7 @@ export async function getDocument(socket: string, path: string): Promise<unknown
 /** The same as text. */
 export function getText(socket: string, path: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    const asked = request({ socketPath: socket, path, timeout: LIMIT_MS }, (answer) => {
+    const asked = request({ socketPath: socket, path, timeout: TIMEOUT_MS }, (answer) => {
       let text = '';
       answer.setEncoding('utf8');
       answer.on('data', (part: string) => (text += part));
@@ -21,7 +21,7 @@ export function getText(socket: string, path: string): Promise<string> {
         resolve(text);
       });
     });
-    asked.on('timeout', () => asked.destroy(new Error(`${path} is not answered within ${LIMIT_MS} ms`)));
+    asked.on('timeout', () => asked.destroy(new Error(`${path} is not answered within ${TIMEOUT_MS} ms`)));
     asked.on('error', reject);
     asked.end();
   });

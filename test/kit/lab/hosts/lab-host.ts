@@ -39,7 +39,7 @@ export interface HostPlan {
 }
 
 /** How long a server or a monitor may take to answer through a port. */
-export const SOCKET_LIMIT_MS = 2000;
+export const SOCKET_TIMEOUT_MS = 2000;
 
 /** Starts the server of a host and the relay behind its ports; the monitor is started with `startMonitor`. */
 export async function startServer(plan: HostPlan): Promise<ProcessHandle | null> {
@@ -63,7 +63,7 @@ export async function startMonitor(plan: HostPlan, server: ProcessHandle | null)
   const socket = (which: LabPort) => socketFile(dir, which);
   const ask = (which: LabPort, ...command: [string, ...string[]]) => {
     const password = which === 'resp' ? program.password : undefined;
-    return askRedis({ path: socket(which), password, command, limitMs: SOCKET_LIMIT_MS });
+    return askRedis({ path: socket(which), password, command, timeoutMs: SOCKET_TIMEOUT_MS });
   };
   return { number, address, dir, server, monitor, socket, ask };
 }

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { findProgram } from '../../../../tools/local-hosts/programs.js';
 
-const LIMIT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 /** The PATH, with the folders of administrators' programs. Not every user has these. */
 export const TOOL_PATH = `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`;
@@ -15,7 +15,7 @@ export function runTool(name: string, args: readonly string[], input = ''): stri
   const { status, signal, stdout, stderr, error } = spawnSync(command, args, {
     input,
     encoding: 'utf8',
-    timeout: LIMIT_MS,
+    timeout: TIMEOUT_MS,
   });
   if (error) throw error;
   if (status !== 0) throw new Error(`${name} ${args.join(' ')} ended with ${status ?? signal}: ${stderr.trim()}`);

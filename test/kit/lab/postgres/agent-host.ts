@@ -111,8 +111,8 @@ export class AgentHost implements ContractServer {
     await this.#agent?.ended();
   }
 
-  ask(order: Order, limitMs = 5000): ReturnType<typeof askAgent> {
-    return askAgent({ socket: agentSocket(this.#home()), timers }, order, limitMs);
+  ask(order: Order, timeoutMs = 5000): ReturnType<typeof askAgent> {
+    return askAgent({ socket: agentSocket(this.#home()), timers }, order, timeoutMs);
   }
 
   /** A server as the monitor on this host would see it. The caller closes it. */

@@ -22,7 +22,7 @@ export function closePort(lab: PostgresLab, { number }: Files, match = ''): void
     [...inHost, '-f', '-'],
     `table inet closed {\n chain input {\n type filter hook input priority 0;\n ${rule}\n }\n}\n`,
   );
-  lab.untilMended(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
+  lab.untilRepaired(() => void runTool('ip', [...inHost, 'delete', 'table', 'inet', 'closed']));
 }
 
 /** Drops only new connections, as a full table of connection tracking does. */
@@ -35,7 +35,7 @@ export function slowDisk(lab: PostgresLab, { server }: Files, delayMs: number): 
   const calls = ['-e', 'trace=fsync,fdatasync', '-e', `inject=fsync,fdatasync:delay_enter=${delayMs}ms`];
   const pids = server.pids().flatMap((pid) => ['-p', String(pid)]);
   const child = spawn('strace', ['-f', '-qq', '-o', '/dev/null', ...calls, ...pids], { stdio: 'ignore' });
-  lab.untilMended(() => void child.kill());
+  lab.untilRepaired(() => void child.kill());
 }
 
 /** Whether strace has reached the server. */

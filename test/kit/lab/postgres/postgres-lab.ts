@@ -151,16 +151,16 @@ export class PostgresLab {
   }
 
   /** Waits until the table of a monitor, with its notes, matches. */
-  async shows(asked: Files, pattern: RegExp, limitMs = 30_000): Promise<void> {
+  async shows(asked: Files, pattern: RegExp, timeoutMs = 30_000): Promise<void> {
     const missing = () =>
       this.table(asked)
         .then(textOf, String)
         .then((text) => (pattern.test(text) ? null : text));
-    await waitUntil({ what: `a table with ${pattern}`, limitMs, timers, missing });
+    await waitUntil({ what: `a table with ${pattern}`, timeoutMs, timers, missing });
   }
 
   /** Waits until all monitors find all well, and name the same master. */
-  async settle(limitMs = 60_000): Promise<PostgresLabHost> {
+  async settle(timeoutMs = 60_000): Promise<PostgresLabHost> {
     const missing = async (): Promise<string | null> => {
       const tables = await Promise.all(this.hosts.map((host) => this.table(host)));
       const ill = tables.find(
@@ -170,7 +170,7 @@ export class PostgresLab {
     };
     await waitUntil({
       what: 'the group to be well',
-      limitMs,
+      timeoutMs,
       timers,
       missing: () => missing().catch(String),
       everyMs: 50,
@@ -214,12 +214,12 @@ export class PostgresLab {
     host.server.signal('SIGKILL');
   }
 
-  untilMended(remedy: () => Promise<unknown> | void): void {
+  untilRepaired(remedy: () => Promise<unknown> | void): void {
     this.#remedies.push(remedy);
   }
 
   /** Ends every fault. The agents start their servers. */
-  async mend(): Promise<void> {
+  async repair(): Promise<void> {
     for (const remedy of this.#remedies.splice(0)) await remedy();
     this.network.cut([]);
     for (const { number, server, monitor, agent } of this.hosts) {
@@ -257,7 +257,7 @@ export class PostgresLab {
       const sums = await Promise.all([master, ...this.others(master)].map(sumOf));
       return new Set(sums).size === 1 ? null : sums.join(' ');
     };
-    await waitUntil({ what: 'the same rows on all servers', limitMs: 30_000, timers, missing, everyMs: 100 });
+    await waitUntil({ what: 'the same rows on all servers', timeoutMs: 30_000, timers, missing, everyMs: 100 });
   }
 
   /** The end of each log, to explain a failure. */

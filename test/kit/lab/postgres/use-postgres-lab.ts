@@ -11,7 +11,7 @@ import {
   type PostgresLabOptions,
 } from './postgres-lab.js';
 
-const LIMIT_MS = 180_000;
+const TIMEOUT_MS = 180_000;
 
 /** The hooks of a suite with one lab for all tests. The group is well before each test, and faults end after it. */
 export function usePostgresLab(
@@ -24,8 +24,8 @@ export function usePostgresLab(
     lab = await openPostgresLab(options);
   });
   beforeEach(async function () {
-    this.timeout(LIMIT_MS);
-    this.currentTest?.timeout(LIMIT_MS);
+    this.timeout(TIMEOUT_MS);
+    this.currentTest?.timeout(TIMEOUT_MS);
     if (lab !== null) take(lab, await lab.settle());
   });
   afterEach(async function () {
@@ -33,7 +33,7 @@ export function usePostgresLab(
       process.stderr.write(`${lab?.lastWords(Number(process.env['LINES'] ?? 25))}\n`);
     await lab?.writers.stop();
     lab?.writers.forget();
-    await lab?.mend();
+    await lab?.repair();
   });
   after(() => lab?.close());
 }
@@ -54,7 +54,7 @@ export async function replaced(
 
 /** Ends the faults. Fails if two servers took writes, if a lost row was not kept, or if the servers differ. */
 export async function expectSound(lab: PostgresLab): Promise<SetReport> {
-  await lab.mend();
+  await lab.repair();
   await lab.settle();
   const report = await lab.report();
   expect(violationsOf(report), reportText(report)).to.deep.equal([]);

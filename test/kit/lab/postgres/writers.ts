@@ -57,9 +57,13 @@ export class Writers {
   }
 
   /** The first acknowledged write of this writer that fulfils the condition. */
-  async acknowledged(name: string, isWanted: (write: Write) => boolean = () => true, limitMs = 20_000): Promise<Write> {
+  async acknowledged(
+    name: string,
+    isWanted: (write: Write) => boolean = () => true,
+    timeoutMs = 20_000,
+  ): Promise<Write> {
     const find = () => this.writes(name).find((write) => write.outcome === 'acknowledged' && isWanted(write));
-    await waitFor(`an acknowledged write of ${name}`, () => find() !== undefined, limitMs);
+    await waitFor(`an acknowledged write of ${name}`, () => find() !== undefined, timeoutMs);
     return find() as Write;
   }
 

@@ -89,14 +89,14 @@ export class AddressWatch {
   }
 
   /** Waits until this host has all addresses and no other host has one. With null: until no host has one. */
-  async waitFor(host: number | null, limitMs = 10_000): Promise<void> {
+  async waitFor(host: number | null, timeoutMs = 10_000): Promise<void> {
     const wanted = host === null ? '' : String(host);
     const missing = () => {
       const holders = this.addresses.map((address) => this.holders(address).join());
       return holders.every((each) => each === wanted) ? null : `the hosts that have it are [${holders.join('; ')}]`;
     };
     const what = host === null ? 'nobody to have the address' : `host ${host} alone to have the address`;
-    await waitUntil({ what, limitMs, timers, missing, everyMs: 20 });
+    await waitUntil({ what, timeoutMs, timers, missing, everyMs: 20 });
   }
 
   /** Waits until this host, and no other, answers for all addresses. */
@@ -106,22 +106,22 @@ export class AddressWatch {
       this.addresses.every((address) => this.answers(address).at(-1)?.host === host)
         ? null
         : 'another one answers, or nobody';
-    await waitUntil({ what: `host ${host} to answer for the address`, limitMs: 5000, timers, missing, everyMs: 20 });
+    await waitUntil({ what: `host ${host} to answer for the address`, timeoutMs: 5000, timers, missing, everyMs: 20 });
   }
 
   /** Waits for the first answer after `sinceMs` from another host than `old`. */
-  async answeredElsewhere(old: number, sinceMs: number, limitMs = 10_000, address = this.#first()): Promise<Answer> {
+  async answeredElsewhere(old: number, sinceMs: number, timeoutMs = 10_000, address = this.#first()): Promise<Answer> {
     const find = () => this.answers(address).find(({ atMs, host }) => atMs > sinceMs && host !== null && host !== old);
     const missing = () => (find() === undefined ? 'it does not' : null);
-    await waitUntil({ what: `${address} to answer elsewhere`, limitMs, timers, missing, everyMs: 20 });
+    await waitUntil({ what: `${address} to answer elsewhere`, timeoutMs, timers, missing, everyMs: 20 });
     const found = find();
     if (found === undefined) throw new Error('an answer was lost');
     return found;
   }
 
   /** Does the same for each address, in order. */
-  async allAnsweredElsewhere(old: number, sinceMs: number, limitMs = 10_000): Promise<readonly Answer[]> {
-    return await Promise.all(this.addresses.map((address) => this.answeredElsewhere(old, sinceMs, limitMs, address)));
+  async allAnsweredElsewhere(old: number, sinceMs: number, timeoutMs = 10_000): Promise<readonly Answer[]> {
+    return await Promise.all(this.addresses.map((address) => this.answeredElsewhere(old, sinceMs, timeoutMs, address)));
   }
 
   async stop(): Promise<void> {

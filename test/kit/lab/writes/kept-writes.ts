@@ -9,7 +9,7 @@ import { prepareRedis } from '../../../../tools/local-hosts/redis-process.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { LAB_GROUP } from '../hosts/monitor-program.js';
 
-const LOAD_LIMIT_MS = 10_000;
+const LOAD_TIMEOUT_MS = 10_000;
 
 interface Wanted {
   readonly hostDirs: readonly string[];
@@ -55,10 +55,10 @@ async function withSpareServer(history: string, use: (ask: Ask) => Promise<void>
   const path = join(dir, 'spare.sock');
   const launch = prepareRedis({ address: '127.0.0.1', port: 0, dir, master: null, lines: [`unixsocket ${path}`] });
   const server = await startProcess({ launch, timers });
-  const ask = (...command: [string, ...string[]]) => askRedis({ path, command, limitMs: 2000 });
+  const ask = (...command: [string, ...string[]]) => askRedis({ path, command, timeoutMs: 2000 });
   try {
     const missing = () => ask('PING').then(() => null, String);
-    await waitUntil({ what: 'a spare server with the snapshot', limitMs: LOAD_LIMIT_MS, timers, missing });
+    await waitUntil({ what: 'a spare server with the snapshot', timeoutMs: LOAD_TIMEOUT_MS, timers, missing });
     if (!existsSync(dump)) execFileSync('redis-cli', ['-s', path, '--pipe'], { input: readFileSync(stream) });
     await use(async (...words) => (await ask(...words)) as string[]);
   } finally {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { freshHost } from '../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis } from '../../../kit/servers/redis-server.js';
-import { LIMIT_MS, attach, closeAttached } from '../../../kit/servers/redis-engine.js';
+import { TIMEOUT_MS, attach, closeAttached } from '../../../kit/servers/redis-engine.js';
 
 describe('advice on a Redis server', () => {
   afterEach(async () => {
@@ -14,7 +14,7 @@ describe('advice on a Redis server', () => {
 
   it('is given for a server with the default settings of Redis 6.2', async () => {
     const server = await start('repl-diskless-sync no');
-    const advice = await attach(server.id).advise?.(LIMIT_MS);
+    const advice = await attach(server.id).advise?.(TIMEOUT_MS);
     expect(advice?.map(({ problem }) => problem)).to.deep.equal([
       'asks for no password: everybody who reaches it may write',
       'cannot withhold a full copy: if it restarts with old data, its replicas lose their newer data',
@@ -27,19 +27,21 @@ describe('advice on a Redis server', () => {
   it('is not given for a server that is set up as in the guide', async () => {
     const server = await start('repl-diskless-sync-delay 5', 'repl-backlog-ttl 0');
     await server.cli('CONFIG', 'SET', 'requirepass', 'secret');
-    expect(await attach(server.id, { auth: { user: null, password: 'secret' } }).advise?.(LIMIT_MS)).to.deep.equal([]);
+    expect(await attach(server.id, { auth: { user: null, password: 'secret' } }).advise?.(TIMEOUT_MS)).to.deep.equal(
+      [],
+    );
   });
 
   it('is given for a master that speaks too seldom for its replicas', async () => {
     const server = await start('repl-timeout 10');
-    expect((await attach(server.id).advise?.(LIMIT_MS))?.at(-1)?.problem).to.equal(
+    expect((await attach(server.id).advise?.(TIMEOUT_MS))?.at(-1)?.problem).to.equal(
       'loses its replicas whenever nobody writes: repl-timeout is 10 s, and a master speaks every 10 s',
     );
   });
 
   it('says why a server cannot be asked, and what to do', async () => {
     const advise = async (id: string, password: string | null = null) =>
-      (await attach(serverId(id), { auth: { user: null, password } }).advise?.(LIMIT_MS))?.[0];
+      (await attach(serverId(id), { auth: { user: null, password } }).advise?.(TIMEOUT_MS))?.[0];
     const locked = await start();
     await locked.cli('CONFIG', 'SET', 'requirepass', 'secret');
     expect((await advise(`${freshHost()}:6379`))?.hint).to.include('put bind * -::* into its redis.conf');

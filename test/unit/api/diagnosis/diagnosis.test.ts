@@ -5,7 +5,7 @@ import { loadConfig } from '../../../../src/config/load.js';
 import type { LinkState } from '../../../../src/net/peers/peer.js';
 import type { HostView } from '../../../../src/host/preflight/host-view.js';
 import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
-import { NOW_UNIX_MS, sampleServer, sampleView, samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleServer, sampleView, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { fakeHost } from '../../host/preflight/fake-host.js';
 
@@ -23,10 +23,13 @@ const REFUSED: LinkState = {
 
 describe('what a monitor finds out', () => {
   const self = monitorId('10.0.0.5:26379');
-  const diagnose = (host: Partial<HostView> = {}, { timers = createManualTimers(), picture = samplePicture() } = {}) =>
+  const diagnose = (
+    host: Partial<HostView> = {},
+    { timers = createManualTimers(), snapshot = sampleSnapshot() } = {},
+  ) =>
     createDiagnosis({
       config: CONFIG,
-      supervisor: createFakeSupervisor([picture]),
+      supervisor: createFakeSupervisor([snapshot]),
       links: {
         stateOf: (peer) =>
           peer.startsWith('10.0.0.6') ? REFUSED : { isCaller: true, linkedForMs: 50_000, failure: null },
@@ -40,7 +43,7 @@ describe('what a monitor finds out', () => {
     });
 
   it('includes its links, with the reason where one is missing', async () => {
-    const { links, has_secret, findings } = await diagnose().check(samplePicture());
+    const { links, has_secret, findings } = await diagnose().check(sampleSnapshot());
     expect(links.map(({ monitor, linked_seconds, problem }) => [monitor, linked_seconds, problem])).to.deep.equal([
       ['10.0.0.6:26379', null, 'the secrets differ'],
       ['10.0.0.7:26379', 50, null],
@@ -59,15 +62,15 @@ describe('what a monitor finds out', () => {
     it(`says whether it reaches a server that ${what}`, async () => {
       const server = serverId('10.0.0.6:6379');
       const views = [{ monitor: self, view: sampleView({ server, ...view }) }];
-      const picture = samplePicture({ servers: [sampleServer({ server, views })] });
-      expect((await diagnose().check(picture)).servers[0]).to.include({ server, problem });
+      const snapshot = sampleSnapshot({ servers: [sampleServer({ server, views })] });
+      expect((await diagnose().check(snapshot)).servers[0]).to.include({ server, problem });
     });
   }
 
   it('includes the problems of its host, and the members that its configuration lacks', async () => {
-    const picture = samplePicture({ order: [...samplePicture().order, serverId('10.0.0.8:6379')] });
-    const diagnosis = diagnose({ adviseOn: async () => [{ problem: 'is slow', hint: 'add a line' }] }, { picture });
-    const { findings } = await diagnosis.check(picture);
+    const snapshot = sampleSnapshot({ order: [...sampleSnapshot().order, serverId('10.0.0.8:6379')] });
+    const diagnosis = diagnose({ adviseOn: async () => [{ problem: 'is slow', hint: 'add a line' }] }, { snapshot });
+    const { findings } = await diagnosis.check(snapshot);
     expect(findings?.map(({ text }) => text)).to.deep.equal([
       'groups[0].servers: lacks 10.0.0.8:6379 of group telemetry',
       'groups[0].servers[0]: is slow',
@@ -76,7 +79,7 @@ describe('what a monitor finds out', () => {
 
   it('says so when the host does not answer in time', async () => {
     const timers = createManualTimers();
-    const check = diagnose({ adviseOn: () => new Promise(() => undefined) }, { timers }).check(samplePicture());
+    const check = diagnose({ adviseOn: () => new Promise(() => undefined) }, { timers }).check(sampleSnapshot());
     timers.advance(6000);
     expect((await check).findings).to.equal(null);
   });

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
-import { serverId, type GroupPicture, type Note } from '../../../../sentinel/index.js';
+import { serverId, type GroupSnapshot, type Note } from '../../../../sentinel/index.js';
 import { renderServerTable, renderServerTables } from '../../../../src/cli/tables/server-table.js';
 import { groupDocument } from '../../../../src/api/documents/group.js';
-import { NOW_UNIX_MS, samplePicture, sampleServer } from '../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
 
 const ids = (...hosts: string[]) => hosts.map((host) => serverId(`${host}:6379`));
-const documentOf = (changes: Partial<GroupPicture>) =>
-  groupDocument({ picture: samplePicture(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+const documentOf = (changes: Partial<GroupSnapshot>) =>
+  groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 const doubt = (reason: string): Note => ({ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason });
-const tableOf = (changes: Partial<GroupPicture>) => renderServerTable(documentOf(changes));
+const tableOf = (changes: Partial<GroupSnapshot>) => renderServerTable(documentOf(changes));
 
 /** The table with one server, which has this status. */
 function tableWith(text: string): string {
@@ -20,7 +20,7 @@ function tableWith(text: string): string {
 }
 
 /** The four sample tables of the product, and the states that they show. */
-const SAMPLES: readonly (readonly [string, Partial<GroupPicture>, string])[] = [
+const SAMPLES: readonly (readonly [string, Partial<GroupSnapshot>, string])[] = [
   [
     'after the setup, with the replicas in another order than the rows',
     { order: ids('10.0.0.5', '10.0.0.7', '10.0.0.6'), sinceUnixMs: NOW_UNIX_MS - 55_000 },

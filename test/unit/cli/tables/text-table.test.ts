@@ -3,14 +3,14 @@ import { widthOf } from '../../../../src/cli/terminal/io.js';
 import { renderServerTable } from '../../../../src/cli/tables/server-table.js';
 import { renderTextTable } from '../../../../src/cli/tables/text-table.js';
 import { groupDocument } from '../../../../src/api/documents/group.js';
-import { NOW_UNIX_MS, samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 
 function tableWith(kind: 'ok' | 'degraded', width = Number.POSITIVE_INFINITY): string {
-  const { servers } = samplePicture();
-  const picture = samplePicture({
+  const { servers } = sampleSnapshot();
+  const snapshot = sampleSnapshot({
     servers: servers.map((server) => (server.role === 'master' ? { ...server, status: { kind } } : server)),
   });
-  return `\n${renderServerTable(groupDocument({ picture, engine: 'redis', nowUnixMs: NOW_UNIX_MS }), { width })}`;
+  return `\n${renderServerTable(groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS }), { width })}`;
 }
 
 describe('a table that is wider than the terminal', () => {

@@ -6,7 +6,7 @@ import type {
   VirtualAddressesDocument,
 } from '../../../../src/api/documents/virtual-addresses.js';
 import { startHttpBed } from '../../../kit/monitor/http-bed.js';
-import { sampleMonitor, samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { ts } from '../ts-bed.js';
 
 const MAC = '02:00:00:00:00:05';
@@ -14,7 +14,7 @@ const MAC = '02:00:00:00:00:05';
 function answerOf(host: string, change: Partial<VirtualAddressDocument> = {}): VirtualAddressesDocument {
   const away = { is_here: false, held_seconds: null, kernel_seconds: null, seen_at: MAC, problem: null };
   const addresses = [{ address: '10.0.0.100/32', interface: 'eth0', ...away, ...change }];
-  return { group: 'telemetry', monitor: `${host}:26379`, keeper: '10.0.0.5:26379', addresses };
+  return { group: 'telemetry', monitor: `${host}:26379`, local_monitor: '10.0.0.5:26379', addresses };
 }
 
 const SERVERS = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.7:6379'];
@@ -86,7 +86,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
   it('is replaced by a sentence when there is no address, and the exit code is 0', async () => {
     const bed = await startHttpBed();
     const self = monitorId('127.0.0.1:26379');
-    bed.supervisor.pictures = [samplePicture({ self, monitors: [sampleMonitor({ monitor: self })] })];
+    bed.supervisor.snapshots = [sampleSnapshot({ self, monitors: [sampleMonitor({ monitor: self })] })];
     const monitor = `127.0.0.1:${bed.server.port}`;
     const result = await ts(['show', 'address', '--monitor', monitor]);
     const json = await ts(['show', 'address', '--json', '--monitor', monitor]);
@@ -99,7 +99,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
   it('says that nothing is known when no monitor of the group answers', async () => {
     const bed = await startHttpBed();
     const self = monitorId('127.0.0.9:26379');
-    bed.supervisor.pictures = [samplePicture({ self, monitors: [sampleMonitor({ monitor: self })] })];
+    bed.supervisor.snapshots = [sampleSnapshot({ self, monitors: [sampleMonitor({ monitor: self })] })];
     const result = await ts(['show', 'address', '--monitor', `127.0.0.1:${bed.server.port}`]);
     await bed.server.close();
     expect(result).to.include({ exitCode: 3, stdout: '' });
@@ -119,8 +119,8 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
     Object.assign(bed.supervisor, { addresses: async () => [{ ...report, ...rest }] });
     const self = monitorId('127.0.0.1:26379');
     const monitors = [sampleMonitor({ monitor: self }), sampleMonitor({ monitor: monitorId('127.0.0.9:26379') })];
-    const lease = { isOn: true, keeper: self, heldMs: 3000, promises: [] };
-    bed.supervisor.pictures = [samplePicture({ self, monitors, lease })];
+    const lease = { isOn: true, localMonitor: self, heldMs: 3000, promises: [] };
+    bed.supervisor.snapshots = [sampleSnapshot({ self, monitors, lease })];
     const result = await ts(['show', 'address', '--json', '--monitor', `127.0.0.1:${bed.server.port}`]);
     await bed.server.close();
     expect(result.exitCode).to.equal(1);

@@ -11,7 +11,7 @@ import { renderServerDetail } from '../../../../src/cli/tables/server-detail.js'
 import { renderServerTable } from '../../../../src/cli/tables/server-table.js';
 import { renderVirtualAddressTable } from '../../../../src/cli/tables/virtual-address-table.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
-import { NOW_UNIX_MS, sampleMonitor, samplePicture, sampleServer } from '../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleMonitor, sampleSnapshot, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
 
 const HOSTS = ['192.168.100.101', '192.168.100.102', '[2001:db8:1234:5678:9abc:def0:1234:5678]'];
 
@@ -19,23 +19,27 @@ const HOSTS = ['192.168.100.101', '192.168.100.102', '[2001:db8:1234:5678:9abc:d
 function crowdedGroup() {
   const order = HOSTS.map((host) => serverId(`${host}:16379`));
   const monitors = HOSTS.map((host) => monitorId(`${host}:26379`));
-  const [keeper = null] = monitors;
-  const picture = samplePicture({
+  const [localMonitor = null] = monitors;
+  const snapshot = sampleSnapshot({
     order,
     servers: EVERY_STATUS.map((status, place) =>
       sampleServer({ server: order[place % order.length]!, role: place === 0 ? 'master' : 'replica', status }),
     ),
     monitors: monitors.map((monitor) =>
-      sampleMonitor({ monitor, votedFor: keeper, muted: { kind: 'diskFailed', reason: 'EACCES /var/lib/quorate' } }),
+      sampleMonitor({
+        monitor,
+        votedFor: localMonitor,
+        muted: { kind: 'diskFailed', reason: 'EACCES /var/lib/quorate' },
+      }),
     ),
     lease: {
       isOn: true,
-      keeper,
+      localMonitor,
       heldMs: 3600,
-      promises: monitors.map((monitor) => ({ monitor, keeper: keeper!, leftMs: 4200 })),
+      promises: monitors.map((monitor) => ({ monitor, localMonitor: localMonitor!, leftMs: 4200 })),
     },
   });
-  return groupDocument({ picture, engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+  return groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 }
 
 const ADDRESS = {

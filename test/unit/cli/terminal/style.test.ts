@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
-import { samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { ts } from '../ts-bed.js';
 
 describe('colours of ts', () => {
   let bed: HttpBed;
   before(async () => {
     bed = await startHttpBed();
-    bed.supervisor.pictures = [samplePicture({ hasQuorum: false })];
+    bed.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
   });
   after(() => bed.server.close());
 

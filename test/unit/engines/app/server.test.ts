@@ -7,7 +7,7 @@ import { appKind } from '../../../../src/engines/app/app-kind.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { listenAs } from '../../../kit/servers/tcp-stub.js';
 
-const LIMIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 const CALLER = { clientName: 'quorate-test', timers: systemTimers };
 const SELF = { instance: 'a-1', pid: 4711 };
 
@@ -24,7 +24,7 @@ describe('an application process', () => {
     const auth = { user: 'quorate', password: 'secret' };
     const engine = appKind.open({ auth, tls: null, engineKeys: { app: { protocol: 'role' } } }, CALLER);
     const server = engine.attach(serverId(`127.0.0.1:${port}`));
-    const result = await server.probe(LIMIT_MS);
+    const result = await server.probe(TIMEOUT_MS);
     await server.close();
     http.close();
     return { result, login };
@@ -40,7 +40,7 @@ describe('an application process', () => {
     const stub = await listenAs((socket) => socket.end('-ERR unknown command\r\n'));
     const engine = appKind.open({ auth: null, tls: null, engineKeys: { app: { protocol: 'role' } } }, CALLER);
     const server = engine.attach(stub.id);
-    expect(await server.probe(LIMIT_MS)).to.deep.include({ kind: 'faulty', fault: 'other-engine' });
+    expect(await server.probe(TIMEOUT_MS)).to.deep.include({ kind: 'faulty', fault: 'other-engine' });
     await server.close();
     await stub.close();
   });
@@ -55,11 +55,11 @@ describe('an application process', () => {
     const server = engine.attach(serverId(`127.0.0.1:${port}`));
     const losses: string[] = [];
     server.onConnectionLost(() => losses.push('lost'));
-    await server.probe(LIMIT_MS);
+    await server.probe(TIMEOUT_MS);
     expect(await server.hold(10, 20))
       .to.have.property('reason')
       .that.includes('20 ms');
-    await server.probe(LIMIT_MS);
+    await server.probe(TIMEOUT_MS);
     expect(losses).to.deep.equal([]);
     await server.close();
     http.close();

@@ -8,7 +8,7 @@ import { systemTimers } from '../../../../src/platform/timers.js';
 import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
 import { freshHost } from '../../../kit/servers/loopback.js';
 
-const LIMIT_MS = 10_000;
+const TIMEOUT_MS = 10_000;
 
 describe('a watched web server', () => {
   const host = freshHost();
@@ -36,23 +36,23 @@ describe('a watched web server', () => {
 
   it('is not healthy when it answers only on the connection that it has', async () => {
     await watch(own);
-    expect((await member.probe(LIMIT_MS)).kind).to.equal('answered');
+    expect((await member.probe(TIMEOUT_MS)).kind).to.equal('answered');
     web.on('connection', (socket) => socket.destroy());
-    expect((await member.probe(LIMIT_MS)).kind).to.equal('answered');
+    expect((await member.probe(TIMEOUT_MS)).kind).to.equal('answered');
     skippedMs += 5000;
-    expect((await member.probe(LIMIT_MS)).kind).to.equal('silent');
+    expect((await member.probe(TIMEOUT_MS)).kind).to.equal('silent');
   });
 
   it('tells that its certificate is for another address', async () => {
     await watch(foreign);
-    const result = await member.probe(LIMIT_MS);
+    const result = await member.probe(TIMEOUT_MS);
     expect(result).to.include({ fault: 'tls-error' });
     expect(result).to.have.property('detail').that.includes('subjectAltName');
   });
 
   it('tells that its certificate is of another authority', async () => {
     await watch(own, foreign);
-    expect(await member.probe(LIMIT_MS))
+    expect(await member.probe(TIMEOUT_MS))
       .to.have.property('detail')
       .that.includes('groups[].tls.ca_file');
   });

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { forkOf } from '../../../../sentinel/index.js';
 import { lineOf, lsnOf, offsetOf, positionOf, segmentName } from '../../../../src/engines/postgres/sql/timeline.js';
 
-const at = (timeline: number, history: string, offset: number, systemId = '7') =>
-  positionOf({ systemId, line: lineOf(timeline, history), offset });
+const at = (timeline: number, lineage: string, offset: number, systemId = '7') =>
+  positionOf({ systemId, line: lineOf(timeline, lineage), offset });
 
 describe('an LSN', () => {
   it('is a number of bytes, with 32 bits after the slash', () => {
@@ -58,8 +58,8 @@ describe('the position of a PostgreSQL', () => {
   }
 
   it('names only so many ancestors, unless all are wanted', () => {
-    const history = Array.from({ length: 99 }, (_, place) => `${place + 1}\t${lsnOf(100 * (place + 1))}`).join('\n');
-    const place = { systemId: '7', line: lineOf(100, history), offset: 10_000 };
+    const lineage = Array.from({ length: 99 }, (_, place) => `${place + 1}\t${lsnOf(100 * (place + 1))}`).join('\n');
+    const place = { systemId: '7', line: lineOf(100, lineage), offset: 10_000 };
     expect(positionOf(place).ancestors.length).to.be.below(99);
     expect(forkOf(positionOf(place, Number.POSITIVE_INFINITY), at(1, '', 130))?.bytes).to.equal(30);
   });

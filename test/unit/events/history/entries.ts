@@ -12,7 +12,7 @@ export function entry(n: number, number: number, changes: Partial<EventDocument>
     event: 'server-up',
     at: new Date(number).toISOString(),
     text: 'a server is up',
-    told_by: M(n),
+    reported_by: M(n),
     epoch: 1,
     version: 1,
     master: null,

@@ -28,7 +28,7 @@ describe('the events of a group', () => {
   it('show a change of the table once, although every monitor reports it', () => {
     const list = createEventList();
     for (const n of [5, 6, 7]) list.add(entry(n, 100 + n, { id: 'g/3/7/master-changed/10.0.0.6:6379' }));
-    expect(list.events().map((event) => event.told_by)).to.deep.equal(['10.0.0.5:26379']);
+    expect(list.events().map((event) => event.reported_by)).to.deep.equal(['10.0.0.5:26379']);
     expect(list.entries()).to.have.length(3);
   });
 

@@ -25,7 +25,7 @@ describe('the times of the last failover', () => {
       entry(6, 1600, { event: 'server-opened', data: { server: '10.0.0.6:6379' } }).event,
       entry(6, 1615, { event: 'address-taken' }).event,
       ended(1638),
-      ended(9000, { cause: 'handover' }),
+      ended(9000, { cause: 'switchover' }),
       ended(9500, { outcome: 'deposed' }),
     ];
     expect(lastFailover(events)).to.deep.equal({

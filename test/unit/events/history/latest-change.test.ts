@@ -53,7 +53,7 @@ describe('the latest change of the master', () => {
       });
     const namesIn = (steps: readonly EventDocument[]) => latestChange(steps).map(({ event }) => event);
 
-    it('is a planned move, for which the leader needs no election', () => {
+    it('is a switchover, for which the leader needs no election', () => {
       const move = ['promotion-started', 'server-promoted', 'master-changed', 'failover-ended'];
       expect(namesIn([...events, ...later(...move)])).to.deep.equal(move);
       expect(namesIn([...events, ...later(...move, ...move)])).to.deep.equal(move);

@@ -27,9 +27,14 @@ describe('the history for people', () => {
 
   it('says why a master that answered has given its role away', () => {
     const events = [
-      entry(5, 1000, { event: 'relief-started', text: 'its memory is full' }),
+      entry(5, 1000, { event: 'auto-switchover-started', text: 'its memory is full' }),
       entry(5, 1100, { event: 'master-changed', version: 2 }),
-      entry(5, 1100, { event: 'failover-ended', version: 2, text: 'done', data: { failover: { cause: 'relief' } } }),
+      entry(5, 1100, {
+        event: 'failover-ended',
+        version: 2,
+        text: 'done',
+        data: { failover: { cause: 'auto-switchover' } },
+      }),
     ].map(({ event }) => event);
     expect(timelineOf(events).map(({ details }) => details)).to.deep.equal([['its memory is full', 'done']]);
   });
@@ -59,9 +64,13 @@ describe('the history for people', () => {
     const ended = (cause: string) =>
       entry(6, 2010, { event: 'failover-ended', version: 2, text: cause, data: { failover: { cause } } }).event;
     const ROWS: readonly (readonly [title: string, events: readonly EventDocument[], details: readonly string[]])[] = [
-      ['a planned move', [ended('handover'), request(2020, 'PUT order')], ['somebody asked for PUT order', 'handover']],
+      [
+        'a switchover',
+        [ended('switchover'), request(2020, 'PUT order')],
+        ['somebody asked for PUT order', 'switchover'],
+      ],
       ['a move without an end', [request(2020, 'PUT order')], ['somebody asked for PUT order']],
-      ['a move that nobody asked for', [ended('handover'), request(9000, 'PUT order')], ['handover']],
+      ['a move that nobody asked for', [ended('switchover'), request(9000, 'PUT order')], ['switchover']],
       [
         'a loss, and a later order',
         [ended('master-down'), request(9000, 'PUT order')],

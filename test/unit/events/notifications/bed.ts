@@ -47,7 +47,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
     name: 'test',
     isLocal: false,
     collectMs: 0,
-    mostTogether: 1,
+    maxTogether: 1,
     wants: () => true,
     send: async (events) => {
       if (walledOff.has(n)) throw new Error('no route');

@@ -3,7 +3,7 @@ import { serverId } from '../../../../sentinel/index.js';
 import { createPortBlock } from '../../../../src/host/fence/port-block.js';
 import type { AskedProgram } from '../../../../src/platform/processes/asked-program.js';
 
-const LIMIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 const [SERVER4, SERVER6] = [serverId('10.99.0.1:6379'), serverId('[fd99::1]:6379')];
 
 describe('the list of blocked servers', () => {
@@ -23,33 +23,33 @@ describe('the list of blocked servers', () => {
   it('is empty if nftables are not installed', async () => {
     const text = 'nftables (the program nft) is not installed';
     const { portBlock } = blockWith(`skipped ${text}`, `skipped ${text}`);
-    expect(await portBlock.block(SERVER4, LIMIT_MS)).to.deep.equal({ result: 'skipped', detail: text });
+    expect(await portBlock.block(SERVER4, TIMEOUT_MS)).to.deep.equal({ result: 'skipped', detail: text });
     expect(portBlock.isBlocked(SERVER4)).to.equal(false);
-    expect((await portBlock.retain([], LIMIT_MS)).result).to.equal('skipped');
+    expect((await portBlock.retain([], TIMEOUT_MS)).result).to.equal('skipped');
   });
 
   it('makes the monitor unblock a server that may have been blocked', async () => {
     const { asked, portBlock } = blockWith();
-    expect(await portBlock.block(SERVER4, LIMIT_MS)).to.deep.equal({ result: 'failed', detail: 'no answer' });
+    expect(await portBlock.block(SERVER4, TIMEOUT_MS)).to.deep.equal({ result: 'failed', detail: 'no answer' });
     expect([portBlock.isBlocked(SERVER4), portBlock.mayBeBlocked(SERVER4)]).to.deep.equal([false, true]);
     const freed = { result: 'done', detail: 'was perhaps cut off: no answer' };
-    expect(await portBlock.unblock(SERVER4, LIMIT_MS)).to.deep.equal(freed);
-    await portBlock.unblock(SERVER6, LIMIT_MS);
+    expect(await portBlock.unblock(SERVER4, TIMEOUT_MS)).to.deep.equal(freed);
+    await portBlock.unblock(SERVER6, TIMEOUT_MS);
     expect(asked).to.deep.equal([`block ${SERVER4}`, `unblock ${SERVER4}`]);
   });
 
   it('learns later of a block that came into force after its request had failed', async () => {
     const { portBlock } = blockWith('failed late', 'done was not cut off', `done ${SERVER4}`, 'done is cut off');
-    await portBlock.block(SERVER4, LIMIT_MS);
-    await portBlock.unblock(SERVER4, LIMIT_MS);
-    await portBlock.renew(SERVER4, LIMIT_MS);
+    await portBlock.block(SERVER4, TIMEOUT_MS);
+    await portBlock.unblock(SERVER4, TIMEOUT_MS);
+    await portBlock.renew(SERVER4, TIMEOUT_MS);
     expect(portBlock.isBlocked(SERVER4)).to.equal(true);
   });
 
   it('is read again if it could not be read at the start, until there is an answer', async () => {
     const { asked, portBlock } = blockWith('failed late', 'failed late', 'done ');
-    await portBlock.retain([SERVER4], LIMIT_MS);
-    for (let times = 0; times < 3; times += 1) await portBlock.renew(SERVER4, LIMIT_MS);
+    await portBlock.retain([SERVER4], TIMEOUT_MS);
+    for (let times = 0; times < 3; times += 1) await portBlock.renew(SERVER4, TIMEOUT_MS);
     expect(asked).to.deep.equal(['list', 'list', 'list']);
     expect(portBlock.mayBeBlocked(SERVER4)).to.equal(false);
   });

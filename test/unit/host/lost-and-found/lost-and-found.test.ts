@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { EngineServer, FenceResult } from '../../../../src/engines/contract/engine.js';
-import type { CopyOrder, CopyResult } from '../../../../src/engines/contract/history-copy.js';
+import type { CopyOrder, CopyResult } from '../../../../src/engines/contract/diverged-writes.js';
 import { createLostStore } from '../../../../src/host/lost-and-found/lost-store.js';
 import { createLostAndFound, type LostAndFound } from '../../../../src/host/lost-and-found/lost-and-found.js';
 import type { Timers } from '../../../../src/platform/timers.js';
@@ -11,12 +11,12 @@ import { M, S, at, reportOf } from '../../../kit/worlds/lab.js';
 
 const NOW = Date.parse('2027-01-15T08:00:00.000Z');
 const FENCED: FenceResult = { isDone: true, position: null, doubt: null };
-const REFERENCE = at(2000, 'h1', { history: 'h0', forkOffset: 1000 });
+const REFERENCE = at(2000, 'h1', { lineage: 'h0', forkOffset: 1000 });
 const SILENT: EngineServer['probe'] = async () => ({ kind: 'silent' });
 const LINKED = { isLinked: true, downMs: 0, isSyncing: false };
 const COPIED: CopyResult = {
   kind: 'copied',
-  found: { position: at(1017), fork: { history: 'h0', offset: 1000, bytes: 17 }, writes: 1, remarks: [] },
+  found: { position: at(1017), fork: { lineage: 'h0', offset: 1000, bytes: 17 }, writes: 1, remarks: [] },
 };
 
 describe('saving the history of a server', () => {
@@ -59,7 +59,7 @@ describe('saving the history of a server', () => {
       master: S(6),
       reference: REFERENCE,
       isBlocked,
-      fenceLimitMs: 100,
+      fenceTimeoutMs: 100,
       onProgress: () => undefined,
     });
 
@@ -81,12 +81,12 @@ describe('saving the history of a server', () => {
       position: at(1017),
       text: `17 bytes (1 writes) that the master does not have, kept as ${entry?.id}`,
     });
-    expect(entry).to.deep.include({ kept_by: M(5), server: S(5), fork: { history: 'h0', offset: 1000 } });
+    expect(entry).to.deep.include({ kept_by: M(5), server: S(5), fork: { lineage: 'h0', offset: 1000 } });
     expect(entry?.lost).to.deep.equal({ bytes: 17, writes: 1, seconds: 3 });
     expect(entry?.expires_at).to.equal('2027-01-15T09:00:03.000Z');
     expect(entry?.master).to.deep.equal({
       server: S(6),
-      position: { history: 'h1', offset: 2000, parent: { history: 'h0', fork_offset: 1000 } },
+      position: { lineage: 'h1', offset: 2000, parent: { lineage: 'h0', fork_offset: 1000 } },
     });
   });
 
@@ -177,7 +177,7 @@ describe('saving the history of a server', () => {
 
   it('ends at once for an engine that has no lost writes to save', async () => {
     const server = plainServer(FENCED);
-    const order = { master: S(6), reference: null, isBlocked: false, fenceLimitMs: 100, onProgress: () => undefined };
+    const order = { master: S(6), reference: null, isBlocked: false, fenceTimeoutMs: 100, onProgress: () => undefined };
     expect(await lostAndFound.keep({ server, ...order })).to.deep.equal({ isDone: true, position: null });
   });
 
@@ -193,7 +193,7 @@ describe('saving the history of a server', () => {
       expect(now).to.equal(NOW);
     });
 
-    it('leaves the copy of all data to the keeper, and makes it itself after ten seconds', async () => {
+    it('leaves the copy of all data to the local monitor, and makes it itself after ten seconds', async () => {
       await keep(
         large(() => false),
         { by: elsewhere },
@@ -210,7 +210,7 @@ describe('saving the history of a server', () => {
       expect(now - NOW).to.be.within(60_000, 62_000);
     });
 
-    it('saves nothing if the keeper has already done it', async () => {
+    it('saves nothing if the local monitor has already done it', async () => {
       const copy: Copy = async (order) => {
         if (now > NOW + 5000) throw new Error('it was torn off its master');
         return large(() => true)(order);
@@ -243,8 +243,8 @@ interface Surroundings {
 
 type Copy = (order: CopyOrder) => Promise<CopyResult>;
 
-function serverOf(copyHistory: Copy, fenced: FenceResult): EngineServer {
-  return { ...plainServer(fenced), copyHistory };
+function serverOf(copyDivergedWrites: Copy, fenced: FenceResult): EngineServer {
+  return { ...plainServer(fenced), copyDivergedWrites };
 }
 
 function plainServer(fenced: FenceResult): EngineServer {

@@ -17,7 +17,7 @@ function moverWith(answers: Record<string, Answer | Answer[]> = {}) {
   const timers = createManualTimers();
   const ran: string[] = [];
   const findings: VirtualAddressFinding[] = [];
-  const run: RunCommand = ([name = '', ...words], _limitMs, signal) => {
+  const run: RunCommand = ([name = '', ...words], _timeoutMs, signal) => {
     if (signal?.aborted === true) return Promise.resolve('broken off');
     ran.push([name, ...words].join('|'));
     const said = answers[name] ?? null;
@@ -110,7 +110,7 @@ describe('addresses that are moved by commands', () => {
     timers.advance(10_000);
     answers['verify'] = ['host 6 has it', null];
     expect(await mover.claim(60_000, 1000)).to.deep.equal(DONE);
-    expect(findings).to.deep.equal([{ kind: 'mended', text: 'verify: host 6 has it; claimed again' }]);
+    expect(findings).to.deep.equal([{ kind: 'repaired', text: 'verify: host 6 has it; claimed again' }]);
   });
 });
 

@@ -13,7 +13,7 @@ describe('clients/places', () => {
     gone = [];
     places = createPlaces({
       most: 5,
-      mostOfOneSender: 3,
+      maxOfOneSender: 3,
       onFull: (limit, sender) => full.push(`${sender}: ${limit}`),
     });
   });
@@ -76,7 +76,7 @@ describe('clients/places', () => {
   });
 
   it('give each sender less memory when many senders use much', () => {
-    places = createPlaces({ most: 100, mostOfOneSender: 3, onFull: () => undefined });
+    places = createPlaces({ most: 100, maxOfOneSender: 3, onFull: () => undefined });
     const guests = Array.from({ length: 20 }, (_, n) => guest(`sender ${n}`, n));
     for (const one of guests) places.enter(one);
     const kept = guests.filter((one) => places.hold(one, 6 * MIB));

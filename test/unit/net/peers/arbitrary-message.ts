@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { MOST_ANCESTORS, epoch, monitorId, serverId, type Message } from '../../../../sentinel/index.js';
+import { MAX_ANCESTORS, epoch, monitorId, serverId, type Message } from '../../../../sentinel/index.js';
 import { joinAddress } from '../../../../src/platform/endpoint/host-port.js';
 
 const count = fc.nat({ max: Number.MAX_SAFE_INTEGER });
@@ -14,9 +14,9 @@ const orNull = <T>(of: fc.Arbitrary<T>): fc.Arbitrary<T | null> => fc.option(of,
 const timeMs = fc.double({ min: 0, max: 8e15, noNaN: true }).map((ms) => Math.abs(ms));
 
 const position = fc.record({
-  history: name,
+  lineage: name,
   offset: count,
-  ancestors: fc.array(fc.record({ history: name, forkOffset: count }), { maxLength: MOST_ANCESTORS }),
+  ancestors: fc.array(fc.record({ lineage: name, forkOffset: count }), { maxLength: MAX_ANCESTORS }),
 });
 const members = {
   order: fc.array(server, { maxLength: 5 }),
@@ -25,10 +25,10 @@ const members = {
     maxLength: 3,
   }),
 };
-const table = fc.record({
+const groupState = fc.record({
   epoch: anEpoch,
   version: count,
-  phase: fc.constantFrom('stable', 'promoting', 'handover'),
+  phase: fc.constantFrom('stable', 'promoting', 'switchover'),
   master: server,
   target: orNull(server),
   ...members,
@@ -50,7 +50,7 @@ const view = fc.record({
   fault: orNull(fc.constantFrom('wrong-password', 'no-permission', 'other-engine', 'too-old')),
   faultDetail: orNull(text),
   answeredAgoMs: orNull(timeMs),
-  lostHistory: orNull(
+  divergence: orNull(
     fc.oneof(
       fc.record({ kind: fc.constant('underway'), percent: orNull(count) }),
       fc.record({ kind: fc.constant('failed'), reason: text }),
@@ -79,8 +79,8 @@ const refusal = fc.oneof(
   fc.record({ kind: fc.constant('notVoter'), candidate: monitor }),
   fc.record({ kind: fc.constant('epochPromised'), epoch: anEpoch, to: orNull(monitor) }),
   fc.record({ kind: fc.constantFrom('masterOpen', 'masterUp', 'masterDown'), master: server }),
-  fc.record({ kind: fc.constant('leasePromised'), keeper: monitor, leftMs }),
-  fc.record({ kind: fc.constantFrom('leaseForgotten', 'masterUnguarded'), leftMs }),
+  fc.record({ kind: fc.constant('leasePromised'), localMonitor: monitor, leftMs }),
+  fc.record({ kind: fc.constantFrom('leaseForgotten', 'masterUnfenceable'), leftMs }),
   fc.record({ kind: fc.constant('busy') }),
 );
 const outcome = fc.oneof(
@@ -101,7 +101,7 @@ const outcome = fc.oneof(
 const action = fc.oneof(
   fc.record({ kind: fc.constant('promote'), server, opens: fc.boolean(), isReturn: fc.boolean() }),
   fc.record({ kind: fc.constant('follow'), server, master: server, keepsClients: fc.boolean() }),
-  fc.record({ kind: fc.constant('hold'), server, limitMs: timeMs }),
+  fc.record({ kind: fc.constant('hold'), server, timeoutMs: timeMs }),
   fc.record({ kind: fc.constant('resume'), server, dismissesClients: fc.boolean() }),
 );
 const result = fc.oneof(
@@ -110,7 +110,7 @@ const result = fc.oneof(
 );
 
 const actRefusal = fc.oneof(
-  fc.record({ kind: fc.constant('notKeeper'), monitor }),
+  fc.record({ kind: fc.constant('notLocalMonitor'), monitor }),
   fc.record({ kind: fc.constantFrom('epochImpossible', 'epochPromised'), epoch: anEpoch }),
   fc.record({ kind: fc.constant('tooLate') }),
 );
@@ -134,15 +134,15 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
     views: fc.array(view, { maxLength: 4 }),
     lease: orNull(fc.record({ lengthMs: fc.nat(600_000) })),
     longestLeaseMs: fc.nat(600_000),
-    promise: orNull(fc.record({ keeper: monitor, leftMs: timeMs })),
+    promise: orNull(fc.record({ localMonitor: monitor, leftMs: timeMs })),
     abstainsMs: timeMs,
-    floor: orNull(position),
+    highWaterMark: orNull(position),
     heldMs: orNull(timeMs),
     obstacle: orNull(text),
     virtualAddressNotes: fc.array(addressNote, { maxLength: 3 }),
     muted: orNull(muted),
   }),
-  fc.record({ kind: fc.constant('table'), table }),
+  fc.record({ kind: fc.constant('groupState'), groupState }),
   fc.record({ kind: fc.constant('invite'), monitor: monitor }),
   fc.record({ kind: fc.constant('probeRequest'), server }),
   fc.record({ kind: fc.constant('leased'), seq: count }),
@@ -151,7 +151,7 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
     kind: fc.constant('voteRequest'),
     epoch: anEpoch,
     purpose: fc.constantFrom('failover', 'change'),
-    table: orNull(table),
+    groupState: orNull(groupState),
   }),
   fc.record({
     kind: fc.constant('vote'),
@@ -160,10 +160,10 @@ export const aMessage: fc.Arbitrary<Message> = fc.oneof(
     refusal: orNull(refusal),
     freeInMs: fc.double({ min: 0, max: 3_600_000, noNaN: true }).map((ms) => Math.abs(ms)),
     promised: anEpoch,
-    table: orNull(table),
-    floor: orNull(position),
+    groupState: orNull(groupState),
+    highWaterMark: orNull(position),
   }),
-  fc.record({ kind: fc.constant('write'), epoch: anEpoch, table }),
+  fc.record({ kind: fc.constant('write'), epoch: anEpoch, groupState }),
   fc.record({
     kind: fc.constant('written'),
     epoch: anEpoch,

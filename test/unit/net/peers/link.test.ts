@@ -38,7 +38,7 @@ function setUp() {
     wire,
     seal: createFrameSeal(null),
     timers,
-    idleLimitMs: 3000,
+    idleTimeoutMs: 3000,
     onMessage: (entry) => seen.messages.push(entry),
     onBadMessage: () => undefined,
     onLimit: ({ reason }) => seen.limits.push(reason),

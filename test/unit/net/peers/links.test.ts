@@ -113,8 +113,8 @@ describe('peers/links', () => {
       refusal: { kind: 'muted', cause: { kind: 'diskFailed', reason: 'x'.repeat(4096) } },
       freeInMs: 0,
       promised: epoch(1),
-      table: null,
-      floor: null,
+      groupState: null,
+      highWaterMark: null,
     };
     for (let number = 0; number < 600; number += 1) dialler.links.send(acceptor.id, 'g', vote);
     await waitFor('all arrived', () => acceptor.received.length === 600);
@@ -218,7 +218,7 @@ describe('peers/links', () => {
   });
 
   it('close a link on which nothing arrives', async () => {
-    const { dialler } = await linked({ idleLimitMs: 80 }, { idleLimitMs: 10_000 });
+    const { dialler } = await linked({ idleTimeoutMs: 80 }, { idleTimeoutMs: 10_000 });
     await waitFor('dropped', () => dialler.events.length >= 2);
     expect(dialler.events[1]).to.match(/nothing heard for \d+ ms$/);
   });

@@ -1,19 +1,19 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../../src/net/peers/message-codec.js';
-import { MESSAGE_SHAPES } from '../../../../src/net/peers/message-shape.js';
-import { sampleView } from '../../../kit/monitor/sample-picture.js';
+import { MESSAGE_SCHEMAS } from '../../../../src/net/peers/message-schema.js';
+import { sampleView } from '../../../kit/monitor/sample-snapshot.js';
 import { aMessage, PROBE_REQUEST } from './arbitrary-message.js';
 
 const decode = (value: unknown) => decodeBatch(Buffer.from(JSON.stringify(value)));
 
-const VIEW = sampleView({ position: { history: 'h', offset: 1, ancestors: [] } });
+const VIEW = sampleView({ position: { lineage: 'h', offset: 1, ancestors: [] } });
 const NO_LEASE = {
   lease: null,
   longestLeaseMs: 0,
   promise: null,
   abstainsMs: 0,
-  floor: null,
+  highWaterMark: null,
   heldMs: null,
   obstacle: null,
   virtualAddressNotes: [],
@@ -48,7 +48,7 @@ describe('peers/message-codec', () => {
 
   it('is tested with every kind of message', () => {
     const kinds = new Set(fc.sample(aMessage, 500).map((message) => message.kind));
-    expect([...kinds].toSorted()).to.deep.equal(Object.keys(MESSAGE_SHAPES).toSorted());
+    expect([...kinds].toSorted()).to.deep.equal(Object.keys(MESSAGE_SCHEMAS).toSorted());
   });
 
   it('never throws on random bytes', () => {
@@ -61,7 +61,7 @@ describe('peers/message-codec', () => {
 
   it('never throws on random JSON, at the top and inside a message', () => {
     fc.assert(
-      fc.property(fc.jsonValue(), fc.constantFrom(...Object.keys(MESSAGE_SHAPES)), (json, kind) => {
+      fc.property(fc.jsonValue(), fc.constantFrom(...Object.keys(MESSAGE_SCHEMAS)), (json, kind) => {
         decode(json);
         decode([{ g: 'g', m: json }]);
         const result = decode([{ g: 'g', m: Object.assign({}, json, { kind }) }]);
@@ -134,7 +134,7 @@ describe('peers/message-codec', () => {
   const STRANGE: readonly [string, object, string][] = [
     ['a negative priority', { priority: -1 }, 'heartbeat: views.1.priority:'],
     ['a negative offset', { position: { ...VIEW.position, offset: -1 } }, 'heartbeat: views.1.position.offset:'],
-    ['a history of 257 characters', { position: { ...VIEW.position, history: 'x'.repeat(257) } }, 'position.history:'],
+    ['a lineage of 257 characters', { position: { ...VIEW.position, history: 'x'.repeat(257) } }, 'position.history:'],
     ['a master that is no address', { follows: 'x'.repeat(300) }, 'heartbeat: views.1.follows:'],
     ['an unknown evidence', { evidence: 'mood' }, 'heartbeat: views.1'],
   ];

@@ -7,7 +7,7 @@ import { openAskedProgram, type AskedProgram } from '../../../../src/platform/pr
 import { waitFor } from '../../../kit/wait-for.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
-const LIMIT_MS = 1000;
+const TIMEOUT_MS = 1000;
 
 describe('a program behind a socket', () => {
   let directory: string;
@@ -42,20 +42,20 @@ describe('a program behind a socket', () => {
   it('answers, and is connected again after it has ended, but not at once', async () => {
     await listen();
     const { timers } = open();
-    expect(await program.ask('one', LIMIT_MS)).to.deep.equal({ isAnswered: true, line: 'one' });
+    expect(await program.ask('one', TIMEOUT_MS)).to.deep.equal({ isAnswered: true, line: 'one' });
     connections[0]?.destroy();
     const reason = "quorate-x: it closed the connection; see journalctl -u 'quorate-x@*'";
-    await waitFor('the end', async () => !(await program.ask('two', LIMIT_MS)).isAnswered);
-    expect(await program.ask('two', LIMIT_MS)).to.deep.equal({ isAnswered: false, reason });
+    await waitFor('the end', async () => !(await program.ask('two', TIMEOUT_MS)).isAnswered);
+    expect(await program.ask('two', TIMEOUT_MS)).to.deep.equal({ isAnswered: false, reason });
     timers.advance(500);
-    expect(await program.ask('three', LIMIT_MS)).to.deep.equal({ isAnswered: true, line: 'three' });
+    expect(await program.ask('three', TIMEOUT_MS)).to.deep.equal({ isAnswered: true, line: 'three' });
     expect(connections).to.have.length(2);
   });
 
   it('gives the reason if it cannot be reached', async () => {
     server = createServer();
     open();
-    const answer = await program.ask('one', LIMIT_MS);
+    const answer = await program.ask('one', TIMEOUT_MS);
     expect(answer.isAnswered ? '' : answer.reason).to.include(`ENOENT ${path}`);
     expect(existsSync(path)).to.equal(false);
   });

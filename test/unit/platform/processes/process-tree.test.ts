@@ -32,7 +32,7 @@ describe('a program under a guard', () => {
   const living = () => pids().filter((pid) => readProcStat(pid) !== null);
   async function start(mode: TreeStart['mode']): Promise<void> {
     const outputs = ['ignore', 'ignore'] as const;
-    tree = new ProcessTree({ command: ['sh', '-c', SCRIPT], mode, limitMs: null, outputs, directory, timers });
+    tree = new ProcessTree({ command: ['sh', '-c', SCRIPT], mode, timeoutMs: null, outputs, directory, timers });
     await waitFor('three processes', () => living().length === 3);
   }
 
@@ -81,7 +81,7 @@ describe('a program under a guard', () => {
     };
     await waitFor('a pipe for each of the three process groups', () => armed() === 3);
     tree.guard.kill('SIGKILL');
-    expect(await tree.ended).to.deep.equal({ kind: 'unguarded', reason: 'its guard has ended with SIGKILL' });
+    expect(await tree.ended).to.deep.equal({ kind: 'unfenceable', reason: 'its guard has ended with SIGKILL' });
     await waitFor('the end of all processes', () => living().length === 0);
   });
 

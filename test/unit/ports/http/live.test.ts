@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
 
 describe('the stream for the live page', () => {
@@ -28,7 +28,7 @@ describe('the stream for the live page', () => {
   });
 
   it('has everything about one of several groups only for those who name it', async () => {
-    bed.supervisor.pictures = [samplePicture(), samplePicture({ group: 'billing' })];
+    bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
     expect(await firstMessages('/api/v1/live')).to.deep.equal(['overview', 'overview', 'now']);
     expect(await firstMessages('/api/v1/groups/billing/live')).to.have.members(['overview', ...EVERYTHING]);
   });

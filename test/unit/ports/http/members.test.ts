@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { monitorId, serverId } from '../../../../sentinel/index.js';
-import { samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
 
 const ADD = '/api/v1/groups/telemetry/members/add';
@@ -48,7 +48,7 @@ describe('members over HTTP', () => {
   }
 
   it('know a host that was removed before', async () => {
-    bed.supervisor.pictures = [samplePicture({ former: [{ monitor: M8, server: S8, atUnixMs: 0 }] })];
+    bed.supervisor.snapshots = [sampleSnapshot({ former: [{ monitor: M8, server: S8, atUnixMs: 0 }] })];
     await ask(bed, REMOVE, { method: 'POST', body: { host: '10.0.0.8' } });
     expect(bed.supervisor.requests[0]?.change).to.deep.equal({ kind: 'remove', monitor: M8, server: S8 });
   });
@@ -71,7 +71,7 @@ describe('members over HTTP', () => {
 
   it('require the port if the servers have different ports', async () => {
     const order = ['10.0.0.5:6379', '10.0.0.6:6380'].map(serverId);
-    bed.supervisor.pictures = [samplePicture({ order })];
+    bed.supervisor.snapshots = [sampleSnapshot({ order })];
     expect((await ask(bed, ADD, { method: 'POST', body: { host: '10.0.0.8' } })).text).to.include('HOST:PORT');
   });
 });

@@ -10,10 +10,10 @@ import { PROBE_PATHS } from '../../../../src/ports/http/probes/probes.js';
 import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { EVERY_NOTE } from '../../../kit/monitor/every-note.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
-import { NOW_UNIX_MS, samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 
 const page = readFileSync(new URL('../../../../docs/reference/http.md', import.meta.url), 'utf8');
-const document = groupDocument({ picture: samplePicture(), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+const document = groupDocument({ snapshot: sampleSnapshot(), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 
 type Kind = ServerProspect['kind'] | HostLoss['kind'] | Exclude<Preview['kind'], 'answered'>;
 

@@ -5,7 +5,7 @@ import { createHttpServer } from '../../../../src/ports/http/server.js';
 import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { createReception } from '../../../kit/monitor/reception.js';
 import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
-import { sampleMonitor, samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 
 describe('the HTTP server', () => {
   let bed: HttpBed;
@@ -17,7 +17,7 @@ describe('the HTTP server', () => {
   afterEach(() => bed.server.close());
 
   it('lists the groups with their state', async () => {
-    bed.supervisor.pictures = [samplePicture(), samplePicture({ group: 'billing', hasQuorum: false })];
+    bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing', hasQuorum: false })];
     const { status, json } = await ask(bed, '/api/v1/groups');
     expect(status).to.equal(200);
     expect(json).to.have.property('groups').with.length(2);
@@ -81,16 +81,16 @@ describe('the HTTP server', () => {
       isLive: false,
       muted: { kind: 'diskFailed', reason: 'disk full' },
     });
-    bed.supervisor.pictures = [
-      samplePicture({ monitors: [sampleMonitor({ isSelf: true }), others], hasQuorum: false }),
+    bed.supervisor.snapshots = [
+      sampleSnapshot({ monitors: [sampleMonitor({ isSelf: true }), others], hasQuorum: false }),
     ];
     const { status, json } = await ask(bed, '/healthz');
     expect([status, json]).to.deep.equal([200, { status: 'ok', reasons: [] }]);
   });
 
   it('is not healthy while this monitor cannot vote', async () => {
-    bed.supervisor.pictures = [
-      samplePicture({
+    bed.supervisor.snapshots = [
+      sampleSnapshot({
         monitors: [sampleMonitor({ isSelf: true, muted: { kind: 'diskFailed', reason: 'the disk is full' } })],
       }),
     ];
@@ -100,7 +100,7 @@ describe('the HTTP server', () => {
 
   for (const path of ['/api/v1/groups', '/api/v1/groups/telemetry']) {
     it(`answers ${path} with 503 while this monitor starts, not with an empty list of groups`, async () => {
-      bed.supervisor.picture = () => undefined;
+      bed.supervisor.snapshot = () => undefined;
       const { status, json } = await ask(bed, path);
       expect(status).to.equal(503);
       expect(json).to.have.nested.property('error.code', 'E_NO_MASTER');
@@ -118,7 +118,7 @@ describe('the HTTP server', () => {
   });
 
   it('hides the details of an internal error from the client, and logs them', async () => {
-    bed.supervisor.picture = () => {
+    bed.supervisor.snapshot = () => {
       throw new Error('at /secret/path');
     };
     const { status, text, json } = await ask(bed, '/api/v1/groups/telemetry');

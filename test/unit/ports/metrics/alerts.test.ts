@@ -1,34 +1,34 @@
 import { expect } from 'chai';
 import { parse } from 'yaml';
-import { serverId, type GroupPicture } from '../../../../sentinel/index.js';
-import type { RungReport } from '../../../../src/host/fence/rung.js';
+import { serverId, type GroupSnapshot } from '../../../../sentinel/index.js';
+import type { FenceAttempt } from '../../../../src/host/fence/method.js';
 import { createMetrics } from '../../../../src/ports/metrics/metrics.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { inlineCode } from '../../../kit/source/markdown.js';
-import { samplePicture, sampleView } from '../../../kit/monitor/sample-picture.js';
+import { sampleSnapshot, sampleView } from '../../../kit/monitor/sample-snapshot.js';
 import { readText } from '../../../kit/source/source-tree.js';
 import { AlertTrial } from './alert-trial.js';
 
-const LEASE = { isOn: true, keeper: null, heldMs: null, promises: [] };
-const WELL = samplePicture({ lease: LEASE });
+const LEASE = { isOn: true, localMonitor: null, heldMs: null, promises: [] };
+const WELL = sampleSnapshot({ lease: LEASE });
 const [MASTER, REPLICA] = [serverId('10.0.0.5:6379'), serverId('10.0.0.6:6379')];
 
 /** The state that a monitor reports. */
 interface Word {
-  readonly picture?: Partial<GroupPicture>;
+  readonly snapshot?: Partial<GroupSnapshot>;
   readonly takesWrites?: boolean;
-  readonly rungs?: readonly RungReport[];
+  readonly methods?: readonly FenceAttempt[];
   /** How many events wait for a webhook. */
   readonly waiting?: number;
 }
 
 /** The answer of a monitor to a scrape. */
-async function answerOf({ picture = {}, takesWrites = true, rungs = [], waiting = 0 }: Word): Promise<string> {
-  const supervisor = createFakeSupervisor([{ ...WELL, ...picture }], {
+async function answerOf({ snapshot = {}, takesWrites = true, methods = [], waiting = 0 }: Word): Promise<string> {
+  const supervisor = createFakeSupervisor([{ ...WELL, ...snapshot }], {
     notifications: () => [{ channel: 'webhook', waiting, sender: null, last_sent_at: null, problem: null }],
-    listenToRungs: (listener) => {
-      queueMicrotask(() => rungs.forEach((rung) => listener('telemetry', rung)));
+    listenToFenceAttempts: (listener) => {
+      queueMicrotask(() => methods.forEach((method) => listener('telemetry', method)));
       return () => undefined;
     },
   });
@@ -42,23 +42,29 @@ async function answerOf({ picture = {}, takesWrites = true, rungs = [], waiting 
   return [...others.map((family) => family.trimEnd()), gauge].join('\n\n');
 }
 
-const serversWhere = (server: string, changes: Partial<GroupPicture['servers'][number]>) =>
+const serversWhere = (server: string, changes: Partial<GroupSnapshot['servers'][number]>) =>
   WELL.servers.map((each) => (each.server === server ? { ...each, ...changes } : each));
 const monitorsWithout = (host: string) =>
   WELL.monitors.map((each) => (each.monitor.startsWith(host) ? { ...each, isLive: false } : each));
 const refusing: Word = { takesWrites: false };
-const cutOff: Word = { picture: { hasQuorum: false, monitors: monitorsWithout('10.0.0.6') }, takesWrites: false };
-const masterDown: Word = { picture: { servers: serversWhere(MASTER, { isOdown: true }) }, takesWrites: false };
-const replicaDown: Word = { picture: { servers: serversWhere(REPLICA, { isSdown: true }) } };
-const headless: Word = { picture: samplePicture({ master: null }) };
-const successor: Word = { picture: samplePicture({ lease: LEASE, master: REPLICA }) };
-const without5: Word = { picture: { monitors: monitorsWithout('10.0.0.5') } };
-const without6: Word = { picture: { monitors: monitorsWithout('10.0.0.6') } };
-const notKept = sampleView({ lostHistory: { kind: 'failed', reason: 'no room' } });
+const cutOff: Word = { snapshot: { hasQuorum: false, monitors: monitorsWithout('10.0.0.6') }, takesWrites: false };
+const masterDown: Word = { snapshot: { servers: serversWhere(MASTER, { isOdown: true }) }, takesWrites: false };
+const replicaDown: Word = { snapshot: { servers: serversWhere(REPLICA, { isSdown: true }) } };
+const headless: Word = { snapshot: sampleSnapshot({ master: null }) };
+const successor: Word = { snapshot: sampleSnapshot({ lease: LEASE, master: REPLICA }) };
+const without5: Word = { snapshot: { monitors: monitorsWithout('10.0.0.5') } };
+const without6: Word = { snapshot: { monitors: monitorsWithout('10.0.0.6') } };
+const notKept = sampleView({ divergence: { kind: 'failed', reason: 'no room' } });
 const historyLeft: Word = {
-  picture: { servers: serversWhere(REPLICA, { views: [{ monitor: WELL.self, view: notKept }] }) },
+  snapshot: { servers: serversWhere(REPLICA, { views: [{ monitor: WELL.self, view: notKept }] }) },
 };
-const failedRung: RungReport = { server: MASTER, rung: 'stop', result: 'failed', detail: 'no right', durationMs: 1 };
+const failedMethod: FenceAttempt = {
+  server: MASTER,
+  method: 'stop',
+  result: 'failed',
+  detail: 'no right',
+  durationMs: 1,
+};
 
 /**
  * The reports of the three monitors from one second on (null: no answer), and the alerts that fire after this number of
@@ -80,13 +86,13 @@ const FAULTS: readonly (readonly [string, readonly (Word | null)[], Readonly<Rec
   ],
   ['there is no master', [headless, headless, headless], { 25: [], 30: ['QuorateNotOneMaster'] }],
   ['two monitors name two masters', [{}, successor, {}], { 25: [], 30: ['QuorateNotOneMaster'] }],
-  ['the monitor of the master dies', [null, without5, without5], { 10: [], 15: ['QuorateUnguarded'] }],
+  ['the monitor of the master dies', [null, without5, without5], { 10: [], 15: ['QuorateUnfenceable'] }],
   ['only one other hears the monitor of the master', [null, without5, {}], { 60: [] }],
   ['the monitor of a replica dies', [without6, null, without6], { 295: [], 300: ['QuorateMonitorMissing'] }],
   ['no monitor answers', [null, null, null], { 55: [], 60: ['QuorateNoMonitor'] }],
-  ['a fence fails for the first time', [{ rungs: [failedRung] }, {}, {}], { 0: ['QuorateFenceFailed'] }],
+  ['a fence fails for the first time', [{ methods: [failedMethod] }, {}, {}], { 0: ['QuorateFenceFailed'] }],
   ['a replica is down', [replicaDown, replicaDown, replicaDown], { 295: [], 300: ['QuorateServerDown'] }],
-  ['a history is not kept', [historyLeft, {}, {}], { 55: [], 60: ['QuorateHistoryNotKept'] }],
+  ['a history is not kept', [historyLeft, {}, {}], { 55: [], 60: ['QuorateDivergedWritesNotSaved'] }],
   ['a webhook stops taking events', [{ waiting: 3 }, { waiting: 3 }, null], { 895: [], 900: ['QuorateEventsWait'] }],
 ];
 

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
 import { readText } from '../../../kit/source/source-tree.js';
 
-const dashboardShape = z.object({
+const dashboardSchema = z.object({
   panels: z.array(z.object({ targets: z.optional(z.array(z.object({ expr: z.string() }))) })),
 });
 
@@ -14,7 +14,7 @@ interface Variables {
 
 /** The queries of all panels of the dashboard, with these values in the place of its variables. */
 export function dashboardQueries({ group, range, step = range }: Variables): readonly string[] {
-  const { panels } = dashboardShape.parse(JSON.parse(readText('conf/prometheus/grafana-dashboard.json')));
+  const { panels } = dashboardSchema.parse(JSON.parse(readText('conf/prometheus/grafana-dashboard.json')));
   return panels
     .flatMap(({ targets = [] }) => targets)
     .map(({ expr }) => expr.replaceAll('$group', group).replaceAll('$__interval', step))

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { epoch, serverId, type GroupPicture } from '../../../../sentinel/index.js';
+import { epoch, serverId, type GroupSnapshot } from '../../../../sentinel/index.js';
 import { createMetrics, type Metrics } from '../../../../src/ports/metrics/metrics.js';
 import { eventNames } from '../../../../src/texts/event-names.js';
 import { createManualTimers, type ManualTimers } from '../../../kit/manual-timers.js';
 import { createFakeSupervisor, type FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
-import { NOW_UNIX_MS, samplePicture, sampleServer } from '../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
 import { parseExposition, type Family } from './exposition.js';
 
 const limits = { counts: () => new Map([['time', 3] as const]) };
@@ -43,7 +43,7 @@ describe('the metrics', () => {
   it('describe each group', async () => {
     const group = { group: 'telemetry' };
     expect(await valueOf('quorate_epoch', group)).to.equal(7);
-    expect(await valueOf('quorate_table_version', group)).to.equal(12);
+    expect(await valueOf('quorate_group_state_version', group)).to.equal(12);
     expect(await valueOf('quorate_monitors_live', group)).to.equal(3);
     expect(await valueOf('quorate_monitors', group)).to.equal(3);
     expect(await valueOf('quorate_has_quorum', group)).to.equal(1);
@@ -58,20 +58,20 @@ describe('the metrics', () => {
     ['no table yet', { master: null }, 0],
   ] as const) {
     it(`show whether clients can write, with ${what}`, async () => {
-      supervisor.pictures = [samplePicture(changes)];
+      supervisor.snapshots = [sampleSnapshot(changes)];
       expect(await valueOf('quorate_master_takes_writes', { group: 'telemetry' })).to.equal(value);
     });
   }
 
   it('show why the master refuses writes', async () => {
-    supervisor.pictures = [samplePicture({ writeStop: { cause: 'cannot-save' } })];
+    supervisor.snapshots = [sampleSnapshot({ writeStop: { cause: 'cannot-save' } })];
     expect(await valueOf('quorate_master_refuses_writes', { group: 'telemetry', cause: 'cannot-save' })).to.equal(1);
   });
 
   it('show what is left of the lease, and nothing where leases are off', async () => {
-    const left = async (lease: Partial<GroupPicture['lease']>) => {
-      supervisor.pictures = [
-        samplePicture({ lease: { isOn: true, keeper: null, heldMs: null, promises: [], ...lease } }),
+    const left = async (lease: Partial<GroupSnapshot['lease']>) => {
+      supervisor.snapshots = [
+        sampleSnapshot({ lease: { isOn: true, localMonitor: null, heldMs: null, promises: [], ...lease } }),
       ];
       return await valueOf('quorate_lease_left_seconds', { group: 'telemetry' });
     };
@@ -127,7 +127,7 @@ describe('the metrics', () => {
     ['never answered', { answeredAgoMs: null }],
   ] as const) {
     it(`show a server as not up that ${name}`, async () => {
-      supervisor.pictures = [samplePicture({ servers: [sampleServer(changes)] })];
+      supervisor.snapshots = [sampleSnapshot({ servers: [sampleServer(changes)] })];
       expect(await valueOf('quorate_server_up', { server: '10.0.0.5:6379' })).to.equal(0);
     });
   }
@@ -135,7 +135,7 @@ describe('the metrics', () => {
   it('are read again at each scrape, without servers that are gone', async () => {
     await metrics.text();
     const servers = [sampleServer({ server: serverId('10.0.0.9:6379'), role: null })];
-    supervisor.pictures = [samplePicture({ epoch: epoch(8), hasQuorum: false, sinceUnixMs: null, servers })];
+    supervisor.snapshots = [sampleSnapshot({ epoch: epoch(8), hasQuorum: false, sinceUnixMs: null, servers })];
     const families = await scrape();
     expect(valuesOf(families.get('quorate_epoch'))).to.deep.equal([8]);
     expect(valuesOf(families.get('quorate_has_quorum'))).to.deep.equal([0]);
@@ -150,7 +150,7 @@ describe('the metrics', () => {
     expect(counters.map(({ name, samples }) => [name, samples.length])).to.deep.equal([
       ['quorate_events_total', eventNames().length],
       ['quorate_failovers_total', 20],
-      ['quorate_fence_rungs_total', 12],
+      ['quorate_fence_attempts_total', 12],
     ]);
     expect(counters.flatMap((family) => valuesOf(family) ?? []).filter((value) => value !== 0)).to.deep.equal([]);
   });

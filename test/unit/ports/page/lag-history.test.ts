@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { SAMPLE_MS, recordLag } from '../../../../src/ports/page/lag-history.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
-import { samplePicture, sampleServer } from '../../../kit/monitor/sample-picture.js';
+import { sampleSnapshot, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
 
 /** The lag history of a group whose only server has the next lag at each sample. */
 function recorded(lags: readonly (number | null)[]) {
@@ -10,7 +10,7 @@ function recorded(lags: readonly (number | null)[]) {
   const supervisor = createFakeSupervisor();
   const history = recordLag({ supervisor, timers });
   for (const lagBytes of lags) {
-    supervisor.pictures = [samplePicture({ servers: [sampleServer({ lagBytes })] })];
+    supervisor.snapshots = [sampleSnapshot({ servers: [sampleServer({ lagBytes })] })];
     timers.advance(SAMPLE_MS);
   }
   return { timers, supervisor, history, read: () => history.lags('telemetry').get(sampleServer().server) };
@@ -28,7 +28,7 @@ describe('the history of the replication lag', () => {
 
   it('forgets a server that was removed, and ends with the monitor', () => {
     const { timers, supervisor, history, read } = recorded([5]);
-    supervisor.pictures = [samplePicture({ servers: [] })];
+    supervisor.snapshots = [sampleSnapshot({ servers: [] })];
     timers.advance(SAMPLE_MS);
     expect(read()).to.equal(undefined);
     history.close();

@@ -3,15 +3,15 @@ import { monitorId } from '../../../../sentinel/index.js';
 import { createLiveStream, type Viewer } from '../../../../src/ports/page/live-stream.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { createFakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
-import { NOW_UNIX_MS, samplePicture } from '../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 
 const PEER = monitorId('10.0.0.6:26379');
-const BILLING = samplePicture({ group: 'billing' });
+const BILLING = sampleSnapshot({ group: 'billing' });
 
 /** A stream about two groups, on a clock that only the test moves. */
 function createBed() {
   const timers = createManualTimers();
-  const supervisor = createFakeSupervisor([samplePicture(), BILLING]);
+  const supervisor = createFakeSupervisor([sampleSnapshot(), BILLING]);
   const stream = createLiveStream({
     supervisor,
     turns: { take: (_sender, work) => void work(() => false) },
@@ -72,7 +72,7 @@ describe('the live stream', () => {
     const { supervisor, timers, view } = createBed();
     const viewer = view();
     viewer.read();
-    supervisor.pictures = [samplePicture({ phase: 'promoting' }), BILLING];
+    supervisor.snapshots = [sampleSnapshot({ phase: 'promoting' }), BILLING];
     supervisor.announce('telemetry', { kind: 'monitorHeard', monitor: PEER });
     supervisor.announce('telemetry', { kind: 'monitorHeard', monitor: PEER });
     timers.advance(50);
@@ -84,8 +84,8 @@ describe('the live stream', () => {
     const viewer = view();
     viewer.read();
     viewer.response.writableNeedDrain = true;
-    for (const phase of ['promoting', 'stable', 'handover'] as const) {
-      supervisor.pictures = [samplePicture({ phase }), BILLING];
+    for (const phase of ['promoting', 'stable', 'switchover'] as const) {
+      supervisor.snapshots = [sampleSnapshot({ phase }), BILLING];
       timers.advance(1000);
     }
     expect(viewer.read()).to.deep.equal([]);
@@ -96,12 +96,12 @@ describe('the live stream', () => {
 
   it('looks at hundreds of groups one part after the other, and sends something every second', () => {
     const { supervisor, timers, view } = createBed();
-    const groupsIn = (phase: 'stable' | 'handover') =>
-      Array.from({ length: 450 }, (_, n) => samplePicture({ group: `g${n}`, phase }));
-    supervisor.pictures = groupsIn('stable');
+    const groupsIn = (phase: 'stable' | 'switchover') =>
+      Array.from({ length: 450 }, (_, n) => sampleSnapshot({ group: `g${n}`, phase }));
+    supervisor.snapshots = groupsIn('stable');
     const viewer = view();
     expect(viewer.read()).to.have.length(451);
-    supervisor.pictures = groupsIn('handover');
+    supervisor.snapshots = groupsIn('switchover');
     const counts = [1, 2, 3].map(() => {
       timers.advance(1000);
       return viewer.read().length;

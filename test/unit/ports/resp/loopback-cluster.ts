@@ -2,31 +2,31 @@ import {
   epoch,
   monitorId,
   serverId,
-  type GroupPicture,
-  type MonitorPicture,
-  type ServerPicture,
+  type GroupSnapshot,
+  type MonitorSnapshot,
+  type ServerSnapshot,
   type View,
 } from '../../../../sentinel/index.js';
 import { createFakeSupervisor, type FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
-import { sampleMonitor, samplePicture, sampleServer, sampleView } from '../../../kit/monitor/sample-picture.js';
+import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../../kit/monitor/sample-snapshot.js';
 
 /** The monitor that answers. */
 export const SELF = monitorId('127.0.0.5:26379');
 
-const POSITION = { history: 'c'.repeat(40), offset: 1400, ancestors: [] };
+const POSITION = { lineage: 'c'.repeat(40), offset: 1400, ancestors: [] };
 
 /** A healthy server. `seen` changes the view of this monitor. */
-export function serverPicture(
+export function serverSnapshot(
   address: string,
-  changes: Partial<ServerPicture> = {},
+  changes: Partial<ServerSnapshot> = {},
   seen: Partial<View> = {},
-): ServerPicture {
+): ServerSnapshot {
   const server = serverId(address);
   const own = sampleView({ server, role: 'replica', position: POSITION, answeredAgoMs: 70, ...seen });
   return sampleServer({
     server,
     role: own.role,
-    keeper: null,
+    localMonitor: null,
     priority: own.priority,
     position: own.position,
     lagBytes: 0,
@@ -38,7 +38,7 @@ export function serverPicture(
   });
 }
 
-export function monitorPicture(address: string, changes: Partial<MonitorPicture> = {}): MonitorPicture {
+export function monitorSnapshot(address: string, changes: Partial<MonitorSnapshot> = {}): MonitorSnapshot {
   const monitor = monitorId(address);
   const isSelf = monitor === SELF;
   const heardAgoMs = isSelf ? null : 40;
@@ -46,13 +46,13 @@ export function monitorPicture(address: string, changes: Partial<MonitorPicture>
 }
 
 /** Three healthy servers and three monitors. */
-export function groupPicture(changes: Partial<GroupPicture> = {}): GroupPicture {
+export function groupSnapshot(changes: Partial<GroupSnapshot> = {}): GroupSnapshot {
   const servers = changes.servers ?? [
-    serverPicture('127.0.0.5:6379', { role: 'master' }, { role: 'master', isLinked: false }),
-    serverPicture('127.0.0.6:6379', {}, { follows: serverId('127.0.0.5:6379') }),
-    serverPicture('127.0.0.7:6379', {}, { follows: serverId('127.0.0.5:6379') }),
+    serverSnapshot('127.0.0.5:6379', { role: 'master' }, { role: 'master', isLinked: false }),
+    serverSnapshot('127.0.0.6:6379', {}, { follows: serverId('127.0.0.5:6379') }),
+    serverSnapshot('127.0.0.7:6379', {}, { follows: serverId('127.0.0.5:6379') }),
   ];
-  return samplePicture({
+  return sampleSnapshot({
     self: SELF,
     epoch: epoch(3),
     version: 2,
@@ -60,7 +60,7 @@ export function groupPicture(changes: Partial<GroupPicture> = {}): GroupPicture 
     order: servers.map((one) => one.server),
     sinceUnixMs: Date.now() - 5000,
     servers,
-    monitors: [monitorPicture(SELF), monitorPicture('127.0.0.6:26379'), monitorPicture('127.0.0.7:26379')],
+    monitors: [monitorSnapshot(SELF), monitorSnapshot('127.0.0.6:26379'), monitorSnapshot('127.0.0.7:26379')],
     leader: null,
     ...changes,
   });
@@ -76,7 +76,7 @@ export function fakeSupervisor(): FakeSupervisor {
     parallelSyncs: 1,
     discovers: false,
   };
-  return createFakeSupervisor([groupPicture()], {
+  return createFakeSupervisor([groupSnapshot()], {
     monitor: SELF,
     runId: 'a'.repeat(40),
     startedUnixMs: Date.now() - 60_000,

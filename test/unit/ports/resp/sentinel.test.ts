@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import type { Answer, RefusalCode } from '../../../../src/texts/refusals.js';
-import { groupPicture, monitorPicture, SELF, serverPicture } from './loopback-cluster.js';
+import { groupSnapshot, monitorSnapshot, SELF, serverSnapshot } from './loopback-cluster.js';
 import { startTestServer, type TestServer } from './test-server.js';
 import type { WireClient } from './wire-client.js';
 
@@ -17,13 +17,13 @@ const MASTER = serverId('127.0.0.5:6379');
 
 function lostMaster() {
   return [
-    serverPicture(
+    serverSnapshot(
       MASTER,
       { role: 'master', isSdown: true, isOdown: true, sdownForMs: 900, answeredAgoMs: 2000.7 },
       { role: 'master', evidence: 'refused' },
     ),
-    serverPicture('127.0.0.6:6379', { isLinked: false }, { follows: MASTER }),
-    serverPicture('127.0.0.7:6379', { isSdown: true, sdownForMs: 50 }, { evidence: 'silent', follows: null }),
+    serverSnapshot('127.0.0.6:6379', { isLinked: false }, { follows: MASTER }),
+    serverSnapshot('127.0.0.7:6379', { isSdown: true, sdownForMs: 50 }, { evidence: 'silent', follows: null }),
   ];
 }
 
@@ -54,8 +54,8 @@ describe('resp/commands/sentinel', () => {
   });
 
   it('a lost master has the optional fields at their places', async () => {
-    bed.supervisor.pictures = [
-      groupPicture({
+    bed.supervisor.snapshots = [
+      groupSnapshot({
         servers: lostMaster(),
         phase: 'promoting',
         target: serverId('127.0.0.6:6379'),
@@ -81,18 +81,18 @@ describe('resp/commands/sentinel', () => {
 
   it('a new master is named only when it takes writes, in every answer', async () => {
     const [next, former] = [serverId('127.0.0.6:6379'), MASTER];
-    bed.supervisor.pictures = [groupPicture({ servers: lostMaster(), master: next, clientMaster: former })];
+    bed.supervisor.snapshots = [groupSnapshot({ servers: lostMaster(), master: next, clientMaster: former })];
     const fields = fieldsOf(await client.ask('SENTINEL', 'MASTER', 'telemetry'));
     expect(fields).to.include({ ip: '127.0.0.5', flags: 's_down,o_down,master,disconnected' });
     expect(await client.ask('SENTINEL', 'MASTERS')).to.include('\r\n127.0.0.5\r\n');
     expect(await client.ask('INFO', 'sentinel')).to.include('status=odown,address=127.0.0.5:6379,');
     expect(await client.ask('SENTINEL', 'REPLICAS', 'telemetry')).to.match(/^\*2\r\n[^]*127\.0\.0\.6/);
-    bed.supervisor.pictures = [groupPicture({ servers: lostMaster(), master: next, clientMaster: next })];
+    bed.supervisor.snapshots = [groupSnapshot({ servers: lostMaster(), master: next, clientMaster: next })];
     expect(fieldsOf(await client.ask('SENTINEL', 'MASTER', 'telemetry'))).to.include({ ip: '127.0.0.6' });
   });
 
   it('replicas are named by their address', async () => {
-    bed.supervisor.pictures = [groupPicture({ servers: lostMaster(), target: serverId('127.0.0.6:6379') })];
+    bed.supervisor.snapshots = [groupSnapshot({ servers: lostMaster(), target: serverId('127.0.0.6:6379') })];
     const reply = await client.ask('SENTINEL', 'SLAVES', 'telemetry');
     const [, second = '', third = ''] = reply.split(/\*4[0-9]\r\n/);
     const [linkless, silent] = [fieldsOf(`*\r\n${second}`), fieldsOf(`*\r\n${third}`)];
@@ -103,12 +103,12 @@ describe('resp/commands/sentinel', () => {
   });
 
   it('other monitors are named by their identity', async () => {
-    bed.supervisor.pictures = [
-      groupPicture({
+    bed.supervisor.snapshots = [
+      groupSnapshot({
         monitors: [
-          monitorPicture(SELF),
-          monitorPicture('127.0.0.6:26379'),
-          monitorPicture('127.0.0.7:26379', { isLive: false, heardAgoMs: 7000, votedFor: null, promised: null }),
+          monitorSnapshot(SELF),
+          monitorSnapshot('127.0.0.6:26379'),
+          monitorSnapshot('127.0.0.7:26379', { isLive: false, heardAgoMs: 7000, votedFor: null, promised: null }),
         ],
       }),
     ];
@@ -131,7 +131,7 @@ describe('resp/commands/sentinel', () => {
 
   it('a genuine Sentinel counts as live while its hellos arrive', async () => {
     const genuine = { speaksNative: false, isLive: false, heardAgoMs: null, votedFor: null, promised: null };
-    bed.supervisor.pictures = [groupPicture({ monitors: [monitorPicture('127.0.0.8:26379', genuine)] })];
+    bed.supervisor.snapshots = [groupSnapshot({ monitors: [monitorSnapshot('127.0.0.8:26379', genuine)] })];
     const ask = async (): Promise<string> =>
       (await client.ask('SENTINEL', 'SENTINELS', 'telemetry')).replace('*1\r\n', '');
     expect(fieldsOf(await ask())).to.include({ flags: 's_down,sentinel,disconnected' });
@@ -144,15 +144,15 @@ describe('resp/commands/sentinel', () => {
   });
 
   it('a monitor without a link counts as down, even if its hellos arrive', async () => {
-    const peer = monitorPicture('127.0.0.7:26379', { isLive: false, heardAgoMs: 7000 });
-    bed.supervisor.pictures = [groupPicture({ monitors: [peer] })];
+    const peer = monitorSnapshot('127.0.0.7:26379', { isLive: false, heardAgoMs: 7000 });
+    bed.supervisor.snapshots = [groupSnapshot({ monitors: [peer] })];
     bed.supervisor.helloAgoMs = () => 10;
     const reply = (await client.ask('SENTINEL', 'SENTINELS', 'telemetry')).replace('*1\r\n', '');
     expect(fieldsOf(reply)).to.include({ flags: 's_down,sentinel,disconnected', 'last-hello-message': '7000' });
   });
 
   it('without a master, no answer names one', async () => {
-    bed.supervisor.pictures = [groupPicture({ master: null, phase: 'unsettled' })];
+    bed.supervisor.snapshots = [groupSnapshot({ master: null, phase: 'unsettled' })];
     expect(await client.ask('SENTINEL', 'MASTERS')).to.equal('*0\r\n');
     expect(await client.ask('SENTINEL', 'REPLICAS', 'telemetry')).to.equal('*0\r\n');
     expect(await client.ask('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'telemetry')).to.equal('*-1\r\n');
@@ -161,16 +161,16 @@ describe('resp/commands/sentinel', () => {
   });
 
   it('a master that does not take writes yet is not named to clients', async () => {
-    bed.supervisor.pictures = [groupPicture({ clientMaster: null })];
+    bed.supervisor.snapshots = [groupSnapshot({ clientMaster: null })];
     expect(await client.ask('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'telemetry')).to.equal('*-1\r\n');
     const former = serverId('127.0.0.6:6379');
-    bed.supervisor.pictures = [groupPicture({ clientMaster: former })];
+    bed.supervisor.snapshots = [groupSnapshot({ clientMaster: former })];
     expect(await client.ask('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'telemetry')).to.include('127.0.0.6');
   });
 
   it('an IPv6 address is shown without brackets', async () => {
-    const master = serverPicture('[fd00::5]:6379', { role: 'master' }, { role: 'master' });
-    bed.supervisor.pictures = [groupPicture({ servers: [master], master: master.server })];
+    const master = serverSnapshot('[fd00::5]:6379', { role: 'master' }, { role: 'master' });
+    bed.supervisor.snapshots = [groupSnapshot({ servers: [master], master: master.server })];
     expect(await client.ask('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'telemetry')).to.equal(
       '*2\r\n$7\r\nfd00::5\r\n$4\r\n6379\r\n',
     );
@@ -178,7 +178,7 @@ describe('resp/commands/sentinel', () => {
   });
 
   it('a master that is down is reported to foreign Sentinels, but not in TILT', async () => {
-    bed.supervisor.pictures = [groupPicture({ servers: lostMaster() })];
+    bed.supervisor.snapshots = [groupSnapshot({ servers: lostMaster() })];
     const ask = (): Promise<string> => client.ask('SENTINEL', 'is-master-down-by-addr', '127.0.0.5', '6379', '7', '*');
     expect(await ask()).to.equal('*3\r\n:1\r\n$1\r\n*\r\n:0\r\n');
     bed.supervisor.announce('telemetry', { kind: 'monitorPaused', pauseMs: 3000 });
@@ -189,35 +189,35 @@ describe('resp/commands/sentinel', () => {
   const QUORUM: readonly [
     title: string,
     quorum: number,
-    monitors: ReturnType<typeof monitorPicture>[],
+    monitors: ReturnType<typeof monitorSnapshot>[],
     reply: string,
   ][] = [
     [
       'too few for the quorum',
       3,
-      [monitorPicture(SELF), monitorPicture('127.0.0.6:26379'), monitorPicture('127.0.0.7:26379', dead)],
+      [monitorSnapshot(SELF), monitorSnapshot('127.0.0.6:26379'), monitorSnapshot('127.0.0.7:26379', dead)],
       '-NOQUORUM 2 usable Sentinels. Not enough available Sentinels to reach the specified quorum for this master\r\n',
     ],
     [
       'too few for the majority',
       1,
-      [monitorPicture(SELF), monitorPicture('127.0.0.6:26379', dead), monitorPicture('127.0.0.7:26379', dead)],
+      [monitorSnapshot(SELF), monitorSnapshot('127.0.0.6:26379', dead), monitorSnapshot('127.0.0.7:26379', dead)],
       '-NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the majority and authorize a failover\r\n',
     ],
     [
       'too few for both, one because it cannot vote',
       2,
       [
-        monitorPicture(SELF),
-        monitorPicture('127.0.0.6:26379', { muted: { kind: 'diskFailed', reason: 'disk' } }),
-        monitorPicture('127.0.0.7:26379', dead),
+        monitorSnapshot(SELF),
+        monitorSnapshot('127.0.0.6:26379', { muted: { kind: 'diskFailed', reason: 'disk' } }),
+        monitorSnapshot('127.0.0.7:26379', dead),
       ],
       '-NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the specified quorum for this master. Not enough available Sentinels to reach the majority and authorize a failover\r\n',
     ],
   ];
   for (const [title, quorum, monitors, reply] of QUORUM) {
     it(`CKQUORUM: ${title}`, async () => {
-      bed.supervisor.pictures = [groupPicture({ quorum, monitors })];
+      bed.supervisor.snapshots = [groupSnapshot({ quorum, monitors })];
       expect(await client.ask('SENTINEL', 'CKQUORUM', 'telemetry')).to.equal(reply);
     });
   }

@@ -6,7 +6,7 @@ import { World } from '../../../../src/simulator/world/world.js';
 import type { Heartbeat } from '../../../../sentinel/model/message.js';
 import { Lab, M, S, at, beatOf, viewOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 5000, marginMs: 500, unguardedMs: 12_000 };
+const lease = { lengthMs: 5000, marginMs: 500, unfenceableMs: 12_000 };
 
 describe('the candidates for a failover', () => {
   for (const [delayMs, onsetMs] of [
@@ -56,7 +56,7 @@ describe('an election that cannot succeed', () => {
 
   for (const [why, said] of [
     ['abstains after its restart', { abstainsMs: 5000 }],
-    ['knows that every replica lacks too many writes', { floor: at(9000) }],
+    ['knows that every replica lacks too many writes', { highWaterMark: at(9000) }],
   ] as const) {
     it(`is not begun while a voter that is needed ${why}`, () => {
       const lab = withVoter(alone(), said);
@@ -65,8 +65,8 @@ describe('an election that cannot succeed', () => {
     });
   }
 
-  it('is not expected of a voter whose floor is from a history that the group has left', () => {
-    expect(withVoter(alone(), { floor: at(9000, 'old') }).sent('voteRequest')).not.to.have.length(0);
+  it('is not expected of a voter whose high-water mark is from a history that the group has left', () => {
+    expect(withVoter(alone(), { highWaterMark: at(9000, 'old') }).sent('voteRequest')).not.to.have.length(0);
   });
 
   it('is not begun for an operator either: the request waits for the voters', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { VoteRequest } from '../../../../sentinel/model/message.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
-import { E, Lab, M, S, beatOf, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import { voteRefusalText } from '../../../../src/texts/vote-refusal-text.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
@@ -17,7 +17,7 @@ function mourning(): Lab {
 }
 
 function request(change: Partial<VoteRequest> = {}): VoteRequest {
-  return { kind: 'voteRequest', epoch: E(2), purpose: 'failover', table: tableOf(), ...change };
+  return { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: groupStateOf(), ...change };
 }
 
 function muted(): Lab {
@@ -45,7 +45,7 @@ describe('a vote', () => {
       'promised epoch 2 to 10.0.0.7:26379',
     ],
     [
-      'an epoch whose leader has already written a table',
+      'an epoch whose leader has already written a group state',
       mourning,
       7,
       request({ epoch: E(1) }),
@@ -73,7 +73,7 @@ describe('a vote', () => {
       'an unfinished failover, which any monitor may finish',
       () => unfinished(),
       7,
-      request({ epoch: E(9), table: null }),
+      request({ epoch: E(9), groupState: null }),
       null,
     ],
   ];
@@ -114,22 +114,22 @@ describe('a vote', () => {
     expect(lab.sent('vote')[0]?.isGranted).to.equal(true);
   });
 
-  it('contains the newer table that the voter has learned from the candidate', () => {
+  it('contains the newer group state that the voter has learned from the candidate', () => {
     const lab = Lab.well();
-    const newer = tableOf({ epoch: E(3), version: 7, master: S(6) });
-    lab.hear(7, request({ epoch: E(4), purpose: 'change', table: newer }));
-    expect(lab.state.record.table).to.deep.equal(newer);
-    expect(lab.sent('vote')[0]?.table).to.deep.equal(newer);
+    const newer = groupStateOf({ epoch: E(3), version: 7, master: S(6) });
+    lab.hear(7, request({ epoch: E(4), purpose: 'change', groupState: newer }));
+    expect(lab.state.record.groupState).to.deep.equal(newer);
+    expect(lab.sent('vote')[0]?.groupState).to.deep.equal(newer);
   });
 });
 
 describe('an election', () => {
-  it('is won with the votes of a majority, and the leader continues from the newest table in the votes', () => {
+  it('is won with the votes of a majority, and the leader continues from the newest group state in the votes', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
-    lab.hear(7, voteOf({ epoch, table: tableOf({ version: 4, order: [S(7), S(6), S(5)] }) }));
+    lab.hear(7, voteOf({ epoch, groupState: groupStateOf({ version: 4, order: [S(7), S(6), S(5)] }) }));
     expect(lab.announced()).to.include('leaderElected');
-    expect(lab.state.record.table?.version).to.equal(5);
+    expect(lab.state.record.groupState?.version).to.equal(5);
     expect(lab.leadership).to.equal('recording');
   });
 
@@ -215,7 +215,7 @@ describe('epochs far above all known ones', () => {
 });
 
 function unfinished(): Lab {
-  return Lab.well({ record: recordOf({ table: tableOf({ phase: 'promoting', target: S(6) }) }) });
+  return Lab.well({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) }) });
 }
 
 function down() {
@@ -230,8 +230,8 @@ function voteOf(change: object) {
     refusal: null,
     freeInMs: 0,
     promised: E(2),
-    table: null,
-    floor: null,
+    groupState: null,
+    highWaterMark: null,
   } as const;
   return { ...plain, ...change };
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { E, Lab, M, S, beatOf, tableOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, beatOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 describe('a monitor without memory', () => {
   const blankBeat = { promised: E(0), version: null, muted: { kind: 'noMemory' } } as const;
@@ -7,7 +7,7 @@ describe('a monitor without memory', () => {
   it('votes again after it has heard enough monitors and earlier elections have ended, and promises their highest epoch', () => {
     const lab = new Lab({ record: null });
     lab.feed({ kind: 'linked', peer: M(5) }).hear(5, beatOf({ promised: E(4) }));
-    lab.hear(5, { kind: 'table', table: tableOf() });
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf() });
     expect(lab.state.isBlank).to.equal(true);
     lab.feed({ kind: 'linked', peer: M(7) }).hear(7, beatOf({ promised: E(9) }));
     expect(lab.state.isBlank).to.equal(true);
@@ -26,7 +26,7 @@ describe('a monitor without memory', () => {
     for (const n of [5, 6]) lab.feed({ kind: 'linked', peer: M(n) });
     lab.pass(lab.state.periods.electionMs + 50);
     for (const n of [5, 6]) lab.hear(n, beatOf({ promised: E(4), version }));
-    lab.hear(5, { kind: 'table', table: tableOf({ ...version, voters: [M(7), M(8), M(9)] }) });
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ ...version, voters: [M(7), M(8), M(9)] }) });
     expect(lab.state.isBlank).to.equal(true);
     for (const n of [8, 9]) lab.feed({ kind: 'linked', peer: M(n) }).hear(n, beatOf({ promised: E(10), version }));
     expect(lab.state.isBlank).to.equal(false);
@@ -39,20 +39,20 @@ describe('a monitor without memory', () => {
     expect(lab.state.isBlank).to.equal(false);
   });
 
-  it('learns the table, but does not lead and accepts no request', () => {
+  it('learns the group state, but does not lead and accepts no request', () => {
     const lab = new Lab({ record: null });
     lab.feed({ kind: 'linked', peer: M(5) }).hear(5, beatOf());
-    lab.hear(5, { kind: 'table', table: tableOf() }).seeAll();
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf() }).seeAll();
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     lab.hear(5, { kind: 'ask', id: 'x', change: { kind: 'failover', acceptLossBytes: 0 } });
-    expect(lab.state.record.table).to.deep.equal(tableOf());
+    expect(lab.state.record.groupState).to.deep.equal(groupStateOf());
     expect(lab.sent('voteRequest')).to.have.length(0);
     expect(lab.sent('asked')[0]?.outcome).to.include({ kind: 'monitorMuted' });
   });
 
   it('acknowledges no write', () => {
     const lab = new Lab({ record: null });
-    lab.hear(5, { kind: 'write', epoch: E(1), table: tableOf() });
+    lab.hear(5, { kind: 'write', epoch: E(1), groupState: groupStateOf() });
     expect(lab.sent('written')).to.have.length(0);
   });
 
@@ -74,7 +74,7 @@ describe('a monitor whose disk fails', () => {
   });
 
   it('tells the others the epoch that it has promised, even if that promise is not on its disk', () => {
-    const lab = muted().hear(7, { kind: 'table', table: tableOf({ epoch: E(2), version: 2 }) });
+    const lab = muted().hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 2 }) });
     expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 2, kept: 1, muted: FULL });
   });
 
@@ -91,18 +91,18 @@ describe('a monitor whose disk fails', () => {
   it('still learns which server is the master, and writes that to disk with the next attempt', () => {
     const lab = muted();
     lab.take();
-    const table = tableOf({ epoch: E(2), version: 3, master: S(7) });
-    lab.hear(7, { kind: 'table', table });
+    const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
+    lab.hear(7, { kind: 'groupState', groupState });
     expect(lab.wanted('persist')).to.have.length(0);
     expect(lab.announced()).to.include('masterChanged');
     lab.passWell(1000);
-    expect(lab.wanted('persist')[0]?.record.table).to.deep.equal(table);
+    expect(lab.wanted('persist')[0]?.record.groupState).to.deep.equal(groupState);
   });
 
   it('stays muted until its newest record is on disk', () => {
     const lab = muted();
     const { record } = lab.state;
-    lab.hear(7, { kind: 'table', table: tableOf({ epoch: E(2), version: 3, master: S(7) }) });
+    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 3, master: S(7) }) });
     lab.take();
     lab.feed({ kind: 'persisted', record });
     expect(lab.state.muted).to.deep.equal(FULL);

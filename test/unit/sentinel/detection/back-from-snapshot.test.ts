@@ -4,7 +4,7 @@ import { isWell, writableServers } from '../../../../src/simulator/model/group-h
 import type { ModelServer } from '../../../../src/simulator/model/model-server.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const SAVED = 5000;
 /** Less than `maxLagBytes`. */
 const UNSAVED = 100;
@@ -19,7 +19,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
         losses.push(effect.announcement.bytes);
     };
     const world = new World({ settings, watch: [() => ({ onEffect })] });
-    world.runUntil('first table', () => isWell(world));
+    world.runUntil('first group state', () => isWell(world));
     world.write(world.server(5), SAVED);
     world.run(3000);
     return world;
@@ -53,7 +53,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
   it('is replaced if it has no snapshot, also in the first moments of a group', () => {
     for (let afterMs = 5; afterMs < 300; afterMs += 10) {
       const world = new World({ settings: { lease }, prepare: (made) => made.server(5).write(SAVED) });
-      world.runUntil('first table', () => [5, 6, 7].every((n) => world.state(n).record.table !== null));
+      world.runUntil('first group state', () => [5, 6, 7].every((n) => world.state(n).record.groupState !== null));
       world.run(afterMs);
       world.killServer(5);
       world.server(5).restart('empty');
@@ -200,7 +200,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
     world.runUntil('all are well', () => master.isWritable && isWell(world), 15_000);
     world.write(master, 10);
     world.run(3000);
-    expect(world.state(7).record.floor).to.include({ history: master.position.history, offset: SAVED + 10 });
+    expect(world.state(7).record.highWaterMark).to.include({ lineage: master.position.lineage, offset: SAVED + 10 });
   });
 });
 

@@ -8,7 +8,7 @@ describe('the server that is suggested for a forced promotion', () => {
   /** All servers were restarted from their logs. The last master, 5, came back as a replica. */
   function afterRestart(hasData: boolean): Lab {
     const lab = Lab.well({ self: 7 });
-    const on = (history: string, offset: number) => ({ history, offset, ancestors: [] });
+    const on = (lineage: string, offset: number) => ({ lineage, offset, ancestors: [] });
     lab.see(5, reportOf('replica', { instance: 'new', position: on('x', 0), hasData }));
     lab.see(6, reportOf('master', { instance: 'new', position: on('y', 50), hasData: true }));
     return lab.see(7, reportOf('replica', { instance: 'new', position: on('z', 0), hasData: true }));

@@ -11,13 +11,13 @@ describe('a successor whose stream ends in an incomplete record', () => {
     ['more', 3000],
   ] as const) {
     it(`stays the master when it drops ${what} than maxLagBytes`, () => {
-      const world = new World({ settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 } } });
-      world.runUntil('first table', () => isWell(world));
+      const world = new World({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } });
+      world.runUntil('first group state', () => isWell(world));
       world.write(world.server(5), COMPLETE + bytes);
       world.run(3000);
       const successor = world.server(6);
       forkWhenOpened(successor);
-      // The other standby is slow to change over to the new history.
+      // The other standby is slow to change over to the new lineage.
       const replicate = world.server(7).replicate.bind(world.server(7));
       world.server(7).replicate = () => replicate(null);
       world.killServer(5);
@@ -30,7 +30,7 @@ describe('a successor whose stream ends in an incomplete record', () => {
   }
 });
 
-/** As PostgreSQL: a promoted standby stays in the old history until it is opened. */
+/** As PostgreSQL: a promoted standby stays in the old lineage until it is opened. */
 function forkWhenOpened(server: ModelServer): void {
   const [promote, fence] = [server.promote.bind(server), server.fence.bind(server)];
   server.promote = () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { probeSoon } from '../../../../sentinel/detection/probe.js';
-import { E, Lab, M, S, at, beatOf, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const REFUSED = { kind: 'refused' } as const;
 
@@ -42,8 +42,8 @@ describe('probing the servers', () => {
         lab.see(6, reportOf('replica', { upstream: { master: S(5), isLinked: false, downMs: 0, isSyncing: false } })),
     ],
     [
-      'a newer table',
-      (lab) => lab.hear(7, { kind: 'table', table: tableOf({ version: 2, order: [S(6), S(5), S(7)] }) }),
+      'a newer group state',
+      (lab) => lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2, order: [S(6), S(5), S(7)] }) }),
     ],
   ];
   for (const [what, happens] of NEEDS_REPORT) {
@@ -75,7 +75,7 @@ describe('probing the servers', () => {
     }
   });
 
-  it('the keeper asks the other monitors to probe when its server does not answer', () => {
+  it('the local monitor asks the other monitors to probe when its server does not answer', () => {
     const lab = Lab.well({ self: 5 })
       .pass(100)
       .feed({ kind: 'connectionLost', server: S(5) });
@@ -108,11 +108,11 @@ describe('probing the servers', () => {
 
 describe('the highest known position of the master', () => {
   it('is remembered, and written to disk at most once a second', () => {
-    const lab = Lab.well({ record: recordOf({ floor: at(10) }) });
+    const lab = Lab.well({ record: recordOf({ highWaterMark: at(10) }) });
     lab.take();
     for (let offset = 2000; offset < 4000; offset += 100)
       lab.see(5, reportOf('master', { position: at(offset) })).pass(49);
-    expect(lab.state.record.floor?.offset).to.equal(3900);
+    expect(lab.state.record.highWaterMark?.offset).to.equal(3900);
     expect(lab.wanted('persist').length).to.be.within(0, 2);
   });
 
@@ -120,18 +120,18 @@ describe('the highest known position of the master', () => {
     const lab = Lab.well();
     lab.see(5, reportOf('master', { position: at(900) })).see(5, reportOf('master', { position: null }));
     lab.see(6, reportOf('replica', { position: at(99_000) }));
-    expect(lab.state.record.floor).to.deep.equal(at(1000));
-    lab.hear(7, { kind: 'table', table: tableOf({ version: 2, phase: 'promoting', target: S(6) }) });
+    expect(lab.state.record.highWaterMark).to.deep.equal(at(1000));
+    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2, phase: 'promoting', target: S(6) }) });
     lab.see(5, reportOf('master', { position: at(50_000) }));
-    expect(lab.state.record.floor).to.deep.equal(at(1000));
+    expect(lab.state.record.highWaterMark).to.deep.equal(at(1000));
   });
 
   it('ignores a large step that the next report does not confirm, and no server counts as down because of it', () => {
     const lab = Lab.well().see(5, reportOf('master', { position: at(2000) }));
     lab.see(5, reportOf('master', { position: at(10 ** 15) }));
-    expect(lab.state.record.floor).to.deep.equal(at(2000));
+    expect(lab.state.record.highWaterMark).to.deep.equal(at(2000));
     lab.see(5, reportOf('master', { position: at(2100) }));
-    expect(lab.state.record.floor).to.deep.equal(at(2100));
+    expect(lab.state.record.highWaterMark).to.deep.equal(at(2100));
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(false);
   });
 
@@ -141,7 +141,7 @@ describe('the highest known position of the master', () => {
     lab.pass(150);
     expect(lab.wanted('probe').find(({ server }) => server === S(5))?.depth).to.equal('report');
     lab.see(5, reportOf('master', { position: at(90_000) }));
-    expect(lab.state.record.floor).to.deep.equal(at(50_000));
+    expect(lab.state.record.highWaterMark).to.deep.equal(at(50_000));
     lab.see(5, reportOf('master', { position: at(1000) }));
     expect(lab.state.serverHealth.get(S(5))).to.include({ isDown: true, evidence: 'refused' });
   });
@@ -156,10 +156,10 @@ describe('the highest known position of the master', () => {
 
   it('is given up after the time for a reboot when no server can replace a master that has lost its data', () => {
     const lab = Lab.well({ self: 5, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 }, record: null });
-    const alone = recordOf({ table: tableOf({ order: [S(5)], voters: [M(5)] }), floor: at(90_000) });
+    const alone = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }), highWaterMark: at(90_000) });
     lab.state.record = alone;
     for (let n = 0; n < 230; n++) lab.see(5, reportOf('master', { position: at(5, 'new') })).pass(50);
-    expect(lab.state.record.floor).to.deep.equal(at(5, 'new'));
+    expect(lab.state.record.highWaterMark).to.deep.equal(at(5, 'new'));
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(false);
   });
 });
@@ -186,12 +186,12 @@ describe('the verdict of the quorum', () => {
     expect(lab.state.isOdown).to.equal(false);
   });
 
-  it('only the keeper is believed at once when it reports that the process has ended', () => {
+  it('only the local monitor is believed at once when it reports that the process has ended', () => {
     const gone = [viewOf(S(5), { isDown: true, evidence: 'refused' })];
-    const keeper = Lab.well()
+    const localMonitor = Lab.well()
       .pass(5)
       .hear(5, beatOf({ views: gone }));
-    expect(keeper.state.serverHealth.get(S(5))?.isDown).to.equal(true);
+    expect(localMonitor.state.serverHealth.get(S(5))?.isDown).to.equal(true);
     const another = Lab.well()
       .pass(5)
       .hear(7, beatOf({ views: gone }));

@@ -5,20 +5,22 @@ import { Lab, M, S, beatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js'
 const OUT_OF_REACH = { isDown: true, evidence: 'silent' } as const;
 const master = viewOf(S(5), { role: 'master', follows: null, ...OUT_OF_REACH });
 
-/** The keeper of a master that only the keeper reaches. The other monitors reach both replicas. */
+/** The local monitor of a master that only the local monitor reaches. The other monitors reach both replicas. */
 function lonely(): Lab {
   const views = [master, viewOf(S(6)), viewOf(S(7))];
   return Lab.well({ self: 5 }).passWell(1100).meet({ views }, { views });
 }
 
 describe('a master that a majority cannot reach', () => {
-  it('is given up, and its keeper is the only one that still finds it well', () => {
+  it('is given up, and its local monitor is the only one that still finds it well', () => {
     const { state } = lonely();
     expect([isGivenUp(state, S(5)), loneWitness(state, S(5))]).to.deep.equal([true, M(5)]);
   });
 
-  it('gets no promise of a lease any more, although its keeper asks for one', () => {
-    const lab = Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 } } }).passWell(1100);
+  it('gets no promise of a lease any more, although its local monitor asks for one', () => {
+    const lab = Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } } }).passWell(
+      1100,
+    );
     const request = beatOf({ lease: { lengthMs: 1000 } });
     lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' }).seeReplicas().hear(5, request);
     expect(lab.sent('leased')).to.have.length(1);
@@ -32,7 +34,7 @@ describe('a master that a majority cannot reach', () => {
     expect(isGivenUp(lab.meet({ views: only(6) }, { views: only(7) }).state, S(5))).to.equal(false);
   });
 
-  it('stays if no replica could be promoted: its own keeper may have blocked it, and must open it again', () => {
+  it('stays if no replica could be promoted: its own local monitor may have blocked it, and must open it again', () => {
     const lab = lonely();
     for (const n of [6, 7]) lab.see(n, reportOf('replica', { isUnpromotable: true }));
     expect(isGivenUp(lab.state, S(5))).to.equal(false);

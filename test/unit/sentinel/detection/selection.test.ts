@@ -4,7 +4,7 @@ import { lagBehind } from '../../../../sentinel/model/position.js';
 import { rank, unfitness, type Candidate, type Rules } from '../../../../sentinel/detection/selection.js';
 import { S, at, reportOf } from '../../../kit/worlds/lab.js';
 
-const rules: Rules = { floor: at(1000), maxLagBytes: 100, maxLinkDownMs: 5000 };
+const rules: Rules = { highWaterMark: at(1000), maxLagBytes: 100, maxLinkDownMs: 5000 };
 
 function candidate(n: number, change: Partial<Candidate> = {}): Candidate {
   return {
@@ -29,7 +29,7 @@ describe('a replica with a backlog', () => {
     rank([busy, candidate(7, { report: reportOf('replica', { position: at(offset) }) })], { ...rules, isPlanned })[0]
       ?.server;
 
-  it('is chosen in a failover only if it has more writes, and in a planned move not even then', () => {
+  it('is chosen in a failover only if it has more writes, and in a switchover not even then', () => {
     expect([first(1000, false), first(990, false), first(990, true)]).to.deep.equal([S(7), S(6), S(7)]);
   });
 });
@@ -48,7 +48,7 @@ describe('selection', () => {
     [
       'one that was never linked, while the position of the master is unknown',
       replicaWith(upstream({ downMs: null })),
-      { ...rules, floor: null },
+      { ...rules, highWaterMark: null },
       'unknown-age',
     ],
     [
@@ -65,7 +65,7 @@ describe('selection', () => {
     [
       'any position, while the position of the master is unknown',
       replicaWith({ position: at(1) }),
-      { ...rules, floor: null },
+      { ...rules, highWaterMark: null },
       null,
     ],
     ['an engine without positions', replicaWith({ position: null }), rules, null],
@@ -90,13 +90,13 @@ describe('selection', () => {
   });
 
   it('does not count the writes that a server has after a fork of its own', () => {
-    const strayed = replicaWith({ position: at(5000, 'h1', { history: 'h0', forkOffset: 950 }) });
+    const strayed = replicaWith({ position: at(5000, 'h1', { lineage: 'h0', forkOffset: 950 }) });
     const ranked = rank([strayed, candidate(7)], rules);
     expect(ranked.map(({ server }) => server)).to.deep.equal([S(7), S(6)]);
   });
 
-  it('compares the writes that the master took after a restart, which the floor does not know', () => {
-    const restarted = (offset: number) => ({ position: at(offset, 'h1', { history: 'h0', forkOffset: 1200 }) });
+  it('compares the writes that the master took after a restart, which the high-water mark does not know', () => {
+    const restarted = (offset: number) => ({ position: at(offset, 'h1', { lineage: 'h0', forkOffset: 1200 }) });
     const ranked = rank(
       [replicaWith(restarted(1500)), candidate(7, { report: reportOf('replica', restarted(1700)) })],
       rules,
@@ -124,7 +124,8 @@ describe('selection', () => {
           expect(isReachable).to.equal(true);
           expect(report?.priority).to.be.greaterThan(0);
           expect(report?.upstream?.isSyncing).to.equal(false);
-          const lag = given.floor === null || !report?.position ? 0 : lagBehind(given.floor, report.position);
+          const lag =
+            given.highWaterMark === null || !report?.position ? 0 : lagBehind(given.highWaterMark, report.position);
           expect(lag).not.to.equal(null);
           expect(lag).to.be.at.most(given.maxLagBytes);
         }
@@ -138,13 +139,13 @@ function replicaWith(change: Parameters<typeof reportOf>[1]): Candidate {
 }
 
 const somePosition = fc.record({
-  history: fc.constantFrom('h0', 'h0', 'x'),
+  lineage: fc.constantFrom('h0', 'h0', 'x'),
   offset: fc.nat(1200),
   ancestors: fc.constant([]),
 });
 
 const someRules: fc.Arbitrary<Rules> = fc.record({
-  floor: fc.option(somePosition),
+  highWaterMark: fc.option(somePosition),
   maxLagBytes: fc.nat(1200),
   maxLinkDownMs: fc.constant(5000),
 });
@@ -176,7 +177,7 @@ function simpleRank(candidates: readonly Candidate[], given: Rules): readonly Ca
   const downMsOf = (each: Candidate): number => each.report?.upstream?.downMs ?? 0;
   const isAhead = (one: Candidate, other: Candidate): boolean => {
     const [a, b] = [one.report?.position ?? null, other.report?.position ?? null];
-    return a !== null && b !== null && a.history === b.history && a.offset > b.offset;
+    return a !== null && b !== null && a.lineage === b.lineage && a.offset > b.offset;
   };
   const excused = candidates.filter((each) => fit.some((other) => isAhead(each, other))).map(downMsOf);
   const maxLinkDownMs = Math.max(given.maxLinkDownMs, ...excused);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { successors, whyUnfit } from '../../../../sentinel/detection/successor.js';
 import { detachmentHere, isFenceConfirmed, neededWitnesses } from '../../../../sentinel/detection/witnesses.js';
 import type { ProbeResult, ServerReport } from '../../../../sentinel/model/report.js';
-import { E, Lab, M, S, beatOf, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import { failed, inMove, vote } from '../../../kit/worlds/leadership-lab.js';
 
 const settings = { acknowledgements: 1 };
@@ -23,7 +23,7 @@ function withoutMaster(seventh: ProbeResult, acknowledgements = 1): Lab {
 /** Lets the monitor win its election and store its plan. @returns its orders to promote */
 function promotions(lab: Lab) {
   vote(lab, true);
-  const { epoch, version } = lab.state.record.table ?? expect.fail('there is no table');
+  const { epoch, version } = lab.state.record.groupState ?? expect.fail('there is no group state');
   return lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch }).wanted('promote');
 }
 
@@ -75,15 +75,15 @@ describe('a failover with acknowledgements: 1', () => {
     promotions(lab);
     lab.see(6, reportOf('master', { isFenced: true })).take();
     failed(lab, 'promote', 6);
-    expect(lab.state.record.table).to.include({ phase: 'promoting', master: S(5) });
+    expect(lab.state.record.groupState).to.include({ phase: 'promoting', master: S(5) });
     expect(lab.wanted('promote')[0]).to.include({ witnesses: 1 });
   });
 });
 
 describe('the detachment of witnesses', () => {
-  const table = tableOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
+  const groupState = groupStateOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
   const during = (self: number, acknowledgements = 1) =>
-    new Lab({ self, record: recordOf({ promised: E(2), table }), settings: { acknowledgements } });
+    new Lab({ self, record: recordOf({ promised: E(2), groupState }), settings: { acknowledgements } });
 
   it('is for the servers that are neither master nor successor, and only if witnesses are needed', () => {
     const labs = [during(5), during(6), during(7), during(7, 0), Lab.well({ self: 7, settings })];
@@ -91,13 +91,13 @@ describe('the detachment of witnesses', () => {
     expect(labs.map(({ state }) => detachmentHere(state))).to.deep.equal(expected);
   });
 
-  it('begins only when the plan is on the disk of the keeper', () => {
+  it('begins only when the plan is on the disk of the local monitor', () => {
     const { state } = during(7);
     state.durable = recordOf();
     expect(detachmentHere(state)).to.equal(null);
   });
 
-  it('is not needed when the keeper of the master has confirmed its fence under the same plan', () => {
+  it('is not needed when the local monitor of the master has confirmed its fence under the same plan', () => {
     const lab = during(6).meet();
     const isConfirmed = (epoch: number, more: object) =>
       isFenceConfirmed(lab.hear(5, beatOf({ version: { epoch: E(epoch), version: 2 }, ...more })).state, E(2));
@@ -124,7 +124,7 @@ describe('the detachment of witnesses', () => {
 describe('replicas that lack more than max_lag of a lost master', () => {
   function whyNot(last: Partial<ServerReport>) {
     const lab = Lab.well({ self: 6, settings });
-    const position = lab.state.record.floor ?? expect.fail('there is no floor');
+    const position = lab.state.record.highWaterMark ?? expect.fail('there is no high-water mark');
     const ahead = reportOf('master', {
       position: { ...position, offset: position.offset + 1e9 },
 
@@ -154,7 +154,7 @@ describe('no witness is needed', () => {
     });
   }
 
-  it('in a planned move', () => {
+  it('in a switchover', () => {
     const [promotion] = inMove('promoting', settings).wanted('promote');
     expect(promotion)
       .to.include({ server: S(6) })

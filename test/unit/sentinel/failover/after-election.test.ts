@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { Lab, S, at, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, S, at, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 describe('a new leader', () => {
   for (const [offset, target] of [
@@ -13,8 +13,8 @@ describe('a new leader', () => {
       expect(lab.leadership).to.equal('campaigning');
       const { promised } = lab.state.record;
       const vote = { kind: 'vote', epoch: promised, promised, isGranted: true, refusal: null, freeInMs: 0 } as const;
-      lab.hear(7, { ...vote, table: tableOf(), floor: at(offset) });
-      expect(lab.state.record.table?.target).to.equal(target);
+      lab.hear(7, { ...vote, groupState: groupStateOf(), highWaterMark: at(offset) });
+      expect(lab.state.record.groupState?.target).to.equal(target);
     });
   }
 });

@@ -11,13 +11,13 @@ const FAR_BEHIND = 1_000_000;
 describe('the removal of a host from a synchronous group', () => {
   it('is refused before anything changes while the other replica is behind, and done when that has caught up', () => {
     const world = syncWorld();
-    const { table } = world.state(5).record;
+    const { groupState } = world.state(5).record;
     world.server(6).lagBytes = FAR_BEHIND;
     world.run(200);
     expect(remove(world, 7))
       .to.include('10.0.0.7:6379 was not removed')
       .and.to.include('do not answer: 10.0.0.6:6379;');
-    expect(world.state(5).record.table).to.equal(table);
+    expect(world.state(5).record.groupState).to.equal(groupState);
     world.agenda.later(500, () => void (world.server(6).lagBytes = 0));
     expect(remove(world, 7)).to.include('2 servers');
     loseMaster(world);
@@ -26,7 +26,7 @@ describe('the removal of a host from a synchronous group', () => {
   it('is withdrawn if the other replica falls behind while the leaving one still acknowledges', () => {
     const world = syncWorld();
     const answer = remove(world, 7, () => {
-      if (world.state(5).record.table?.next === null) return;
+      if (world.state(5).record.groupState?.next === null) return;
       world.server(6).lagBytes = FAR_BEHIND;
       world.write(world.server(5), 10);
     });
@@ -41,7 +41,7 @@ describe('the removal of a host from a synchronous group', () => {
     const { acknowledgers } = world.server(5);
     Object.defineProperty(world.server(5), 'acknowledgers', { get: () => acknowledgers, set: () => {} });
     expect(remove(world, 7)).to.include('still counts it as a synchronous replica');
-    expect(world.state(5).record.table).to.include({ next: null });
+    expect(world.state(5).record.groupState).to.include({ next: null });
   });
 
   it('is done if that host is dead, and refused if too few replicas would be left', () => {
@@ -63,7 +63,7 @@ describe('the removal of a host from a synchronous group', () => {
 
 /** Three servers and an arbiter; one replica acknowledges each commit. */
 function syncWorld(without: readonly BreakableRule[] = []): World {
-  const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+  const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
   const settings = { lease, quorum: null, acknowledgements: 1, actsFrom: 'own-host' } as const;
   const world = new World({ monitors: 4, settings, sabotage: new Set(without), watch: [watchCommits] });
   world.runUntil('all is well', () => isWell(world));

@@ -2,25 +2,25 @@ import { TRANSITIONS, type Transition } from '../../../../sentinel/failover/tran
 
 /** The page docs/internals/failover.md, made from the transition table. */
 export function failoverPage(): string {
-  return [HEAD, diagram(), TABLE_HEAD, ...TRANSITIONS.map(tableRow), ''].join('\n');
+  return [HEAD, diagram(), GROUP_STATE_HEAD, ...TRANSITIONS.map(groupStateRow), ''].join('\n');
 }
 
 const HEAD = `# A failover, state by state
 
 Every monitor is in one of these states. At rest all monitors are \`idle\`, but one may be \`leading\`: it was elected, and
-may write the table until another monitor is elected in a higher epoch. A test makes this page from the transition table
+may write the group state until another monitor is elected in a higher epoch. A test makes this page from the transition table
 in \`sentinel/failover/transitions.ts\`. If a state has no row for an event, the monitor ignores that event.
 
 - A failover goes \`idle\`, \`looking\`, \`campaigning\`, \`recording\`, \`promoting\`, \`settling\`, \`opening\`, \`leading\`.
-- A planned move goes \`recording\`, \`nearing\`, \`holding\`, \`equalising\`, \`demoting\`, \`promoting\`, \`settling\`,
+- A switchover goes \`recording\`, \`nearing\`, \`holding\`, \`equalising\`, \`demoting\`, \`promoting\`, \`settling\`,
   \`opening\`, \`leading\`. Until the successor is master, the move can be undone: \`returning\`.
-- \`recording\` and \`settling\` wait until a majority of the monitors has the table on disk. So if the leader dies at any
+- \`recording\` and \`settling\` wait until a majority of the monitors has the group state on disk. So if the leader dies at any
   point, the next one finds a record and continues from there.
 - \`deposed\` means that this monitor has promised a higher epoch, or cannot vote any more, or was removed from the group.
   It leads from every state with an epoch to \`idle\`. The diagram leaves these arrows out; the table below has them.
 `;
 
-const TABLE_HEAD = '\n| from | on | to | why |\n| --- | --- | --- | --- |';
+const GROUP_STATE_HEAD = '\n| from | on | to | why |\n| --- | --- | --- | --- |';
 
 function diagram(): string {
   const arrows = TRANSITIONS.filter(({ on }) => on !== 'deposed').flatMap(arrowsOf);
@@ -31,6 +31,6 @@ function arrowsOf({ from, on, to }: Transition): readonly string[] {
   return to.map((state) => `  ${from} --> ${state}: ${on}`);
 }
 
-function tableRow({ from, on, to, why }: Transition): string {
+function groupStateRow({ from, on, to, why }: Transition): string {
   return `| \`${from}\` | \`${on}\` | ${to.map((state) => `\`${state}\``).join(', ')} | ${why} |`;
 }

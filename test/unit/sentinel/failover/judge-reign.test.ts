@@ -6,7 +6,7 @@ import { prospectText } from '../../../../src/texts/forecast-text.js';
 import { noteText } from '../../../../src/texts/notes.js';
 import { S } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 describe('a master in a crash loop', () => {
   it('is replaced when confirm_delay has passed since its first crash', () => {
@@ -78,7 +78,7 @@ describe('failovers that do not help', () => {
     world.runUntil('the failover', () => writableServers(world).includes(S(6)), 500);
   });
 
-  it('do not delay a planned move', () => {
+  it('do not delay a switchover', () => {
     const world = begin({}, 2);
     for (let n = 0; n < 4; n++) killMaster(world);
     world.request(7, 'r', { kind: 'failover', acceptLossBytes: 0 });
@@ -121,10 +121,10 @@ describe('a successor that cannot be opened', () => {
 
   it('is opened when the cause is gone, if no server could do better', () => {
     const world = begin({}, 2);
-    const mend = spoil(world, 6);
+    const repair = spoil(world, 6);
     world.killServer(5);
     world.run(8000);
-    mend();
+    repair();
     world.runUntil('it takes writes', () => writableServers(world).includes(S(6)), 500);
   });
 });

@@ -5,10 +5,10 @@ import { Lab, M, S, beatOf, reportOf } from '../../../kit/worlds/lab.js';
 
 const add = (n: number): Change => ({ kind: 'add', monitor: M(n), server: S(n), before: null });
 const remove = (n: number): Change => ({ kind: 'remove', monitor: M(n), server: S(n) });
-/** The keeper of the master, which carries out requests. */
-const keeper = (settings = {}): Lab => Lab.well({ self: 5, settings: { quorum: null, ...settings } });
+/** The local monitor of the master, which carries out requests. */
+const localMonitor = (settings = {}): Lab => Lab.well({ self: 5, settings: { quorum: null, ...settings } });
 
-/** Monitor 8 has linked, knows the table, and could vote; its server answers. */
+/** Monitor 8 has linked, knows the group state, and could vote; its server answers. */
 function newcomer(lab: Lab, { muted = null as MuteCause | null, version = 1, replicas = [S(9)].slice(1) } = {}): Lab {
   lab.feed({ kind: 'linked', peer: M(8) });
   lab.hear(8, beatOf({ views: [], muted, version: { epoch: beatOf().promised, version } }));
@@ -26,7 +26,7 @@ describe('a request to change members', () => {
   ];
   for (const [what, change, code] of early) {
     it(`for ${what} ends with ${code}`, () => {
-      const answer = keeper().ask(change).passWell(100);
+      const answer = localMonitor().ask(change).passWell(100);
       const outcome = answer.answer();
       expect(outcome?.isDone === true ? 'done' : outcome?.code).to.equal(code);
       expect(answer.sent('write')).to.deep.equal([]);
@@ -34,11 +34,13 @@ describe('a request to change members', () => {
   }
 
   it('names the command that moves the master away', () => {
-    expect(keeper().ask(remove(5)).passWell(100).answer()?.text).to.include('ts add server 10.0.0.6 10.0.0.7 10.0.0.5');
+    expect(localMonitor().ask(remove(5)).passWell(100).answer()?.text).to.include(
+      'ts add server 10.0.0.6 10.0.0.7 10.0.0.5',
+    );
   });
 
   it('asks all monitors to link with the newcomer, and probes its server', () => {
-    const lab = keeper().ask(add(8));
+    const lab = localMonitor().ask(add(8));
     expect(lab.sent('invite')).to.deep.equal([
       { kind: 'invite', monitor: M(8) },
       { kind: 'invite', monitor: M(8) },
@@ -48,18 +50,18 @@ describe('a request to change members', () => {
   });
 
   it('begins when the newcomer could vote and its server answers', () => {
-    const lab = newcomer(keeper().ask(add(8)).passWell(100)).passWell(100);
+    const lab = newcomer(localMonitor().ask(add(8)).passWell(100)).passWell(100);
     expect(lab.sent('voteRequest')).not.to.deep.equal([]);
   });
 
   const unready: readonly [string, Parameters<typeof newcomer>[1], string][] = [
     ['has no memory yet', { muted: { kind: 'noMemory' } }, 'cannot vote'],
-    ['has the table of another group', { version: 9 }, 'table of another group'],
+    ['has the group state of another group', { version: 9 }, 'group state of another group'],
     ['has replicas of its own', { replicas: [S(9)] }, 'replicas of its own'],
   ];
   for (const [what, how, text] of unready) {
     it(`is refused after five seconds when the newcomer ${what}`, () => {
-      const lab = keeper().ask(add(8)).passWell(100);
+      const lab = localMonitor().ask(add(8)).passWell(100);
       for (let passedMs = 0; passedMs < 6000 && lab.answer() === undefined; passedMs += 50)
         newcomer(lab.passWell(50), how);
       expect(lab.answer()).to.include({ code: 'E_NOT_READY' });
@@ -69,21 +71,21 @@ describe('a request to change members', () => {
   }
 
   it('is refused when the newcomer never links', () => {
-    const lab = keeper().ask(add(8)).passWell(5300);
+    const lab = localMonitor().ask(add(8)).passWell(5300);
     expect(lab.answer()?.text).to.include('does not link with').and.to.include('start quorated there');
   });
 
   it('is refused when fewer voters would be left than the quorum', () => {
-    expect(keeper({ quorum: 3 }).ask(remove(7)).passWell(100).answer()?.text).to.include('the quorum is 3');
+    expect(localMonitor({ quorum: 3 }).ask(remove(7)).passWell(100).answer()?.text).to.include('the quorum is 3');
   });
 
   it('is refused when fewer replicas would be left than the master must have', () => {
-    const lab = keeper({ minHealthyReplicas: 2 }).ask(remove(7)).passWell(100);
+    const lab = localMonitor({ minHealthyReplicas: 2 }).ask(remove(7)).passWell(100);
     expect(lab.answer()?.text).to.include('min_healthy_replicas is 2, and 1 would be left');
   });
 
   it('is refused when too few of the remaining monitors are present', () => {
-    const lab = keeper();
+    const lab = localMonitor();
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: true });
     lab.ask(remove(6)).answerLooks();
     expect(lab.answer()).to.include({ code: 'E_NO_QUORUM' });

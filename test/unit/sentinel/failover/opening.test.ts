@@ -7,13 +7,13 @@ const FENCED = reportOf('master', { isFenced: true });
 function hang(lab: Lab, ms: number): Lab {
   for (let passedMs = 0; passedMs < ms; passedMs += 50)
     lab
-      .hear(7, beatOf({ version: lab.state.record.table }))
+      .hear(7, beatOf({ version: lab.state.record.groupState }))
       .see(6, { kind: 'silent' })
       .pass(50);
   return lab;
 }
 
-describe('a new master that hangs when its keeper ends', () => {
+describe('a new master that hangs when its local monitor ends', () => {
   let lab: Lab;
   const openings = () => lab.wanted('unfence').filter(({ server }) => server === S(6));
 

@@ -17,12 +17,12 @@ describe('a failover with power fencing', () => {
     const lab = inFencing();
     failed(lab, 'powerOff', 5);
     expect(lab.wanted('promote')).to.deep.equal([]);
-    expect(lab.state.record.table).to.include({ phase: 'promoting', target: S(6) });
+    expect(lab.state.record.groupState).to.include({ phase: 'promoting', target: S(6) });
   });
 
   for (const [who, n, masterFence] of [
-    ['the keeper', 5, 'own'],
-    ['a monitor that hears the keeper', 7, 'heard'],
+    ['the local monitor', 5, 'own'],
+    ['a monitor that hears the local monitor', 7, 'heard'],
   ] as const) {
     it(`leaves the host on if ${who} confirms the fence`, () => {
       const lab = inConfirming();
@@ -32,7 +32,7 @@ describe('a failover with power fencing', () => {
     });
   }
 
-  it('waits longer for a keeper that is still heard, and then switches its host off', () => {
+  it('waits longer for a local monitor that is still heard, and then switches its host off', () => {
     const lab = inConfirming();
     const hearBoth = (ms: number): void => {
       for (let n = 0; n < ms / 50; n++) lab.pass(50).hear(5, beatUnderPlan(lab)).hear(7, beatUnderPlan(lab));

@@ -69,6 +69,6 @@ function check(change: PreviewedChange, trouble: (world: World) => void): void {
   if (preview.kind === 'answered') expect(answer, text).to.deep.equal(answerOf(preview.outcome));
   else {
     expect(answer?.isDone, text).to.equal(true);
-    expect(world.state(5).record.table?.master, text).to.equal(preview.master);
+    expect(world.state(5).record.groupState?.master, text).to.equal(preview.master);
   }
 }

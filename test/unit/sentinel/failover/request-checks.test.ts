@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Change } from '../../../../sentinel/model/request.js';
-import { E, Lab, M, S, at, beatOf, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const order = (...list: readonly number[]): Change => ({ kind: 'order', order: list.map(S) });
 const move: Change = { kind: 'failover', acceptLossBytes: 0 };
@@ -12,7 +12,7 @@ const down = [viewOf(S(5), { isDown: true, evidence: 'refused' }), viewOf(S(6)),
 
 /** The quorum finds the master down, and no server can take its place. */
 function stuck(): Lab {
-  const lab = Lab.well({ self: 5, record: recordOf({ floor: at(9000) }) });
+  const lab = Lab.well({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
   lab.see(5, REFUSED).meet({ views: down }, { views: down }).pass(80).seeReplicas().pass(10);
   return lab;
 }
@@ -80,7 +80,7 @@ describe('an operator’s request', () => {
       'the quorum has not agreed yet',
     ],
     ['a failover without a replica', () => noReplica(), move, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
-    ['a failover without a table', () => noTable(), move, 'E_NO_MASTER', 'has no master yet'],
+    ['a failover without a group state', () => noGroupState(), move, 'E_NO_MASTER', 'has no master yet'],
     ['a failover that is stuck', () => stuck(), move, 'E_NO_REPLICA', 'it lacks more of the writes'],
     [
       'another change under way',
@@ -124,14 +124,14 @@ describe('an operator’s request', () => {
     expect(lab.leadership).to.equal('campaigning');
   });
 
-  it('is passed to the keeper of the master, and the answer is passed back', () => {
+  it('is passed to the local monitor of the master, and the answer is passed back', () => {
     const lab = Lab.well({ self: 6 }).ask(order(6, 5, 7));
     expect(lab.sent('ask')).to.deep.equal([{ kind: 'ask', id: 'r', change: order(6, 5, 7) }]);
     lab.hear(5, { kind: 'asked', id: 'r', outcome: { kind: 'onlyServer', server: S(5) } });
     expect(lab.answer()).to.include({ code: 'E_NO_REPLICA', text: '10.0.0.5:6379 is the only server of the group' });
   });
 
-  it('that was passed to the keeper of the master is answered when that keeper is lost', () => {
+  it('that was passed to the local monitor of the master is answered when that local monitor is lost', () => {
     const lab = Lab.well({ self: 6 })
       .ask(order(6, 5, 7))
       .feed({ kind: 'unlinked', peer: M(5), isClosed: true });
@@ -147,7 +147,7 @@ describe('an operator’s request', () => {
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
   });
 
-  it('that fails because the keeper of the master is silent gets an answer that names it and says what to do', () => {
+  it('that fails because the local monitor of the master is silent gets an answer that names it and says what to do', () => {
     const lab = Lab.well({ self: 6 }).feed({ kind: 'unlinked', peer: M(5), isClosed: false });
     lab.ask(move);
     for (let passedMs = 0; passedMs < 10_100; passedMs += 50) {
@@ -156,17 +156,17 @@ describe('an operator’s request', () => {
     }
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
     expect(lab.answer()?.text).to.include('10.0.0.5:26379, the monitor beside the master, does not answer 10.0.0.6:');
-    expect(lab.answer()?.text).to.include('mend the network between the two, or ask another monitor');
+    expect(lab.answer()?.text).to.include('repair the network between the two, or ask another monitor');
   });
 
-  it('that still waits is refused as soon as the keeper of a new master has the lease', () => {
-    const lab = Lab.well({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 } } });
+  it('that still waits is refused as soon as the local monitor of a new master has the lease', () => {
+    const lab = Lab.well({ self: 5, settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } } });
     lab
       .passWell(1200)
       .ask({ kind: 'add', monitor: M(8), server: S(8), before: null })
       .passWell(100);
-    const table = tableOf({ epoch: E(2), version: 3, master: S(6) });
-    lab.hear(6, { kind: 'table', table });
+    const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(6) });
+    lab.hear(6, { kind: 'groupState', groupState });
     expect(lab.answer()).to.equal(undefined);
     const version = { epoch: E(2), version: 3 };
     lab.hear(6, beatOf({ promised: E(2), version, master: S(6), lease: { lengthMs: 1000 } }));
@@ -194,18 +194,18 @@ describe('an operator’s request', () => {
 
   it('is refused when its leader had to finish another change instead', () => {
     const lab = well().ask(order(6, 5, 7));
-    const table = tableOf({ version: 2, phase: 'promoting', target: S(7) });
+    const groupState = groupStateOf({ version: 2, phase: 'promoting', target: S(7) });
     const vote = {
       kind: 'vote',
       epoch: lab.state.record.promised,
       isGranted: true,
       refusal: null,
       freeInMs: 0,
-      floor: null,
+      highWaterMark: null,
     } as const;
-    lab.hear(7, { ...vote, promised: vote.epoch, table });
+    lab.hear(7, { ...vote, promised: vote.epoch, groupState });
     for (const phase of ['recorded', 'promoted', 'settled']) finishStep(lab, phase);
-    expect(lab.state.record.table).to.include({ phase: 'stable', master: S(7) });
+    expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(7) });
     expect(lab.answer()).to.include({ isDone: false, code: 'E_BUSY' });
   });
 
@@ -231,15 +231,18 @@ function noReplica(): Lab {
   return lab.see(6, reportOf('replica', { priority: 0 })).see(7, reportOf('replica', { priority: 0 }));
 }
 
-function noTable(): Lab {
-  const lab = new Lab({ self: 5, record: recordOf({ table: null, votedFor: null }) });
+function noGroupState(): Lab {
+  const lab = new Lab({ self: 5, record: recordOf({ groupState: null, votedFor: null }) });
   return lab.meet().see(5, reportOf('replica')).seeReplicas();
 }
 
 /** Another monitor was working on a change a moment ago. */
 function resuming(): Lab {
   const lab = well();
-  return lab.hear(6, { kind: 'table', table: tableOf({ version: 2, phase: 'handover', target: S(6) }) });
+  return lab.hear(6, {
+    kind: 'groupState',
+    groupState: groupStateOf({ version: 2, phase: 'switchover', target: S(6) }),
+  });
 }
 
 function refusalOf(lab: Lab) {
@@ -251,16 +254,16 @@ function refusalOf(lab: Lab) {
     refusal: { kind: 'busy' },
     freeInMs: 0,
     promised: E(epoch),
-    table: null,
-    floor: null,
+    groupState: null,
+    highWaterMark: null,
   } as const;
 }
 
 /** Answers the step in progress, as a majority or a server would. */
 function finishStep(lab: Lab, phase: string): void {
-  const table = lab.state.record.table;
-  if (table === null) throw new Error('no table');
-  const { epoch, version } = table;
+  const groupState = lab.state.record.groupState;
+  if (groupState === null) throw new Error('no group state');
+  const { epoch, version } = groupState;
   if (phase === 'promoted') {
     lab.feed({ kind: 'performed', action: 'promote', server: S(7), result: { isDone: true, position: at(1000) } });
   } else lab.hear(6, { kind: 'written', epoch, version, isStored: true, promised: epoch });

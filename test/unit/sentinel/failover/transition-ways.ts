@@ -13,7 +13,7 @@ import {
   mourn,
   vote,
 } from '../../../kit/worlds/leadership-lab.js';
-import { Lab, S, at, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /**
  * For every row of the transition table, by its name: brings a monitor to take it, and returns the lab of that monitor.
@@ -22,7 +22,7 @@ export const WAYS: Readonly<Record<string, () => Lab>> = {
   'idle on lost': () => after(Lab.well(), (lab) => losing(lab)),
   'leading on lost': () => after(inMove('leading'), (lab) => losingSix(lab)),
   'looking on lost': () => after(inSearch(), (lab) => learnAndLose(lab)),
-  'looking on over': () => after(inSearch(), (lab) => lab.hear(5, { kind: 'table', table: tableOf() })),
+  'looking on over': () => after(inSearch(), (lab) => lab.hear(5, { kind: 'groupState', groupState: groupStateOf() })),
   'looking on turn': () => after(inSearch(), (lab) => waitForTurn(lab)),
   'looking on asked': () => after(despairing(), (lab) => lab.ask({ kind: 'failover', acceptLossBytes: 20_000 })),
   'idle on asked': () => inMove('campaigning'),
@@ -113,11 +113,11 @@ function losingSix(lab: Lab): void {
   for (let n = 0; n < 12; n++) lab.pass(50).meet({ views }, { views }).see(6, { kind: 'refused' });
 }
 
-/** Another monitor sends the first table. Every monitor finds the master in it down. */
+/** Another monitor sends the first group state. Every monitor finds the master in it down. */
 function learnAndLose(lab: Lab): void {
   const views = [viewOf(S(7), { isDown: true, evidence: 'refused' })];
   lab.pass(5).see(7, { kind: 'refused' }).meet({ version: null, views }, { version: null, views });
-  lab.hear(5, { kind: 'table', table: tableOf({ master: S(7) }) });
+  lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ master: S(7) }) });
 }
 
 function waitForTurn(lab: Lab): void {
@@ -127,7 +127,7 @@ function waitForTurn(lab: Lab): void {
 
 /** The master is lost, and the replicas lack too many writes. */
 function despairing(): Lab {
-  const lab = Lab.well({ self: 5, record: recordOf({ floor: at(9000) }) });
+  const lab = Lab.well({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
   mourn(lab);
   lab.pass(80);
   lab.see(6, reportOf('replica')).see(7, reportOf('replica')).pass(10);

@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import { isWell, writableServers } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const BYTES = 5000;
 
-describe('a master that restarts without its data during a planned move', () => {
+describe('a master that restarts without its data during a switchover', () => {
   for (const [what, settings, diskMs, isUndone] of [
     ['with leases', { lease }, 1, false],
     ['with leases, if the move goes back', { lease }, 1, true],
@@ -17,7 +17,7 @@ describe('a master that restarts without its data during a planned move', () => 
     it(`is replaced by a server that has them, ${what}`, () => {
       for (let afterMs = diskMs - 1; afterMs < diskMs + 20; afterMs++) {
         const world = new World({ settings });
-        world.runUntil('first table', () => isWell(world));
+        world.runUntil('first group state', () => isWell(world));
         world.write(world.server(5), BYTES);
         world.run(3000);
         for (const host of world.hosts.values()) host.diskMs = diskMs;

@@ -7,9 +7,9 @@ import { World } from '../../../../src/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 import { WATCH } from '../../../kit/worlds/random-faults.js';
 
-describe('a keeper that has voted for another monitor', () => {
+describe('a local monitor that has voted for another monitor', () => {
   it('gets no lease from a voter that missed the election, when its server is back', () => {
-    const world = afterVoteOfKeeper();
+    const world = afterVoteOfLocalMonitor();
     world.network.cut(5, [6]);
     world.server(5).restart();
     world.start(7);
@@ -19,7 +19,7 @@ describe('a keeper that has voted for another monitor', () => {
   });
 
   it('does not keep the others from electing a master when its own disk is full', () => {
-    const world = afterVoteOfKeeper();
+    const world = afterVoteOfLocalMonitor();
     world.kill(6);
     const { disk } = world.host(5);
     Object.assign(world.host(6), { diskMs: 1, disk });
@@ -31,7 +31,7 @@ describe('a keeper that has voted for another monitor', () => {
   });
 
   /** Monitor 7 is away. Monitor 6 has the vote of 5, and is still writing its own. */
-  function afterVoteOfKeeper(): World {
+  function afterVoteOfLocalMonitor(): World {
     const world = wellWorld();
     world.kill(7);
     world.run(100);
@@ -43,7 +43,7 @@ describe('a keeper that has voted for another monitor', () => {
   }
 });
 
-describe('a keeper that reaches one voter, and no majority', () => {
+describe('a local monitor that reaches one voter, and no majority', () => {
   it('lets that voter go, so that the majority can replace the master', () => {
     const world = wellWorld(4);
     for (const n of [7, 8]) world.network.breakLink(5, n);
@@ -59,7 +59,7 @@ describe('a keeper that reaches one voter, and no majority', () => {
 });
 
 describe('a monitor that has lost its disk', () => {
-  it('still has no memory after a restart, if it has heard only the keeper of a former master', () => {
+  it('still has no memory after a restart, if it has heard only the local monitor of a former master', () => {
     const world = wellWorld();
     world.network.cut(5);
     world.runUntil('another master', () => world.server(6).isWritable);
@@ -78,7 +78,7 @@ describe('a monitor that has lost its disk', () => {
   });
 });
 
-describe('a planned move whose leader ends while it undoes the move, and whose successor is promoted late', () => {
+describe('a switchover whose leader ends while it undoes the move, and whose successor is promoted late', () => {
   it('is not finished when the old master has taken writes again', () => {
     const world = afterUndoneMove();
     world.server(5).slowMs = 300;
@@ -147,7 +147,7 @@ describe('an emptied successor beside a replica that cannot be promoted', () => 
   });
 });
 
-describe('a planned move whose final table reached no disk', () => {
+describe('a switchover whose final group state reached no disk', () => {
   it('is finished if the successor has taken writes, although the old master restarts as a master', () => {
     const world = wellWorld();
     world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map(S) });
@@ -165,7 +165,7 @@ describe('a planned move whose final table reached no disk', () => {
 });
 
 describe('broken links between monitors', () => {
-  it('do not let a new keeper take over the promises to an old one that has not heard of the move', () => {
+  it('do not let a new local monitor take over the promises to an old one that has not heard of the move', () => {
     const world = wellWorld();
     world.request(5, 'first', { kind: 'order', order: [6, 5, 7].map(S) });
     world.run(8000);
@@ -180,7 +180,7 @@ describe('broken links between monitors', () => {
     expect(writableServers(world)).to.deep.equal([S(7)]);
   });
 
-  it('lead to a master whose keeper reaches a majority', () => {
+  it('lead to a master whose local monitor reaches a majority', () => {
     const world = wellWorld(4);
     for (const n of [6, 8]) world.network.breakLink(5, n);
     world.network.breakLink(6, 7);
@@ -189,7 +189,7 @@ describe('broken links between monitors', () => {
   });
 });
 
-describe('the keeper of a master that was replaced while it was cut off', () => {
+describe('the local monitor of a master that was replaced while it was cut off', () => {
   it('spends no epoch when it returns', () => {
     const world = wellWorld();
     world.network.cut(5);
@@ -215,7 +215,7 @@ describe('a master that was fenced for long, and has no successor', () => {
 });
 
 describe('a master that is busy while all monitors restart', () => {
-  it('is not stopped, although its keeper gets the lease late', () => {
+  it('is not stopped, although its local monitor gets the lease late', () => {
     const world = wellWorld();
     for (const n of [5, 6, 7]) world.kill(n);
     happen(world, { kind: 'hangServer', n: 5 }, 0);
@@ -229,7 +229,7 @@ describe('a master that is busy while all monitors restart', () => {
   });
 });
 
-describe('a planned move on disks that need six seconds', () => {
+describe('a switchover on disks that need six seconds', () => {
   it('is answered when it is done, and not given up before', () => {
     const world = wellWorld();
     for (const n of [5, 6, 7]) world.host(n).diskMs = 6000;
@@ -245,7 +245,7 @@ function wellWorld(hosts = 3): World {
     quorum: null,
     maxLagBytes: 1_048_576,
     downAfterMs: 5000,
-    lease: { lengthMs: 5000, marginMs: 500, unguardedMs: 11_000 },
+    lease: { lengthMs: 5000, marginMs: 500, unfenceableMs: 11_000 },
   };
   const world = new World({ monitors: hosts, servers: hosts, settings, watch: [...WATCH, watchWriters, watchLeases] });
   for (const server of world.servers.values()) server.startsFenced = true;

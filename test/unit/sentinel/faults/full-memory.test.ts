@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { World } from '../../../../src/simulator/world/world.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 describe('a group whose data no longer fit into memory', () => {
   it('tries each server as the master once, and then stops', () => {

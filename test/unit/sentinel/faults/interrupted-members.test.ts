@@ -13,9 +13,9 @@ import {
 import { World } from '../../../../src/simulator/world/world.js';
 import { WATCH } from '../../../kit/worlds/random-faults.js';
 
-/** Limit from the interruption until the remaining monitors have one writable master and a stable table, virtual ms. */
+/** Limit from the interruption until the remaining monitors have one writable master and a stable group state, virtual ms. */
 const BOUND_MS = 9000;
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 interface Change {
   readonly name: string;
@@ -66,7 +66,7 @@ function play(change: Change, { lost, leases }: Fate, step: number | null): numb
       return count++ !== step;
     },
   });
-  world.runUntil('first table', () => isWell(world));
+  world.runUntil('first group state', () => isWell(world));
   world.run(2000);
   isArmed = true;
   ask(world, change);
@@ -107,14 +107,14 @@ function ask(world: World, { kind, host }: Change): void {
 }
 
 function votersOf(world: World): readonly MonitorId[] {
-  return world.state(6).record.table?.voters ?? [];
+  return world.state(6).record.groupState?.voters ?? [];
 }
 
 /** No change is in progress, and the monitor and the server of the host are both members, or neither is. */
 function isWhole(world: World, { host }: Change): boolean {
-  const { table } = world.state(6).record;
-  if (table === null || table.next !== null || agreedMaster(world) === null) return false;
-  return table.voters.includes(world.monitor(host)) === table.order.includes(world.server(host).id);
+  const { groupState } = world.state(6).record;
+  if (groupState === null || groupState.next !== null || agreedMaster(world) === null) return false;
+  return groupState.voters.includes(world.monitor(host)) === groupState.order.includes(world.server(host).id);
 }
 
 function isStep(lost: MonitorId, monitor: MonitorId, effect: Effect): boolean {

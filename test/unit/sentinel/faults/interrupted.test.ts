@@ -5,7 +5,7 @@ import { WATCH } from '../../../kit/worlds/random-faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { hasNoChangeUnderway, hasOneMaster, isWell } from '../../../../src/simulator/model/group-health.js';
 
-/** Limit from the interruption until the remaining monitors have one writable master and a stable table, virtual ms. */
+/** Limit from the interruption until the remaining monitors have one writable master and a stable group state, virtual ms. */
 const BOUND_MS = 4000;
 /** Limit from the repair of all faults until the group is well, virtual ms. */
 const HEALED_MS = 4000;
@@ -20,11 +20,11 @@ interface Change {
 const CHANGES: readonly Change[] = [
   { name: 'failover', begin: (world) => world.killServer(5) },
   {
-    name: 'planned move',
+    name: 'switchover',
     begin: (world) => world.request(7, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) }),
   },
   {
-    name: 'planned move that goes back',
+    name: 'switchover that goes back',
     begin: (world) => {
       world.server(6).failsToPromote = true;
       world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
@@ -59,7 +59,7 @@ function play(change: Change, fault: Fault, step: number | null): number {
       return true;
     },
   });
-  world.runUntil('first table', () => isWell(world));
+  world.runUntil('first group state', () => isWell(world));
   world.run(2000);
   isArmed = true;
   change.begin(world);

@@ -23,7 +23,7 @@ describe('a master that has been dead for a minute', () => {
   /** No replica may be promoted until each monitor has been stopped once. */
   function afterAllMonitors(stop: 'pauseMonitor' | 'killMonitor', goOn: 'wakeMonitor' | 'startMonitor'): World {
     const world = new World({});
-    world.runUntil('the first table', () => isWell(world));
+    world.runUntil('the first group state', () => isWell(world));
     for (const n of [6, 7]) world.server(n).priority = 0;
     world.run(3000);
     world.killServer(5);

@@ -5,14 +5,14 @@ import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
 import { WATCH, plans, live, runs } from '../../../kit/worlds/random-faults.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { keepBusy } from '../../../../src/simulator/model/host.js';
-import { hasOneMaster, isWell, picturesOf, summaryOf } from '../../../../src/simulator/model/group-health.js';
+import { hasOneMaster, isWell, snapshotsOf, summaryOf } from '../../../../src/simulator/model/group-health.js';
 
 /** Limit from the end of all faults until the group is well, or notes say what is wrong, virtual ms. */
 const BOUND_MS = 8000;
 
-/** A master without replicas stops taking writes after this time. `unguardedMs` is a little longer. */
-const REPLICA_LIMIT_MS = 1000;
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: REPLICA_LIMIT_MS + 500 };
+/** A master without replicas stops taking writes after this time. `unfenceableMs` is a little longer. */
+const REPLICA_TIMEOUT_MS = 1000;
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS + 500 };
 
 describe('under random faults, with leases', () => {
   it('three monitors never let two servers take writes, and end with one master', () => {
@@ -30,7 +30,7 @@ describe('under random faults, with leases', () => {
   });
 });
 
-describe('a keeper that gets CPU time only at intervals', () => {
+describe('a local monitor that gets CPU time only at intervals', () => {
   it('fences a slow server before the promises end, although its own steps seem to be in time', () => {
     const clockOf = (n: number) => ({ rate: n === 5 ? 0.95 : 1.05, offsetMs: 0 });
     const world = new World({ settings: { lease }, watch: [watchLeases], clockOf });
@@ -51,13 +51,13 @@ function options() {
     watch: [...WATCH, watchWriters, watchLeases],
     prepare: (world: World) => {
       for (const server of world.servers.values())
-        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_LIMIT_MS } });
+        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_TIMEOUT_MS } });
     },
   };
 }
 
 function endsWell(world: World): void {
-  const isExplained = (): boolean => picturesOf(world).every(({ notes }) => notes.length > 0);
+  const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
   for (let passedMs = 0; passedMs < BOUND_MS && !isWell(world); passedMs += 50) {
     // A server that was stopped, because it could not be fenced in time, is started again, as systemd does.
     for (const server of world.servers.values()) if (!server.isUp) server.restart();

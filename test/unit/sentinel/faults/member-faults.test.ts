@@ -7,7 +7,7 @@ import {
   agreedMaster,
   hasNoChangeUnderway,
   isWell,
-  picturesOf,
+  snapshotsOf,
   summaryOf,
 } from '../../../../src/simulator/model/group-health.js';
 import type { World } from '../../../../src/simulator/world/world.js';
@@ -17,8 +17,8 @@ import { WATCH, plans, live, runs, type FaultPlan } from '../../../kit/worlds/ra
 const BOUND_MS = 8000;
 
 const HOSTS = 5;
-const REPLICA_LIMIT_MS = 1000;
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: REPLICA_LIMIT_MS + 500 };
+const REPLICA_TIMEOUT_MS = 1000;
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: REPLICA_TIMEOUT_MS + 500 };
 
 describe('under random faults, while the members change', () => {
   it('two servers never take writes at the same time, and the group ends with one master', () => {
@@ -62,19 +62,19 @@ function options() {
     watch: [...WATCH, watchWriters, watchLeases],
     prepare: (world: World) => {
       for (const server of world.servers.values())
-        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_LIMIT_MS } });
+        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_TIMEOUT_MS } });
     },
   };
 }
 
-/** The members show one stable table, and find nothing wrong. */
+/** The members show one stable group state, and find nothing wrong. */
 function agrees(world: World): boolean {
-  const isFine = picturesOf(world).every(({ servers }) => servers.every(({ status }) => status.kind === 'ok'));
+  const isFine = snapshotsOf(world).every(({ servers }) => servers.every(({ status }) => status.kind === 'ok'));
   return agreedMaster(world) !== null && hasNoChangeUnderway(world) && isFine;
 }
 
 function endsWell(world: World, isFine: (world: World) => boolean = isWell): void {
-  const isExplained = (): boolean => picturesOf(world).every(({ notes }) => notes.length > 0);
+  const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
   for (let passedMs = 0; passedMs < BOUND_MS && !isFine(world); passedMs += 50) world.run(50);
   if (!isFine(world) && isExplained()) return;
   const text = `${world.log.slice(-80).join('\n')}\n${summaryOf(world)}`;

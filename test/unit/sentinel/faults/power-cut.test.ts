@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { Effect } from '../../../../sentinel/model/effect.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
-const lease = { lengthMs: 2000, marginMs: 200, unguardedMs: 2500 };
+const lease = { lengthMs: 2000, marginMs: 200, unfenceableMs: 2500 };
 /** Limit from the return of the power until clients can write, virtual ms. */
 const BOUND_MS = 10_000;
 
@@ -10,7 +10,7 @@ describe('a power cut of the whole site in the middle of a change', () => {
   for (const [what, begin] of [
     ['failover', (world: World) => world.killServer(5)],
     [
-      'planned move',
+      'switchover',
       (world: World) => world.request(5, 'move', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) }),
     ],
   ] as const) {

@@ -6,7 +6,7 @@ import {
   hasNoChangeUnderway,
   hasOneMaster,
   isWell,
-  picturesOf,
+  snapshotsOf,
   summaryOf,
 } from '../../../../src/simulator/model/group-health.js';
 
@@ -43,7 +43,7 @@ describe('under random faults', () => {
 });
 
 function endsWell(world: World): void {
-  const isExplained = (): boolean => picturesOf(world).every(({ notes }) => notes.length > 0);
+  const isExplained = (): boolean => snapshotsOf(world).every(({ notes }) => notes.length > 0);
   for (let passedMs = 0; passedMs < BOUND_MS; passedMs += 50) {
     world.run(50);
     if (isWell(world)) break;

@@ -7,9 +7,9 @@ import { WATCH } from '../../../kit/worlds/random-faults.js';
 import { S, reportOf } from '../../../kit/worlds/lab.js';
 import { failed, inMove, inReturn } from '../../../kit/worlds/leadership-lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 2500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 2500 };
 
-/** Longer than the time limit of an action: the server does what it is told, but its answer comes too late. */
+/** Longer than the timeout of an action: the server does what it is told, but its answer comes too late. */
 const TOO_SLOW_MS = 350;
 
 describe('the leader of an epoch in which leases were given', () => {
@@ -30,7 +30,7 @@ describe('the leader of an epoch in which leases were given', () => {
     world.server(7).priority = 0;
     world.kill(6);
     world.killServer(5);
-    world.runUntil('a leader that is not the keeper', () => world.server(6).role === 'master');
+    world.runUntil('a leader that is not the local monitor', () => world.server(6).role === 'master');
     world.start(6);
     world.server(5).restart();
     world.runUntil('rest', () => isWell(world));
@@ -57,7 +57,7 @@ describe('the leader of an epoch in which leases were given', () => {
     lab.see(6, reportOf('master'));
     failed(lab, 'promote', 6);
     expect(lab.leadership).to.equal('settling');
-    expect(lab.state.record.table).to.include({ phase: 'stable', master: S(6) });
+    expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(6) });
   });
 
   it('asks the old master three times to take its role back, and then gives up', () => {

@@ -1,34 +1,37 @@
 import { expect } from 'chai';
-import { E, Lab, M, S, beatOf, recordOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, beatOf, recordOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import { inFailover } from '../../../kit/worlds/leadership-lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 describe('a monitor whose peers were restored from a backup, copied or misconfigured', () => {
-  it('does not take over the table of another group, and tells the operator', () => {
+  it('does not take over the group state of another group, and tells the operator', () => {
     const lab = Lab.well({ self: 6 });
     const [order, voters] = [[101, 102, 103].map(S), [101, 102, 103].map(M)];
-    lab.hear(7, { kind: 'table', table: tableOf({ epoch: E(50), version: 80, master: S(101), order, voters }) });
-    expect(lab.state.record.table?.voters).to.deep.equal([M(5), M(6), M(7)]);
-    expect(lab.notes().join()).to.include('have different tables');
+    lab.hear(7, {
+      kind: 'groupState',
+      groupState: groupStateOf({ epoch: E(50), version: 80, master: S(101), order, voters }),
+    });
+    expect(lab.state.record.groupState?.voters).to.deep.equal([M(5), M(6), M(7)]);
+    expect(lab.notes().join()).to.include('have different group states');
   });
 
-  it('tells the operator that a peer has another master in the same version of the table', () => {
+  it('tells the operator that a peer has another master in the same version of the group state', () => {
     const lab = Lab.well({ self: 6 }).hear(7, beatOf({ master: S(7) }));
-    expect(lab.notes().join()).to.include(`Monitors ${M(6)} and ${M(7)} have different tables`);
+    expect(lab.notes().join()).to.include(`Monitors ${M(6)} and ${M(7)} have different group states`);
   });
 
-  it('accepts a table that shows its own removal', () => {
+  it('accepts a group state that shows its own removal', () => {
     const former = [{ monitor: M(6), server: S(6), atUnixMs: 1 }];
-    const table = tableOf({ epoch: E(2), version: 2, order: [S(5), S(7)], voters: [M(5), M(7)], former });
-    const lab = Lab.well({ self: 6 }).hear(7, { kind: 'table', table });
-    expect(lab.state.record.table?.version).to.equal(2);
+    const groupState = groupStateOf({ epoch: E(2), version: 2, order: [S(5), S(7)], voters: [M(5), M(7)], former });
+    const lab = Lab.well({ self: 6 }).hear(7, { kind: 'groupState', groupState });
+    expect(lab.state.record.groupState?.version).to.equal(2);
   });
 
   it('keeps its vote when it begins again without memory', () => {
     const version = { epoch: E(4), version: 4 };
-    const table = tableOf(version);
-    const lab = new Lab({ self: 6, record: recordOf({ promised: E(5), votedFor: M(6), table }) });
+    const groupState = groupStateOf(version);
+    const lab = new Lab({ self: 6, record: recordOf({ promised: E(5), votedFor: M(6), groupState }) });
     const beat = { promised: E(4), kept: E(4), version };
     lab.feed({ kind: 'linked', peer: M(7) });
     lab.hear(7, beatOf({ ...beat, echoes: [{ monitor: M(6), seq: 1, heldMs: 0, kept: E(9) }] }));
@@ -40,29 +43,32 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.state.record).to.include({ promised: E(5), votedFor: M(6) });
   });
 
-  it('goes on leading when a voter refuses its table because of an impossible epoch', () => {
+  it('goes on leading when a voter refuses its group state because of an impossible epoch', () => {
     const lab = inFailover();
-    const { epoch, version } = lab.state.record.table ?? tableOf();
+    const { epoch, version } = lab.state.record.groupState ?? groupStateOf();
     lab.hear(5, { kind: 'written', epoch, version, isStored: false, promised: E(6_000_000_000) });
     expect(lab.leadership).to.equal('recording');
   });
 
-  it('ignores a table of another monitor in the epoch that it leads', () => {
+  it('ignores a group state of another monitor in the epoch that it leads', () => {
     const lab = inFailover();
-    const { table } = lab.state.record;
-    if (table === null) throw new TypeError('there is no table');
-    const { epoch, version } = table;
+    const { groupState } = lab.state.record;
+    if (groupState === null) throw new TypeError('there is no group state');
+    const { epoch, version } = groupState;
     lab.hear(7, { kind: 'written', epoch, version, isStored: true, promised: epoch });
     expect(lab.leadership).to.equal('promoting');
-    lab.hear(7, { kind: 'table', table: { ...table, version: version + 1, phase: 'stable', target: null } });
-    expect(lab.state.record.table).to.include({ version, phase: 'promoting' });
+    lab.hear(7, {
+      kind: 'groupState',
+      groupState: { ...groupState, version: version + 1, phase: 'stable', target: null },
+    });
+    expect(lab.state.record.groupState).to.include({ version, phase: 'promoting' });
   });
 
   it('announces a peer only once, even if each of its requests has another impossible epoch', () => {
     const lab = Lab.well({ self: 6 });
     lab.take();
     for (let n = 0; n < 10; n++)
-      lab.hear(7, { kind: 'voteRequest', epoch: E(9e14 + n), purpose: 'failover', table: null });
+      lab.hear(7, { kind: 'voteRequest', epoch: E(9e14 + n), purpose: 'failover', groupState: null });
     expect(lab.announced()).to.deep.equal(['epochIgnored']);
   });
 
@@ -72,14 +78,14 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.notes().join()).to.include(`${M(7)} is ignored: it claims epoch 900000000000000`);
   });
 
-  it('asks for no lease when it cannot log in to its server, and the others treat that master as unguarded', () => {
+  it('asks for no lease when it cannot log in to its server, and the others treat that master as unfenceable', () => {
     const blind = new Lab({ self: 5, settings: { lease } }).meet();
     blind.see(5, { kind: 'faulty', fault: 'wrong-password', detail: 'WRONGPASS' }).pass(2000);
     expect(blind.sent('heartbeat').at(-1)?.lease).to.equal(null);
     const views = [viewOf(S(5), { role: null, fault: 'wrong-password' })];
     const other = Lab.well({ self: 6, settings: { lease } });
-    expect(other.state.unguardedSinceMs).to.equal(null);
+    expect(other.state.unfenceableSinceMs).to.equal(null);
     other.meet({ views }).pass(10);
-    expect(other.state.unguardedSinceMs).to.be.a('number');
+    expect(other.state.unfenceableSinceMs).to.be.a('number');
   });
 });

@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { tick } from '../../../../sentinel/core.js';
 import { lastWatchdogOrder, watchdogOrder } from '../../../../sentinel/fencing/guard.js';
-import { leastReplicas } from '../../../../sentinel/members/members.js';
-import { E, Lab, M, S, at, reportOf, tableOf } from '../../../kit/worlds/lab.js';
+import { minReplicas } from '../../../../sentinel/members/members.js';
+import { E, Lab, M, S, at, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
-/** The keeper of the master. It has a lease, and its server is open. */
+/** The local monitor of the master. It has a lease, and its server is open. */
 function open(): Lab {
   const lab = Lab.well({ self: 5, settings: { lease, minHealthyReplicas: null } }).passWell(300);
   grant(lab);
@@ -43,7 +43,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')).to.have.length(0);
     lonely(lab, 300);
     const [fence] = lab.wanted('fence');
-    expect(fence).to.deep.equal({ kind: 'fence', server: S(5), askMs: 90, limitMs: 200, keepsClients: false });
+    expect(fence).to.deep.equal({ kind: 'fence', server: S(5), askMs: 90, timeoutMs: 200, keepsClients: false });
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
     done(lab, 'fence');
     lab.take();
@@ -68,8 +68,8 @@ describe('the guard of the own server', () => {
       done(lab, 'fence', false);
       lab.pass(60);
     }
-    const limitsMs = lab.wanted('fence').map(({ limitMs }) => limitMs);
-    expect(limitsMs).to.deep.equal([200, 600, 1200, 2400, 4800, 4800, 4800]);
+    const timeoutsMs = lab.wanted('fence').map(({ timeoutMs }) => timeoutMs);
+    expect(timeoutsMs).to.deep.equal([200, 600, 1200, 2400, 4800, 4800, 4800]);
   });
 
   it('fences the server of a host that is added again, although an earlier fence was still in progress', () => {
@@ -77,12 +77,12 @@ describe('the guard of the own server', () => {
     const without = { order: [S(5), S(6)], voters: [M(5), M(6)], former };
     const next = { order: [S(5), S(6), S(7)], voters: [M(5), M(6), M(7)], former: [] };
     const lab = Lab.well({ self: 7, settings: { lease } }).passWell(300);
-    lab.hear(5, { kind: 'table', table: tableOf({ version: 8, ...without }) });
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 8, ...without }) });
     lab.see(7, reportOf('master', { isFenced: false })).pass(100);
     expect(lab.state.guard.state).to.equal('fencing');
-    lab.hear(5, { kind: 'table', table: tableOf({ version: 9, ...without, next }) });
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 9, ...without, next }) });
     lab.feed({ kind: 'performed', action: 'fence', server: S(7), result: { isDone: true, position: null } });
-    lab.hear(5, { kind: 'table', table: tableOf({ version: 10, ...next }) }).take();
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 10, ...next }) }).take();
     lab.see(7, reportOf('master', { isFenced: false })).pass(100);
     expect(lab.wanted('fence')).to.have.length(1);
   });
@@ -142,13 +142,16 @@ describe('the guard of the own server', () => {
       kind: 'fence',
       server: S(6),
       askMs: 90,
-      limitMs: 200,
+      timeoutMs: 200,
       keepsClients: true,
     });
   });
 
   it('fences at once when another server is master', () => {
-    const lab = open().hear(6, { kind: 'table', table: tableOf({ epoch: E(2), version: 2, master: S(6) }) });
+    const lab = open().hear(6, {
+      kind: 'groupState',
+      groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }),
+    });
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
@@ -158,7 +161,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
-  it('does not fence the master while a restarted keeper may still get its lease back', () => {
+  it('does not fence the master while a restarted local monitor may still get its lease back', () => {
     const lab = Lab.well({ self: 5, settings: { lease } });
     lonely(lab, 400);
     expect(lab.wanted('fence')).to.have.length(0);
@@ -166,7 +169,7 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
-  it('gives a restarted keeper more time to get its lease back when leases are long', () => {
+  it('gives a restarted local monitor more time to get its lease back when leases are long', () => {
     const lab = Lab.well({ self: 5, settings: { lease: { ...lease, lengthMs: 15_000 } } });
     lonely(lab, 1400);
     expect(lab.wanted('fence')).to.have.length(0);
@@ -179,18 +182,18 @@ describe('the guard of the own server', () => {
     for (let n = 0; n < 10; n++)
       lab.pass(20).see(5, reportOf('master', { instance: 'new', position: at(1000, 'new') }));
     expect(lab.state.serverHealth.get(S(5))?.isDown).to.equal(true);
-    expect(lab.wanted('fence')[0]).to.include({ askMs: 90, limitMs: 200 });
+    expect(lab.wanted('fence')[0]).to.include({ askMs: 90, timeoutMs: 200 });
   });
 
-  it('leaves the only master open until there is a first table, however long the other monitors take', () => {
+  it('leaves the only master open until there is a first group state, however long the other monitors take', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } });
     for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
     expect(lab.wanted('fence')).to.deep.equal([]);
     lab.see(6, reportOf('master')).pass(50);
-    expect(lab.wanted('fence')[0]).to.include({ askMs: 1000, limitMs: 2000 });
+    expect(lab.wanted('fence')[0]).to.include({ askMs: 1000, timeoutMs: 2000 });
   });
 
-  it('fences the only master without a table when no other server answers, because its host may be cut off', () => {
+  it('fences the only master without a group state when no other server answers, because its host may be cut off', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } });
     for (let n = 0; n < 9; n++) lab.pass(50).see(5, reportOf('master'));
     expect(lab.wanted('fence')).to.deep.equal([]);
@@ -198,20 +201,20 @@ describe('the guard of the own server', () => {
     expect(lab.wanted('fence')).to.have.length(1);
   });
 
-  it('leaves the only master open after the first table while its keeper asks for the first lease', () => {
+  it('leaves the only master open after the first group state while its local monitor asks for the first lease', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } });
     for (let n = 0; n < 100; n++) lab.pass(50).seeAll();
-    lab.hear(6, { kind: 'table', table: tableOf() });
+    lab.hear(6, { kind: 'groupState', groupState: groupStateOf() });
     lonely(lab, 400);
     expect(lab.wanted('fence')).to.deep.equal([]);
     lonely(lab, 200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
 
-  it('does not wait for a first lease twice when the monitor lost its disk and others have the table', () => {
+  it('does not wait for a first lease twice when the monitor lost its disk and others have the group state', () => {
     const lab = new Lab({ self: 5, record: null, settings: { lease } }).meet().seeAll();
     lonely(lab, 400);
-    lab.hear(6, { kind: 'table', table: tableOf() }).take();
+    lab.hear(6, { kind: 'groupState', groupState: groupStateOf() }).take();
     lonely(lab, 200);
     expect(lab.wanted('fence').length).to.be.greaterThan(0);
   });
@@ -224,7 +227,7 @@ describe('the guard of the own server', () => {
       expect(lab.state.guard.state).to.equal('open');
     };
     const change = (lab: Lab, version: number, ...servers: number[]): void =>
-      void lab.hear(6, { kind: 'table', table: tableOf({ version, order: servers.map(S) }) });
+      void lab.hear(6, { kind: 'groupState', groupState: groupStateOf({ version, order: servers.map(S) }) });
 
     it('sets the number of replicas that an open master needs, once for each new number', () => {
       const lab = open();
@@ -237,10 +240,10 @@ describe('the guard of the own server', () => {
         [5, 6],
       ].entries()) {
         lab.take();
-        const before = leastReplicas(lab.state);
+        const before = minReplicas(lab.state);
         change(lab, version + 2, ...servers);
         serve(lab);
-        const isOther = leastReplicas(lab.state) !== before;
+        const isOther = minReplicas(lab.state) !== before;
         expect(lab.wanted('unfence'), servers.join()).to.deep.equal(isOther ? [{ kind: 'unfence', server: S(5) }] : []);
         if (isOther) done(lab, 'unfence');
       }
@@ -323,7 +326,7 @@ describe('the watchdog of the own server', () => {
     const lab = open();
     expect(lastWatchdogOrder(lab.state)?.kind).to.equal('renew');
     const pause = { forMs: 60_000, untilUnixMs: lab.now + 60_000, reason: 'work' };
-    lab.state.record = { ...lab.state.record, table: { ...lab.state.record.table!, pause } };
+    lab.state.record = { ...lab.state.record, groupState: { ...lab.state.record.groupState!, pause } };
     expect([watchdogOrder(lab.state)?.kind, lastWatchdogOrder(lab.state)?.kind]).to.deep.equal(['renew', 'disarm']);
     lonely(lab, 800);
     expect(lastWatchdogOrder(lab.state)?.kind).to.equal('expire');

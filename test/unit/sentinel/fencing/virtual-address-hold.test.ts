@@ -1,22 +1,22 @@
 import { expect } from 'chai';
 import type { Action } from '../../../../sentinel/model/action.js';
 import { inspect } from '../../../../sentinel/core.js';
-import { E, Lab, M, S, reportOf, tableOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 const settings = { lease, hasVirtualAddress: true };
 type AddressAction = 'claimVirtualAddress' | 'releaseVirtualAddress';
 
-/** The keeper of the master, whose server is about to be opened. */
-function keeper(): Lab {
+/** The local monitor of the master, whose server is about to be opened. */
+function localMonitor(): Lab {
   const lab = Lab.well({ self: 5, settings }).passWell(300);
   grant(lab);
   return lab;
 }
 
-/** The same keeper with an open server and the addresses on its host. */
+/** The same local monitor with an open server and the addresses on its host. */
 function holder(): Lab {
-  const lab = opened(keeper());
+  const lab = opened(localMonitor());
   addressed(lab, 'claimVirtualAddress');
   lab.take();
   return lab;
@@ -40,8 +40,8 @@ function lonely(lab: Lab, ms: number): void {
 }
 
 describe('the virtual addresses of a group', () => {
-  it('are claimed when the server of the keeper is open, and not before', () => {
-    const lab = keeper();
+  it('are claimed when the server of the local monitor is open, and not before', () => {
+    const lab = localMonitor();
     expect(lab.wanted('claimVirtualAddress')).to.deep.equal([]);
     opened(lab);
     const [claim, ...more] = lab.wanted('claimVirtualAddress');
@@ -50,15 +50,15 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('are prepared once on the host of the next master, and on no other host', () => {
-    const table = tableOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
-    const target = Lab.well({ self: 6, settings }).hear(7, { kind: 'table', table }).passWell(100);
+    const groupState = groupStateOf({ epoch: E(2), version: 2, phase: 'promoting', target: S(6) });
+    const target = Lab.well({ self: 6, settings }).hear(7, { kind: 'groupState', groupState }).passWell(100);
     expect(target.wanted('prepareVirtualAddress')).to.have.length(1);
-    const other = Lab.well({ self: 7, settings }).hear(6, { kind: 'table', table }).passWell(100);
+    const other = Lab.well({ self: 7, settings }).hear(6, { kind: 'groupState', groupState }).passWell(100);
     expect(other.wanted('prepareVirtualAddress')).to.deep.equal([]);
   });
 
   it('are prepared again when a fenced server is opened', () => {
-    expect(keeper().wanted('prepareVirtualAddress')).to.have.length(1);
+    expect(localMonitor().wanted('prepareVirtualAddress')).to.have.length(1);
     const lab = holder();
     lonely(lab, 800);
     addressed(lab, 'releaseVirtualAddress');
@@ -69,7 +69,7 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('are announced when they are on the host', () => {
-    const lab = opened(keeper());
+    const lab = opened(localMonitor());
     expect(inspect(lab.state).virtualAddress).to.equal('claiming');
     addressed(lab, 'claimVirtualAddress');
     expect(inspect(lab.state).virtualAddress).to.equal('held');
@@ -91,7 +91,7 @@ describe('the virtual addresses of a group', () => {
     lonely(lab, 500);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
     lonely(lab, 300);
-    expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([{ kind: 'releaseVirtualAddress', limitMs: 200 }]);
+    expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([{ kind: 'releaseVirtualAddress', timeoutMs: 200 }]);
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
     addressed(lab, 'releaseVirtualAddress');
     expect(lab.announced()).to.include('virtualAddressReleased');
@@ -104,11 +104,14 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('are released at once when another server is master', () => {
-    const lab = holder().hear(6, { kind: 'table', table: tableOf({ epoch: E(2), version: 2, master: S(6) }) });
+    const lab = holder().hear(6, {
+      kind: 'groupState',
+      groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }),
+    });
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
 
-  it('are removed before the keeper releases its lease', () => {
+  it('are removed before the local monitor releases its lease', () => {
     const lab = holder();
     lab.see(5, { kind: 'refused' }).pass(10).see(5, { kind: 'refused' });
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
@@ -130,7 +133,7 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('that could not be claimed are claimed again with the next lease, and the master stays open', () => {
-    const lab = opened(keeper());
+    const lab = opened(localMonitor());
     addressed(lab, 'claimVirtualAddress', false);
     expect(lab.notes().join()).to.include('no permission');
     expect(lab.wanted('fence')).to.deep.equal([]);
@@ -142,7 +145,7 @@ describe('the virtual addresses of a group', () => {
     expect(virtualAddressNotes(lab)).to.deep.equal([]);
   });
 
-  it('stay while a restarted keeper asks for its lease, and are released if it gets none', () => {
+  it('stay while a restarted local monitor asks for its lease, and are released if it gets none', () => {
     const lab = Lab.well({ self: 5, settings });
     lonely(lab, 400);
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([]);
@@ -150,7 +153,7 @@ describe('the virtual addresses of a group', () => {
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
   });
 
-  it('are released at the start by every monitor that is not the keeper of the master', () => {
+  it('are released at the start by every monitor that is not the local monitor of the master', () => {
     const lab = Lab.well({ self: 6, settings }).passWell(600);
     expect(lab.wanted('releaseVirtualAddress')).to.have.length(1);
     addressed(lab, 'releaseVirtualAddress');
@@ -201,14 +204,14 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('cause a note for a minute after they were repaired', () => {
-    const lab = holder().feed({ kind: 'virtualAddressMended', text: 'somebody took it away, it is back' });
-    expect(lab.announced()).to.include('virtualAddressMended');
+    const lab = holder().feed({ kind: 'virtualAddressRepaired', text: 'somebody took it away, it is back' });
+    expect(lab.announced()).to.include('virtualAddressRepaired');
     expect(virtualAddressNotes(lab)).to.deep.equal(['On 10.0.0.5: somebody took it away, it is back.']);
     lab.passWell(61_000);
     expect(virtualAddressNotes(lab)).to.deep.equal([]);
   });
 
-  it('are released in a planned move when the old master is demoted, before the table names the successor', () => {
+  it('are released in a switchover when the old master is demoted, before the group state names the successor', () => {
     const lab = holder();
     demoting(lab);
     expect(lab.leadership).to.equal('demoting');
@@ -223,28 +226,28 @@ describe('the virtual addresses of a group', () => {
     expect(lab.leadership).to.equal('promoting');
     addressed(lab, 'releaseVirtualAddress');
     expect(lab.leadership).to.equal('settling');
-    expect(lab.state.record.table?.master).to.equal(S(6));
+    expect(lab.state.record.groupState?.master).to.equal(S(6));
   });
 
-  it('make a planned move go back when they cannot be removed', () => {
+  it('make a switchover go back when they cannot be removed', () => {
     const lab = holder();
     demoting(lab);
     ended(lab, 'follow', 5);
     ended(lab, 'promote', 6);
     lab.take();
     addressed(lab, 'releaseVirtualAddress', false);
-    for (let n = 0; n < 20; n++) lab.pass(lab.state.config.handoverLimitMs / 20).meet({}, {});
+    for (let n = 0; n < 20; n++) lab.pass(lab.state.config.switchoverTimeoutMs / 20).meet({}, {});
     expect(lab.leadership).to.equal('returning');
     expect(lab.wanted('promote')).to.deep.include({ kind: 'promote', server: S(5), opens: false, isReturn: true });
     ended(lab, 'promote', 5);
     for (const n of [6, 7]) stored(lab, n);
     lab.see(5, reportOf('master', { isFenced: false })).pass(1100);
-    expect(lab.state.record.table).to.include({ phase: 'stable', master: S(5) });
+    expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(5) });
     expect(lab.answer()).to.include({ isDone: false, code: 'E_WENT_BACK' });
   });
 });
 
-/** Plays a planned move to server 6 until the old master is told to follow. */
+/** Plays a switchover to server 6 until the old master is told to follow. */
 function demoting(lab: Lab): void {
   lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
   for (const n of [6, 7]) vote(lab, n);
@@ -260,13 +263,20 @@ function ended(lab: Lab, action: Action, n: number): void {
 
 function vote(lab: Lab, n: number): void {
   const epoch = lab.state.record.promised;
-  const granted = { isGranted: true, refusal: null, freeInMs: 0, promised: epoch, table: null, floor: null } as const;
+  const granted = {
+    isGranted: true,
+    refusal: null,
+    freeInMs: 0,
+    promised: epoch,
+    groupState: null,
+    highWaterMark: null,
+  } as const;
   lab.hear(n, { kind: 'vote', epoch, ...granted });
 }
 
 function stored(lab: Lab, n: number): void {
-  const { promised, table } = lab.state.record;
-  lab.hear(n, { kind: 'written', epoch: promised, version: table?.version ?? 0, isStored: true, promised });
+  const { promised, groupState } = lab.state.record;
+  lab.hear(n, { kind: 'written', epoch: promised, version: groupState?.version ?? 0, isStored: true, promised });
 }
 
 /** All notes except the one about the lease, which is not renewed in these tests. */

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { step, takeEffects } from '../../../../sentinel/core.js';
-import { mostLengthMs } from '../../../../sentinel/lease/lease-length.js';
+import { maxLengthMs } from '../../../../sentinel/lease/lease-length.js';
 import { Lab, M, beatOf, recordOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
-/** A voter that has just started. With `ask` the keeper of the master asks it for a lease several times. */
+/** A voter that has just started. With `ask` the local monitor of the master asks it for a lease several times. */
 function voter(longestLeaseMs = 1000): { lab: Lab; ask: (lengthMs: number, forMs: number) => void } {
   const lab = Lab.well({ self: 6, record: recordOf({ longestLeaseMs }), settings: { lease } });
   const ask = (lengthMs: number, forMs: number): void => {
@@ -70,13 +70,13 @@ describe('the longest lease on record', () => {
     expect(hear(20_000)).to.include('leased');
   });
 
-  it('is at least as long as the one that the keeper reports', () => {
+  it('is at least as long as the one that the local monitor reports', () => {
     const { lab } = voter();
     lab.meet({ lease: { lengthMs: 1000 }, longestLeaseMs: 5000 });
     expect(lab.state.record.longestLeaseMs).to.equal(5000);
   });
 
-  it('covers the lease that a keeper asks for', () => {
+  it('covers the lease that a local monitor asks for', () => {
     const lab = Lab.well({ self: 5, settings: { lease } });
     const own = lab.state.peers.get(M(6));
     const other = lab.state.peers.get(M(7));
@@ -89,12 +89,12 @@ describe('the longest lease on record', () => {
 });
 
 describe('the longest lease that a voter promises', () => {
-  for (const [what, lengthMs, mostMs] of [
+  for (const [what, lengthMs, maxMs] of [
     ['a minute, if the configured lease is short', 1000, 60_000],
     ['ten times the configured lease, if that is more', 30_000, 300_000],
   ] as const) {
     it(`is ${what}`, () => {
-      expect(mostLengthMs({ lease: { ...lease, lengthMs } })).to.equal(mostMs);
+      expect(maxLengthMs({ lease: { ...lease, lengthMs } })).to.equal(maxMs);
     });
   }
 
@@ -110,7 +110,7 @@ describe('the longest lease that a voter promises', () => {
     expect(lab.state.record.longestLeaseMs).to.equal(60_000);
   });
 
-  it('limits what a keeper asks for, however slow the network is', () => {
+  it('limits what a local monitor asks for, however slow the network is', () => {
     const lab = Lab.well({ self: 5, settings: { lease } });
     for (const peer of lab.state.peers.values()) peer.trips = [90_000, 90_000, 90_000];
     lab.pass(300);

@@ -1,27 +1,27 @@
 import { expect } from 'chai';
-import { isKeeperGone } from '../../../../sentinel/lease/unguarded.js';
-import { E, Lab, M, NO_LEASE, S, beatOf, recordOf, reportOf, tableOf } from '../../../kit/worlds/lab.js';
+import { isLocalMonitorGone } from '../../../../sentinel/lease/unfenceable.js';
+import { E, Lab, M, NO_LEASE, S, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 const asks = (change = {}) => beatOf({ ...NO_LEASE, lease: { lengthMs: 1000 }, ...change });
-const candidacy = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', table: null } as const;
+const candidacy = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null } as const;
 
-/** A voter that is not the keeper, long after its start. */
+/** A voter that is not the local monitor, long after its start. */
 const voter = (): Lab => Lab.well({ self: 6, settings: { lease } }).passWell(1100);
-/** The keeper of the master, long after its start. */
-const keeper = (): Lab => Lab.well({ self: 5, settings: { lease } }).passWell(1100);
+/** The local monitor of the master, long after its start. */
+const localMonitor = (): Lab => Lab.well({ self: 5, settings: { lease } }).passWell(1100);
 
 describe('a voter and the lease', () => {
-  it('promises a lease to the keeper of the master if both have the same table', () => {
+  it('promises a lease to the local monitor of the master if both have the same group state', () => {
     const lab = voter().hear(5, asks());
     expect(lab.sent('leased').at(-1)).to.deep.equal({ kind: 'leased', seq: 7 });
-    expect(lab.state.lease.given).to.include({ keeper: M(5), untilMs: lab.now + 1000 });
+    expect(lab.state.lease.given).to.include({ localMonitor: M(5), untilMs: lab.now + 1000 });
   });
 
   const refusals: readonly [string, (lab: Lab) => Lab][] = [
-    ['a monitor that is not the keeper of the master', (lab) => lab.hear(7, asks())],
-    ['a keeper with an older table', (lab) => lab.hear(5, asks({ version: { epoch: E(1), version: 0 } }))],
-    ['a keeper when a higher epoch was promised', (lab) => elect(lab).hear(5, asks())],
+    ['a monitor that is not the local monitor of the master', (lab) => lab.hear(7, asks())],
+    ['a local monitor with an older group state', (lab) => lab.hear(5, asks({ version: { epoch: E(1), version: 0 } }))],
+    ['a local monitor when a higher epoch was promised', (lab) => elect(lab).hear(5, asks())],
   ];
   for (const [what, act] of refusals) {
     it(`promises no lease to ${what}`, () => {
@@ -34,7 +34,7 @@ describe('a voter and the lease', () => {
     lab.hear(7, candidacy);
     const refused = lab.sent('vote').at(-1);
     expect(refused).to.include({ isGranted: false, freeInMs: 900 });
-    expect(refused?.refusal).to.deep.equal({ kind: 'leasePromised', keeper: M(5), leftMs: 900 });
+    expect(refused?.refusal).to.deep.equal({ kind: 'leasePromised', localMonitor: M(5), leftMs: 900 });
     lab.pass(901).hear(7, candidacy);
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
   });
@@ -56,7 +56,7 @@ describe('a voter and the lease', () => {
     expect(lab.state.record.votedFor).to.not.equal(M(7));
   });
 
-  it('votes at once when the keeper has released its lease', () => {
+  it('votes at once when the local monitor has released its lease', () => {
     const lab = voter().hear(5, asks()).see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
     lab.hear(5, { kind: 'release' }).hear(7, candidacy);
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
@@ -70,9 +70,9 @@ describe('a voter and the lease', () => {
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(true);
   });
 
-  it('promises the old master of a planned move nothing after a restart, while its successor may have a lease', () => {
-    const table = tableOf({ phase: 'handover', target: S(7) });
-    const lab = Lab.well({ self: 6, record: recordOf({ table, longestLeaseMs: 1000 }), settings: { lease } });
+  it('promises the old master of a switchover nothing after a restart, while its successor may have a lease', () => {
+    const groupState = groupStateOf({ phase: 'switchover', target: S(7) });
+    const lab = Lab.well({ self: 6, record: recordOf({ groupState, longestLeaseMs: 1000 }), settings: { lease } });
     lab.feed({ kind: 'unlinked', peer: M(7), isClosed: false });
     expect(lab.hear(5, asks()).sent('leased')).to.have.length(0);
     expect(lab.pass(1001).hear(5, asks()).sent('leased')).to.have.length(1);
@@ -95,13 +95,13 @@ describe('a voter and the lease', () => {
     expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
   });
 
-  it('keeps a longer promise also when the table has changed since, and the master has not', () => {
+  it('keeps a longer promise also when the group state has changed since, and the master has not', () => {
     const lab = voter();
     for (let times = 0; times < 2; times++) lab.hear(5, asks({ lease: { lengthMs: 1500 } }));
     const untilMs = lab.now + 1500;
-    const table = tableOf({ version: 2 });
-    lab.pass(10).hear(5, { kind: 'table', table });
-    lab.hear(5, asks({ version: table, lease: { lengthMs: 500 } }));
+    const groupState = groupStateOf({ version: 2 });
+    lab.pass(10).hear(5, { kind: 'groupState', groupState });
+    lab.hear(5, asks({ version: groupState, lease: { lengthMs: 500 } }));
     expect(lab.sent('leased')).to.have.length(2);
     expect(lab.state.lease.given?.untilMs).to.equal(untilMs);
   });
@@ -112,9 +112,9 @@ describe('a voter and the lease', () => {
   });
 });
 
-describe('a keeper and the lease', () => {
+describe('a local monitor and the lease', () => {
   it('does not count an answer to a request from before its restart', () => {
-    const [former = keeper(), present = keeper()] = [0, 60_000].map((unixOffsetMs) =>
+    const [former = localMonitor(), present = localMonitor()] = [0, 60_000].map((unixOffsetMs) =>
       Lab.well({ self: 5, settings: { lease, unixOffsetMs } }),
     );
     const { seq } = former.state.pace;
@@ -125,7 +125,7 @@ describe('a keeper and the lease', () => {
   });
 
   it('counts its lease from the moment when it sent the request, and takes off the margin', () => {
-    const lab = keeper();
+    const lab = localMonitor();
     lab.meet();
     const { seq } = lab.state.pace;
     const at = lab.state.lease.asked.get(seq)?.atMs ?? Number.NaN;
@@ -134,7 +134,7 @@ describe('a keeper and the lease', () => {
   });
 
   it('votes for another monitor only when its own server is fenced, even if its lease ended long ago', () => {
-    const lab = keeper();
+    const lab = localMonitor();
     lab.pass(50).hear(6, { kind: 'leased', seq: lab.state.pace.seq });
     lab.see(5, reportOf('master')).pass(3000);
     expect(lab.state.guard.state).to.equal('fencing');
@@ -148,13 +148,13 @@ describe('a keeper and the lease', () => {
   });
 
   it('ignores acknowledgements of a monitor without a vote, and of a request that it did not send', () => {
-    const lab = keeper();
+    const lab = localMonitor();
     lab.hear(9, { kind: 'leased', seq: lab.state.pace.seq }).hear(6, { kind: 'leased', seq: 9999 });
     expect(lab.state.lease.heldUntilMs).to.be.below(lab.now);
   });
 
   it('still asks for a lease when the master only refuses writes', () => {
-    const lab = keeper();
+    const lab = localMonitor();
     for (let n = 0; n < 40; n++)
       lab
         .pass(50)
@@ -167,7 +167,7 @@ describe('a keeper and the lease', () => {
   });
 
   it('releases its lease when its server is down, and asks for no other', () => {
-    const lab = keeper().see(5, { kind: 'refused' });
+    const lab = localMonitor().see(5, { kind: 'refused' });
     expect(lab.sent('release').length).to.be.greaterThan(0);
     lab.take();
     lab.pass(300);
@@ -175,20 +175,20 @@ describe('a keeper and the lease', () => {
   });
 
   it('drops its lease when another server is master', () => {
-    const lab = keeper();
+    const lab = localMonitor();
     lab.hear(6, { kind: 'leased', seq: lab.state.pace.seq });
-    lab.hear(6, { kind: 'table', table: tableOf({ epoch: E(2), version: 2, master: S(6) }) });
+    lab.hear(6, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 2, master: S(6) }) });
     expect(lab.state.lease.heldUntilMs).to.equal(Number.NEGATIVE_INFINITY);
   });
 });
 
-/** Votes for server 7's keeper in epoch 2. */
+/** Votes for server 7's local monitor in epoch 2. */
 function elect(lab: Lab): Lab {
   lab.see(5, { kind: 'refused' }).pass(100).see(5, { kind: 'refused' });
   return lab.hear(7, candidacy);
 }
 
-describe('a keeper that is not heard', () => {
+describe('a local monitor that is not heard', () => {
   const silent = (ms: number): Lab => Lab.well({ self: 6, settings: { lease } }).pass(ms);
   for (const [what, lab, isGone] of [
     ['is not gone when it was heard recently', silent(600), false],
@@ -199,7 +199,7 @@ describe('a keeper that is not heard', () => {
     ['is not gone when a new link began', silent(2000).feed({ kind: 'linked', peer: M(5) }), false],
   ] as const) {
     it(what, () => {
-      expect(isKeeperGone(lab.state, S(5))).to.equal(isGone);
+      expect(isLocalMonitorGone(lab.state, S(5))).to.equal(isGone);
     });
   }
 
@@ -212,7 +212,7 @@ describe('a keeper that is not heard', () => {
     const ask = (): string | undefined => {
       const epoch = E(lab.state.record.promised + 1);
       lab.take();
-      lab.hear(7, { kind: 'voteRequest', epoch, purpose: 'failover', table: null });
+      lab.hear(7, { kind: 'voteRequest', epoch, purpose: 'failover', groupState: null });
       return lab.sent('vote').at(-1)?.refusal?.kind;
     };
     const watch = (ms: number): void => {
@@ -224,7 +224,7 @@ describe('a keeper that is not heard', () => {
     };
     watch(2800);
     expect(lab.state.serverHealth.get(S(5))).to.include({ isDown: true, evidence: 'fenced' });
-    expect(ask()).to.equal('masterUnguarded');
+    expect(ask()).to.equal('masterUnfenceable');
     watch(500);
     expect(ask()).to.equal(undefined);
   });

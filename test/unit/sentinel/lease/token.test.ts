@@ -3,7 +3,7 @@ import { isWell } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 500, marginMs: 100, unguardedMs: 0 };
+const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: 0 };
 
 describe('fencing tokens', () => {
   let world: World;
@@ -18,7 +18,7 @@ describe('fencing tokens', () => {
   };
   /** Like a program that is started again on the same host. */
   const reopen = () => untilNextToken(() => void world.server(5).fence(true));
-  const epoch = () => world.state(6).record.table?.epoch;
+  const epoch = () => world.state(6).record.groupState?.epoch;
 
   beforeEach(() => {
     tokens = [];
@@ -44,7 +44,7 @@ describe('fencing tokens', () => {
   });
 
   for (const disk of ['kept', 'lost', 'restored from a copy'] as const) {
-    it(`rise after a restart of the keeper whose disk was ${disk}`, () => {
+    it(`rise after a restart of the local monitor whose disk was ${disk}`, () => {
       const copy = world.host(5).disk;
       reopen();
       reopen();
@@ -56,7 +56,7 @@ describe('fencing tokens', () => {
     });
   }
 
-  it('are not needed by a master that works throughout a restart of its keeper', () => {
+  it('are not needed by a master that works throughout a restart of its local monitor', () => {
     const [before, count] = [epoch(), tokens.length];
     world.kill(5);
     world.start(5);
@@ -85,7 +85,7 @@ describe('fencing tokens', () => {
     expect(tokens.at(-1)?.by).to.equal(M(6));
   });
 
-  it('come from another host if the restarted keeper cannot write a new table', () => {
+  it('come from another host if the restarted local monitor cannot write a new group state', () => {
     world.kill(5);
     world.host(5).isDiskFull = true;
     world.start(5);

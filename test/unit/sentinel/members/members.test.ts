@@ -3,26 +3,28 @@ import {
   canLead,
   hasQuorum,
   isEnough,
-  keeperOf,
-  leastReplicas,
+  localMonitorOf,
+  minReplicas,
   mutedReason,
   serversOf,
   usableVoters,
   votersOf,
 } from '../../../../sentinel/members/members.js';
 import { monitorId, serverId } from '../../../../sentinel/model/ids.js';
-import { Lab, M, S, recordOf, tableOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 describe('members', () => {
-  it('the keeper of a server is the voter on its host', () => {
+  it('the local monitor of a server is the voter on its host', () => {
     const lab = new Lab();
-    expect(keeperOf(lab.state, S(5))).to.equal(M(5));
-    expect(keeperOf(lab.state, S(8))).to.equal(null);
+    expect(localMonitorOf(lab.state, S(5))).to.equal(M(5));
+    expect(localMonitorOf(lab.state, S(8))).to.equal(null);
   });
 
   it('while the voters change, a majority of the new ones is not enough without one of the old ones', () => {
     const next = { voters: [5, 6, 7].map(M), order: [5, 6, 7].map(S), former: [] };
-    const { state } = new Lab({ record: recordOf({ table: tableOf({ voters: [5, 6, 7, 8].map(M), next }) }) });
+    const { state } = new Lab({
+      record: recordOf({ groupState: groupStateOf({ voters: [5, 6, 7, 8].map(M), next }) }),
+    });
     const areEnough = (...hosts: number[]): boolean => isEnough(state, (voter) => hosts.map(M).includes(voter));
     expect([areEnough(5, 6), areEnough(5, 6, 8)]).to.deep.equal([false, true]);
   });
@@ -30,32 +32,32 @@ describe('members', () => {
   it('the master must have half of the servers as healthy replicas, unless it is configured', () => {
     const least = (count: number, minHealthyReplicas: number | null): number => {
       const order = Array.from({ length: count }, (_, place) => S(5 + place));
-      const record = recordOf({ table: tableOf({ order }) });
-      return leastReplicas(new Lab({ record, settings: { minHealthyReplicas } }).state);
+      const record = recordOf({ groupState: groupStateOf({ order }) });
+      return minReplicas(new Lab({ record, settings: { minHealthyReplicas } }).state);
     };
     expect([1, 2, 3, 4, 5, 7].map((count) => least(count, null))).to.deep.equal([0, 0, 1, 2, 2, 3]);
     expect([2, 3, 5].map((count) => least(count, 1))).to.deep.equal([1, 1, 1]);
   });
 
-  it('a host with two servers or two monitors has no keeper', () => {
+  it('a host with two servers or two monitors has no local monitor', () => {
     const servers = [serverId('127.0.0.1:6379'), serverId('127.0.0.1:6380'), S(7)];
     const twoServers = new Lab({ record: null, settings: { servers, voters: [monitorId('127.0.0.1:26379'), M(7)] } });
-    expect(keeperOf(twoServers.state, serverId('127.0.0.1:6379'))).to.equal(null);
-    expect(keeperOf(twoServers.state, S(7))).to.equal(M(7));
+    expect(localMonitorOf(twoServers.state, serverId('127.0.0.1:6379'))).to.equal(null);
+    expect(localMonitorOf(twoServers.state, S(7))).to.equal(M(7));
     const voters = [monitorId('127.0.0.1:26379'), monitorId('127.0.0.1:26380')];
     const twoMonitors = new Lab({ record: null, settings: { servers: [serverId('127.0.0.1:6379')], voters } });
-    expect(keeperOf(twoMonitors.state, serverId('127.0.0.1:6379'))).to.equal(null);
+    expect(localMonitorOf(twoMonitors.state, serverId('127.0.0.1:6379'))).to.equal(null);
   });
 
-  it('the keeper is also found when the addresses are IPv6 addresses in brackets', () => {
+  it('the local monitor is also found when the addresses are IPv6 addresses in brackets', () => {
     const settings = { servers: [serverId('[fd00::5]:6379')], voters: [monitorId('[fd00::5]:26379')] };
     const lab = new Lab({ record: null, settings });
-    expect(keeperOf(lab.state, serverId('[fd00::5]:6379'))).to.equal(monitorId('[fd00::5]:26379'));
+    expect(localMonitorOf(lab.state, serverId('[fd00::5]:6379'))).to.equal(monitorId('[fd00::5]:26379'));
   });
 
-  it('the members are those in the table, or in drop-in mode those that this monitor has discovered', () => {
+  it('the members are those in the group state, or in drop-in mode those that this monitor has discovered', () => {
     const discovered = { servers: [S(9), S(6)], monitors: [M(9)] };
-    const record = recordOf({ table: tableOf({ order: [S(7), S(6)] }), discovered });
+    const record = recordOf({ groupState: groupStateOf({ order: [S(7), S(6)] }), discovered });
     const configured = new Lab({ record });
     expect([serversOf(configured.state), votersOf(configured.state)]).to.deep.equal([
       [S(7), S(6)],

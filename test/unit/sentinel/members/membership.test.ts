@@ -1,29 +1,29 @@
 import { expect } from 'chai';
-import { isOneStep, isSound, type Table } from '../../../../sentinel/model/table.js';
+import { isOneStep, isSound, type GroupState } from '../../../../sentinel/model/group-state.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.js';
 import { announcementText } from '../../../../src/texts/announcement-text.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
-import { E, Lab, M, S, beatOf, recordOf, reportOf, tableOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 const DONE = { isDone: true, position: null } as const;
 const FORMER = { monitor: M(7), server: S(7), atUnixMs: 1_767_225_600_000 };
 
 /** The members are 5, 6 and 7, and 8 is being added. */
-const joint = (change: Partial<Table> = {}): Table =>
-  tableOf({
+const joint = (change: Partial<GroupState> = {}): GroupState =>
+  groupStateOf({
     version: 2,
     next: { order: [S(5), S(6), S(7), S(8)], voters: [M(5), M(6), M(7), M(8)], former: [] },
     ...change,
   });
 
 /** Only 5 and 6 are members: 7 was removed. */
-const without7 = (change: Partial<Table> = {}): Table =>
-  tableOf({ version: 3, order: [S(5), S(6)], voters: [M(5), M(6)], former: [FORMER], ...change });
+const without7 = (change: Partial<GroupState> = {}): GroupState =>
+  groupStateOf({ version: 3, order: [S(5), S(6)], voters: [M(5), M(6)], former: [FORMER], ...change });
 
-describe('a table with next members', () => {
-  const rows: readonly [string, Table, boolean][] = [
+describe('a group state with next members', () => {
+  const rows: readonly [string, GroupState, boolean][] = [
     ['one voter more', joint(), true],
     ['one voter fewer', joint({ next: { order: [S(5), S(6)], voters: [M(5), M(6)], former: [FORMER] } }), true],
     ['two voters more', joint({ next: { order: [S(5)], voters: [M(5), M(6), M(7), M(8), M(9)], former: [] } }), false],
@@ -40,8 +40,8 @@ describe('a table with next members', () => {
     ['no next voters', joint({ voters: [M(5)], next: { order: [S(5)], voters: [], former: [] } }), false],
     ['a voter twice', joint({ voters: [M(5), M(5), M(6)] }), false],
   ];
-  for (const [what, table, isRight] of rows) {
-    it(`is ${isRight ? 'sound' : 'not sound'} with ${what}`, () => expect(isSound(table)).to.equal(isRight));
+  for (const [what, groupState, isRight] of rows) {
+    it(`is ${isRight ? 'sound' : 'not sound'} with ${what}`, () => expect(isSound(groupState)).to.equal(isRight));
   }
 
   it('has old and new majorities that share a voter, for every number of voters', () => {
@@ -68,24 +68,25 @@ describe('a monitor, while the voters change,', () => {
   });
 
   it('links with the next voters', () => {
-    const lab = Lab.well().hear(5, { kind: 'table', table: joint() });
+    const lab = Lab.well().hear(5, { kind: 'groupState', groupState: joint() });
     expect(lab.wanted('link').at(-1)).to.deep.equal({ kind: 'link', peer: M(8), isFormer: false });
   });
 
   it('keeps the link with a removed monitor, so that this monitor can hear of its removal', () => {
-    const lab = Lab.well().hear(5, { kind: 'table', table: without7() });
+    const lab = Lab.well().hear(5, { kind: 'groupState', groupState: without7() });
     expect(lab.wanted('link').at(-1)).to.deep.equal({ kind: 'link', peer: M(7), isFormer: true });
     expect(lab.wanted('detach')).to.deep.equal([{ kind: 'detach', server: S(7) }]);
     expect(lab.announced()).to.include('memberRemoved');
   });
 });
 
-describe('a table from a monitor that is no member', () => {
-  /** The table of 6 has only 5 and 6 as voters. */
+describe('a group state from a monitor that is no member', () => {
+  /** The group state of 6 has only 5 and 6 as voters. */
   const versionAfter = (from: number, voters: readonly number[]) => {
-    const table = tableOf({ version: 9, voters: voters.map(M) });
-    return Lab.well().hear(5, { kind: 'table', table: without7() }).hear(from, { kind: 'table', table }).state.record
-      .table?.version;
+    const groupState = groupStateOf({ version: 9, voters: voters.map(M) });
+    return Lab.well()
+      .hear(5, { kind: 'groupState', groupState: without7() })
+      .hear(from, { kind: 'groupState', groupState }).state.record.groupState?.version;
   };
 
   it('is taken if it names both: this monitor may have learned an old one after it had lost its disk', () => {
@@ -102,7 +103,10 @@ describe('a candidate that learns of other voters', () => {
     const lab = Lab.well({ self: 5, settings: { quorum: null } }).ask({ kind: 'order', order: [S(5), S(7), S(6)] });
     expect(lab.leadership).to.equal('campaigning');
     const former = [6, 7].map((n) => ({ ...FORMER, monitor: M(n), server: S(n) }));
-    return lab.hear(6, { kind: 'table', table: tableOf({ epoch: E(epoch), version: 5, voters: [M(5)], former }) });
+    return lab.hear(6, {
+      kind: 'groupState',
+      groupState: groupStateOf({ epoch: E(epoch), version: 5, voters: [M(5)], former }),
+    });
   };
 
   it('does not lead an epoch in which another monitor was elected and left it as the only voter', () => {
@@ -119,23 +123,24 @@ describe('a candidate that learns of other voters', () => {
 });
 
 describe('a newcomer that is the only monitor with the change that adds it', () => {
-  const ask = (table: Table): Lab => Lab.well().hear(8, { kind: 'voteRequest', epoch: E(2), purpose: 'change', table });
+  const ask = (groupState: GroupState): Lab =>
+    Lab.well().hear(8, { kind: 'voteRequest', epoch: E(2), purpose: 'change', groupState });
 
   it('tells the voters about the change when it asks for votes', () => {
     const lab = ask(joint());
-    expect(lab.state.record.table).to.deep.equal(joint());
+    expect(lab.state.record.groupState).to.deep.equal(joint());
     expect(lab.sent('vote')).to.have.length(1);
   });
 
-  const rows: readonly [string, Partial<Table>][] = [
+  const rows: readonly [string, Partial<GroupState>][] = [
     ['changes other voters', { voters: [M(5), M(6), M(8)] }],
-    ['is older than the table of the voters', { epoch: E(0) }],
+    ['is older than the group state of the voters', { epoch: E(0) }],
     ['does not add it', { next: { order: [S(5)], voters: [M(5), M(6), M(7), M(9)], former: [] } }],
   ];
   for (const [what, change] of rows) {
     it(`is ignored when the change ${what}`, () => {
       const lab = ask(joint(change));
-      expect(lab.state.record.table).to.deep.equal(tableOf());
+      expect(lab.state.record.groupState).to.deep.equal(groupStateOf());
       expect(lab.sent('vote')).to.deep.equal([]);
     });
   }
@@ -152,8 +157,11 @@ describe('a leader that changes the members', () => {
       for (const n of [6, 7]) lab.hear(n, beatOf({ promised: epoch, version }));
       lab.hear(6, { kind: 'written', epoch, version: 2, isStored: false, promised: epoch });
     }
-    expect(lab.sent('write').map(({ table }) => table.next?.voters.length ?? null)).to.include.members([2, null]);
-    expect(lab.state.record.table).to.deep.include({ version: 3, voters: [M(5), M(6), M(7)], next: null });
+    expect(lab.sent('write').map(({ groupState }) => groupState.next?.voters.length ?? null)).to.include.members([
+      2,
+      null,
+    ]);
+    expect(lab.state.record.groupState).to.deep.include({ version: 3, voters: [M(5), M(6), M(7)], next: null });
     expect(lab.answer()).to.include({ code: 'E_NO_QUORUM' });
   });
 });
@@ -165,7 +173,7 @@ describe('a voter that promised a lease', () => {
       .hear(5, beatOf({ lease: { lengthMs: 1000 } }));
 
   it('stores a change of the voters that it had when it promised', () => {
-    const lab = promised().hear(5, { kind: 'write', epoch: E(1), table: joint() });
+    const lab = promised().hear(5, { kind: 'write', epoch: E(1), groupState: joint() });
     expect(lab.sent('written').at(-1)?.isStored).to.equal(true);
   });
 
@@ -177,34 +185,34 @@ describe('a voter that promised a lease', () => {
     });
     const lab = promised();
     expect(isBoundByFormerVoters(lab.state, later)).to.equal(true);
-    lab.hear(5, { kind: 'write', epoch: E(1), table: later });
+    lab.hear(5, { kind: 'write', epoch: E(1), groupState: later });
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);
-    lab.pass(1100).hear(5, { kind: 'write', epoch: E(1), table: later });
+    lab.pass(1100).hear(5, { kind: 'write', epoch: E(1), groupState: later });
     expect(lab.sent('written').at(-1)?.isStored).to.equal(true);
   });
 
-  it('remembers the promise of older voters when the keeper renews its lease after a first change', () => {
+  it('remembers the promise of older voters when the local monitor renews its lease after a first change', () => {
     const [four, five] = [[5, 6, 7, 8].map(M), [5, 6, 7, 8, 9].map(M)];
-    const lab = promised().hear(5, { kind: 'table', table: joint({ version: 3, voters: four, next: null }) });
+    const lab = promised().hear(5, { kind: 'groupState', groupState: joint({ version: 3, voters: four, next: null }) });
     lab.pass(300).hear(5, beatOf({ version: { epoch: E(1), version: 3 }, lease: { lengthMs: 1000 } }));
-    expect(lab.state.lease.given?.table.version).to.equal(3);
+    expect(lab.state.lease.given?.groupState.version).to.equal(3);
     const second = joint({ version: 4, voters: four, next: { order: [S(5)], voters: five, former: [] } });
-    lab.hear(5, { kind: 'write', epoch: E(1), table: second });
+    lab.hear(5, { kind: 'write', epoch: E(1), groupState: second });
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);
-    lab.pass(710).hear(5, { kind: 'write', epoch: E(1), table: second });
+    lab.pass(710).hear(5, { kind: 'write', epoch: E(1), groupState: second });
     expect(lab.sent('written').at(-1)?.isStored).to.equal(true);
   });
 
   it('stores no change of voters while a lease from before its restart may still run', () => {
     const lab = Lab.well({ self: 6, record: recordOf({ longestLeaseMs: 1000 }), settings: { lease } });
-    lab.hear(5, { kind: 'write', epoch: E(1), table: joint() });
+    lab.hear(5, { kind: 'write', epoch: E(1), groupState: joint() });
     expect(lab.sent('written').at(-1)?.isStored).to.equal(false);
   });
 });
 
 describe('a removed host', () => {
   const removed = (settings: Partial<CoreConfig> = {}): Lab =>
-    Lab.well({ self: 7, settings: { lease, ...settings } }).hear(5, { kind: 'table', table: without7() });
+    Lab.well({ self: 7, settings: { lease, ...settings } }).hear(5, { kind: 'groupState', groupState: without7() });
 
   it('announces its removal, and the command that adds it again', () => {
     const lab = removed();
@@ -231,26 +239,26 @@ describe('a removed host', () => {
 
   it('does not vote and accepts no request', () => {
     const lab = removed();
-    lab.hear(5, { kind: 'voteRequest', epoch: E(9), purpose: 'change', table: null });
+    lab.hear(5, { kind: 'voteRequest', epoch: E(9), purpose: 'change', groupState: null });
     expect(lab.sent('vote').at(-1)?.isGranted).to.equal(false);
     expect(lab.ask({ kind: 'failover', acceptLossBytes: 0 }).answer()).to.include({ code: 'E_NOT_MEMBER' });
   });
 
-  it('is ignored by the others, but gets the table from them', () => {
-    const lab = Lab.well({ record: recordOf({ table: without7() }) }).feed({ kind: 'linked', peer: M(7) });
+  it('is ignored by the others, but gets the group state from them', () => {
+    const lab = Lab.well({ record: recordOf({ groupState: without7() }) }).feed({ kind: 'linked', peer: M(7) });
     lab.take();
     lab.hear(7, beatOf({ promised: E(500), leads: E(500) }));
-    lab.hear(7, { kind: 'write', epoch: E(2), table: tableOf({ epoch: E(2), version: 9 }) });
-    lab.hear(7, { kind: 'table', table: tableOf({ version: 2 }) });
-    expect(lab.state.record.table).to.deep.equal(without7());
-    expect(lab.sent('table')).to.deep.equal([{ kind: 'table', table: without7() }]);
+    lab.hear(7, { kind: 'write', epoch: E(2), groupState: groupStateOf({ epoch: E(2), version: 9 }) });
+    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });
+    expect(lab.state.record.groupState).to.deep.equal(without7());
+    expect(lab.sent('groupState')).to.deep.equal([{ kind: 'groupState', groupState: without7() }]);
     expect(lab.sent('written')).to.deep.equal([]);
   });
 });
 
 /** Monitor 6 asks for votes while a voter is being added. */
 function electing(): Lab {
-  const lab = new Lab({ self: 6, record: recordOf({ table: joint() }), settings: { quorum: null } });
+  const lab = new Lab({ self: 6, record: recordOf({ groupState: joint() }), settings: { quorum: null } });
   for (const n of [5, 7, 8]) {
     lab.feed({ kind: 'linked', peer: M(n) });
     lab.hear(n, beatOf({ version: { epoch: E(1), version: 2 } }));
@@ -265,7 +273,7 @@ function electing(): Lab {
 }
 
 function granted() {
-  const rest = { refusal: null, freeInMs: 0, promised: E(2), table: joint(), floor: null } as const;
+  const rest = { refusal: null, freeInMs: 0, promised: E(2), groupState: joint(), highWaterMark: null } as const;
   return { kind: 'vote', epoch: E(2), isGranted: true, ...rest } as const;
 }
 

@@ -1,5 +1,10 @@
 import { expect } from 'chai';
-import { actionLimitMs, floorPeriodMs, noteSuccess, restAfterFailure } from '../../../../sentinel/members/pace.js';
+import {
+  actionTimeoutMs,
+  highWaterMarkPeriodMs,
+  noteSuccess,
+  restAfterFailure,
+} from '../../../../sentinel/members/pace.js';
 import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { E, Lab, M, S, beatOf } from '../../../kit/worlds/lab.js';
 
@@ -20,9 +25,9 @@ describe('the pace of a monitor', () => {
 
   it('leaves a slow disk free for promises: the position of the master is written more seldom', () => {
     const { state } = Lab.well();
-    const usualMs = floorPeriodMs(state);
+    const usualMs = highWaterMarkPeriodMs(state);
     state.pace.diskMs = usualMs;
-    expect(floorPeriodMs(state)).to.equal(10 * usualMs);
+    expect(highWaterMarkPeriodMs(state)).to.equal(10 * usualMs);
   });
 
   it('does not take the pause of a peer for a slow network', () => {
@@ -35,8 +40,8 @@ describe('the pace of a monitor', () => {
 
   it('gives an action more time where the answers of the server take longer', () => {
     const { state } = Lab.well();
-    const usualMs = actionLimitMs(state, S(5));
+    const usualMs = actionTimeoutMs(state, S(5));
     healthOf(state, S(5)).took = [500, 500, 500];
-    expect(actionLimitMs(state, S(5))).to.equal(usualMs + 3000);
+    expect(actionTimeoutMs(state, S(5))).to.equal(usualMs + 3000);
   });
 });

@@ -3,7 +3,7 @@ import { requiredReplicas } from '../../../../sentinel/members/strangers.js';
 import { notesOf } from '../../../../sentinel/show/notes.js';
 import { Lab, S, reportOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 3000 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 };
 
 describe('replicas of the master that are no members', () => {
   for (const [what, named, counted, minHealthyReplicas, required, strangers] of [

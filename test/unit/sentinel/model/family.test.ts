@@ -13,8 +13,8 @@ const aFamily = fc
   .map((forks) => {
     const family = [at(0)];
     for (const [place, { from, bytes }] of forks.entries()) {
-      const { history, offset, ancestors } = family[from % family.length] ?? at(0);
-      family.push(at(offset + bytes, `h${place + 1}`, { history, forkOffset: offset + bytes }, ...ancestors));
+      const { lineage, offset, ancestors } = family[from % family.length] ?? at(0);
+      family.push(at(offset + bytes, `h${place + 1}`, { lineage, forkOffset: offset + bytes }, ...ancestors));
     }
     return family;
   });
@@ -28,9 +28,9 @@ function further(family: readonly Position[], place: number, bytes: number): Pos
   return { ...begin, offset: begin.offset + bytes };
 }
 
-/** The history in which the byte at `offset` was written. The position's own history counts as endless. */
-function writerOf({ history, ancestors }: Position, offset: number): string {
-  return ancestors.findLast(({ forkOffset }) => offset < forkOffset)?.history ?? history;
+/** The lineage in which the byte at `offset` was written. The position's own lineage counts as endless. */
+function writerOf({ lineage, ancestors }: Position, offset: number): string {
+  return ancestors.findLast(({ forkOffset }) => offset < forkOffset)?.lineage ?? lineage;
 }
 
 /** The first byte of `position` that the reference never had, or the end of `position` if there is none. */
@@ -54,7 +54,7 @@ describe('two positions in a family of histories', () => {
     fc.assert(
       fc.property(aPair, ([reference, position]) => {
         const offset = firstForeign(reference, position);
-        const line = [reference, ...reference.ancestors].map(({ history }) => history);
+        const line = [reference, ...reference.ancestors].map(({ lineage }) => lineage);
         const isAstray = offset < position.offset && line.includes(writerOf(position, offset));
         expect(reachIn(reference, position)).to.equal(isAstray ? null : offset);
         expect(lagBehind(reference, position)).to.equal(isAstray ? null : Math.max(0, reference.offset - offset));
@@ -65,8 +65,8 @@ describe('two positions in a family of histories', () => {
   it('have the same furthest one in either order, if one of them contains the other', () => {
     fc.assert(
       fc.property(aPair, ([a, b]) => {
-        if (firstForeign(a, b) < b.offset || a.history === b.history) return;
-        fc.pre([a, ...a.ancestors].some(({ history }) => history === b.history));
+        if (firstForeign(a, b) < b.offset || a.lineage === b.lineage) return;
+        fc.pre([a, ...a.ancestors].some(({ lineage }) => lineage === b.lineage));
         expect([furthest(a, b), furthest(b, a)]).to.deep.equal([a, a]);
       }),
     );

@@ -1,37 +1,37 @@
 import { expect } from 'chai';
 import { borneOut, completed, furthest, lagBehind, reachIn } from '../../../../sentinel/model/position.js';
-import { MOST_ANCESTORS } from '../../../../sentinel/model/report.js';
+import { MAX_ANCESTORS } from '../../../../sentinel/model/report.js';
 import { at } from '../../../kit/worlds/lab.js';
 
-const forked = at(150, 'h1', { history: 'h0', forkOffset: 100 });
-const twice = at(250, 'h2', { history: 'h1', forkOffset: 200 }, { history: 'h0', forkOffset: 100 });
+const forked = at(150, 'h1', { lineage: 'h0', forkOffset: 100 });
+const twice = at(250, 'h2', { lineage: 'h1', forkOffset: 200 }, { lineage: 'h0', forkOffset: 100 });
 
 describe('position', () => {
   const reaches = [
     ['the same history', at(100), at(80), 80],
     ['the same history, further', at(100), at(120), 120],
     ['a fork of the reference: to the place of the fork', at(120), forked, 100],
-    ['a fork that the position has not reached', at(120), at(90, 'h1', { history: 'h0', forkOffset: 100 }), 90],
+    ['a fork that the position has not reached', at(120), at(90, 'h1', { lineage: 'h0', forkOffset: 100 }), 90],
     ['a reference that forked behind the position', forked, at(90), 90],
     ['a reference that forked at the position', forked, at(100), 100],
     ['a reference that forked before the position', forked, at(101), null],
     [
       'another fork than that of the reference, made earlier',
       forked,
-      at(95, 'h2', { history: 'h0', forkOffset: 90 }),
+      at(95, 'h2', { lineage: 'h0', forkOffset: 90 }),
       90,
     ],
     [
       'another fork than that of the reference, made later',
       forked,
-      at(120, 'h2', { history: 'h0', forkOffset: 110 }),
+      at(120, 'h2', { lineage: 'h0', forkOffset: 110 }),
       null,
     ],
     ['a line of forks: to the first of them', at(120), twice, 100],
     ['a reference that forked twice behind the position', twice, at(90), 90],
     ['a reference that forked twice, first before the position', twice, at(101), null],
-    ['another history', at(100), at(100, 'x'), null],
-    ['a fork of another history', at(100), at(100, 'h2', { history: 'x', forkOffset: 50 }), null],
+    ['another lineage', at(100), at(100, 'x'), null],
+    ['a fork of another lineage', at(100), at(100, 'h2', { lineage: 'x', forkOffset: 50 }), null],
   ] as const;
   for (const [what, reference, position, reach] of reaches) {
     it(`reaches ${String(reach)} in ${what}`, () => expect(reachIn(reference, position)).to.equal(reach));
@@ -45,7 +45,7 @@ describe('position', () => {
     [at(100), at(5, 'x'), null],
   ] as const;
   for (const [reference, position, lag] of lags) {
-    it(`${position.history}@${position.offset} lacks ${String(lag)} of ${reference.history}@${reference.offset}`, () => {
+    it(`${position.lineage}@${position.offset} lacks ${String(lag)} of ${reference.lineage}@${reference.offset}`, () => {
       expect(lagBehind(reference, position)).to.equal(lag);
     });
   }
@@ -63,15 +63,15 @@ describe('position', () => {
   });
 
   it('is completed with the ancestors of the oldest history that it names', () => {
-    expect(completed(at(250, 'h2', { history: 'h1', forkOffset: 200 }), forked)).to.deep.equal(twice);
+    expect(completed(at(250, 'h2', { lineage: 'h1', forkOffset: 200 }), forked)).to.deep.equal(twice);
     expect(completed(at(260, 'h2'), twice)).to.deep.equal({ ...twice, offset: 260 });
     for (const known of [at(100), at(100, 'x'), forked, twice]) expect(completed(twice, known)).to.equal(twice);
   });
 
   it('names no more ancestors than may be sent and stored', () => {
-    const line = Array.from({ length: MOST_ANCESTORS }, (_, n) => ({ history: `a${n}`, forkOffset: 100 - n }));
-    const next = completed(at(150, 'next', { history: 'h1', forkOffset: 120 }), at(130, 'h1', ...line));
-    expect(next.ancestors).to.deep.equal([{ history: 'h1', forkOffset: 120 }, ...line.slice(0, -1)]);
+    const line = Array.from({ length: MAX_ANCESTORS }, (_, n) => ({ lineage: `a${n}`, forkOffset: 100 - n }));
+    const next = completed(at(150, 'next', { lineage: 'h1', forkOffset: 120 }), at(130, 'h1', ...line));
+    expect(next.ancestors).to.deep.equal([{ lineage: 'h1', forkOffset: 120 }, ...line.slice(0, -1)]);
   });
 
   it('is confirmed when it is not far ahead of the one before, or cannot be compared with it', () => {

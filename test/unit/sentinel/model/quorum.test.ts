@@ -19,7 +19,7 @@ describe('quorum', () => {
   });
 
   it('the number of votes needed is the quorum or the majority, whichever is larger', () => {
-    const table = [
+    const groupState = [
       [3, 1, 2],
       [3, 2, 2],
       [3, 3, 3],
@@ -27,7 +27,7 @@ describe('quorum', () => {
       [5, 4, 4],
       [1, 1, 1],
     ] as const;
-    for (const [voters, quorum, needed] of table) expect(votesNeeded(voters, quorum)).to.equal(needed);
+    for (const [voters, quorum, needed] of groupState) expect(votesNeeded(voters, quorum)).to.equal(needed);
   });
 
   it('a monitor without memory must hear at least one member of every majority that it may have been in', () => {

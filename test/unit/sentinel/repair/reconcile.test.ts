@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { E, Lab, M, S, beatOf, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 import type { ServerReport } from '../../../../sentinel/model/report.js';
 
 const astray: Partial<ServerReport> = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
@@ -13,7 +13,7 @@ function stray(self: number, change: Partial<ServerReport> = astray): Lab {
 }
 
 describe('correcting servers', () => {
-  it('the keeper makes a replica of a stranger follow the master after a delay, and disconnects its clients', () => {
+  it('the local monitor makes a replica of a stranger follow the master after a delay, and disconnects its clients', () => {
     const lab = stray(6).passWell(490);
     expect(lab.wanted('follow')).to.have.length(0);
     lab.passWell(20);
@@ -27,12 +27,12 @@ describe('correcting servers', () => {
     expect(lab.announced()).to.include('serverDemoted');
   });
 
-  it('the other monitors leave this to the keeper of the server while it is present', () => {
+  it('the other monitors leave this to the local monitor of the server while it is present', () => {
     const lab = stray(5).passWell(2000);
     expect(lab.wanted('follow')).to.have.length(0);
   });
 
-  it('the keeper of the master does it when the keeper of the server is absent', () => {
+  it('the local monitor of the master does it when the local monitor of the server is absent', () => {
     const lab = stray(5);
     lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     for (let n = 0; n < 20; n++) {
@@ -80,7 +80,7 @@ describe('correcting servers', () => {
   });
 
   it('waits while a change is under way, and without a quorum', () => {
-    const changing = new Lab({ record: recordOf({ table: tableOf({ phase: 'promoting', target: S(7) }) }) });
+    const changing = new Lab({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(7) }) }) });
     changing.meet().see(6, reportOf('replica', astray));
     const alone = stray(6)
       .feed({ kind: 'unlinked', peer: M(5), isClosed: true })

@@ -4,7 +4,7 @@ import { writableServers } from '../../../../src/simulator/model/group-health.js
 import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
 import { Lab, S, at, recordOf, reportOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1500, marginMs: 150, unguardedMs: 3000 };
+const lease = { lengthMs: 1500, marginMs: 150, unfenceableMs: 3000 };
 const unleased: WorldOptions = { settings: { lease: null, minHealthyReplicas: 0 } };
 const pause = { forMs: 60_000, untilUnixMs: 60_000, reason: 'new disks' };
 
@@ -36,7 +36,7 @@ describe('the forecast', () => {
   }
 
   it('says of each server whether it would be promoted, and which limit it breaks', () => {
-    const lab = Lab.well({ record: recordOf({ floor: at(9000) }) });
+    const lab = Lab.well({ record: recordOf({ highWaterMark: at(9000) }) });
     const isCutOff = {
       position: at(9000),
       upstream: { master: S(5), isLinked: false, downMs: 70_000, isSyncing: false },
@@ -64,8 +64,8 @@ describe('the forecast', () => {
     });
   }
 
-  it('has nothing to say before the first table', () => {
-    const lab = new Lab({ record: recordOf({ table: null }) });
+  it('has nothing to say before the first group state', () => {
+    const lab = new Lab({ record: recordOf({ groupState: null }) });
     expect(forecast(lab.state)).to.deep.equal({ servers: [], hosts: [], budget: null });
   });
 
@@ -101,8 +101,8 @@ function check(world: World, lost: number, asked: number): void {
   const writable = (): readonly ServerId[] => writableServers(world).filter((server) => server !== S(lost));
   world.network.cut(lost);
   if (told?.kind === 'masterReplaced' && told.stop === null) {
-    const mostMs = Object.values(budget ?? {}).reduce((sum: number, ms) => sum + (ms ?? 0), 0);
-    world.runUntil('a new master within the budget', () => writable().includes(told.master), mostMs);
+    const maxMs = Object.values(budget ?? {}).reduce((sum: number, ms) => sum + (ms ?? 0), 0);
+    world.runUntil('a new master within the budget', () => writable().includes(told.master), maxMs);
   }
   world.run(6000);
   expect(writable(), `${lost} is lost, ${asked} said ${JSON.stringify(told)}`).to.deep.equal(expected);

@@ -2,40 +2,40 @@ import { expect } from 'chai';
 import { isWell } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 describe('events about what lasts', () => {
   let world: World;
   beforeEach(() => {
     world = new World({ settings: { lease } });
-    world.runUntil('a first table', () => isWell(world));
+    world.runUntil('a first group state', () => isWell(world));
     world.run(2000);
   });
-  const toldBy = (n: number): readonly string[] =>
+  const reportedBy = (n: number): readonly string[] =>
     world.log.flatMap((line) => new RegExp(`^\\d+ 10.0.0.${n} (writes-\\w+|pause-ended)`).exec(line)?.[1] ?? []);
 
   it('say once that the master refuses writes without a majority, and once that it takes them again', () => {
     for (const n of [6, 7]) world.kill(n);
     world.run(10_000);
-    expect(toldBy(5)).to.deep.equal(['writes-refused']);
+    expect(reportedBy(5)).to.deep.equal(['writes-refused']);
     for (const n of [6, 7]) world.start(n);
     world.run(5000);
-    expect(toldBy(5)).to.deep.equal(['writes-refused', 'writes-resumed']);
+    expect(reportedBy(5)).to.deep.equal(['writes-refused', 'writes-resumed']);
   });
 
   it('say that the master has too few replicas', () => {
     world.server(5).replicaRule = { least: 1, withinMs: 500 };
     for (const n of [6, 7]) world.killServer(n);
     world.run(5000);
-    expect(toldBy(6)).to.deep.equal(['writes-refused']);
+    expect(reportedBy(6)).to.deep.equal(['writes-refused']);
   });
 
-  it('say nothing in a planned move or a failover', () => {
+  it('say nothing in a switchover or a failover', () => {
     world.request(5, 'move', { kind: 'failover', acceptLossBytes: 0 });
     world.run(3000);
     world.killServer(6);
     world.run(5000);
-    expect([5, 6, 7].flatMap(toldBy)).to.deep.equal([]);
+    expect([5, 6, 7].flatMap(reportedBy)).to.deep.equal([]);
   });
 
   it('say that a pause has run out, but not that an operator has ended one', () => {
@@ -44,9 +44,9 @@ describe('events about what lasts', () => {
     world.run(1000);
     world.request(5, 'resume', { kind: 'pause', pause: null });
     world.run(1000);
-    expect(toldBy(6)).to.deep.equal([]);
+    expect(reportedBy(6)).to.deep.equal([]);
     world.request(5, 'short', { kind: 'pause', pause: pause(2000) });
     world.run(5000);
-    expect(toldBy(6)).to.deep.equal(['pause-ended']);
+    expect(reportedBy(6)).to.deep.equal(['pause-ended']);
   });
 });

@@ -3,19 +3,19 @@ import { mourn } from '../../../kit/worlds/leadership-lab.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import type { View } from '../../../../sentinel/model/message.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
-import { Lab, M, S, at, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, at, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
-const noTable = recordOf({ table: null, votedFor: null });
-const start = (): Lab => new Lab({ record: noTable }).meet({ version: null }, { version: null });
+const noGroupState = recordOf({ groupState: null, votedFor: null });
+const start = (): Lab => new Lab({ record: noGroupState }).meet({ version: null }, { version: null });
 
 /** The master is lost, and both replicas lack too many writes. */
 function despairing(): Lab {
-  const lab = Lab.well({ self: 5, record: recordOf({ floor: at(9000) }) });
+  const lab = Lab.well({ self: 5, record: recordOf({ highWaterMark: at(9000) }) });
   mourn(lab);
   return lab.pass(10).seeReplicas();
 }
 
-describe('the notes below the table', () => {
+describe('the notes below the group state', () => {
   const rows: readonly [string, () => Lab, readonly string[]][] = [
     ['nothing, when all is well', () => Lab.well(), []],
     [
@@ -76,7 +76,7 @@ describe('the notes below the table', () => {
       ['Monitor 10.0.0.5:26379 does not vote: ENOSPC.'],
     ],
     [
-      'a keeper that asks for a longer lease than it gets',
+      'a local monitor that asks for a longer lease than it gets',
       () => Lab.well().meet({ lease: { lengthMs: 3_600_000 } }, {}),
       ['Monitor 10.0.0.5:26379 asks for a lease of 3600 s, and this one promises 60 s at most'],
     ],
@@ -87,24 +87,24 @@ describe('the notes below the table', () => {
       ['1 of 3 monitors are present and able to vote, 2 are needed.', 'does not vote: A.', 'does not vote: B.'],
     ],
     [
-      'two masters before the first table',
+      'two masters before the first group state',
       () => start().see(5, reportOf('master')).see(6, reportOf('master')),
       ['10.0.0.5:6379 and 10.0.0.6:6379 both say that they are master.'],
     ],
     [
-      'no master before the first table',
+      'no master before the first group state',
       () => start().see(5, reportOf('replica')).seeReplicas(),
       [
         'No server says that it is master. Choose one, and name it first in this command: ts add server 10.0.0.5 10.0.0.6 10.0.0.7.',
       ],
     ],
-    ['a missing master before the first table', () => start().seeReplicas(), ['Waiting for 10.0.0.5:6379.']],
+    ['a missing master before the first group state', () => start().seeReplicas(), ['Waiting for 10.0.0.5:6379.']],
     [
-      'missing replicas before the first table',
+      'missing replicas before the first group state',
       () => start().see(5, reportOf('master')),
       ['Waiting for 10.0.0.6:6379, 10.0.0.7:6379.'],
     ],
-    ['nothing, when the first table can be written', () => start().seeAll(), []],
+    ['nothing, when the first group state can be written', () => start().seeAll(), []],
     [
       'a lost master without a successor',
       despairing,
@@ -132,7 +132,7 @@ describe('the notes below the table', () => {
   }
 
   it('say that the only server of a group must be started again', () => {
-    const record = recordOf({ table: tableOf({ order: [S(5)], voters: [M(5)] }) });
+    const record = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }) });
     const lab = new Lab({ self: 5, record, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 } });
     lab.see(5, reportOf('master')).see(5, { kind: 'refused' });
     expect(lab.notes()).to.deep.equal(['The server 10.0.0.5:6379 is down and there is no other: start it again.']);
@@ -148,7 +148,7 @@ function newcomer(): Lab {
 
 /** The monitor beside the master has no lease, and says why. */
 function refusing(obstacle: string | null): Lab {
-  return Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 } } }).meet({ obstacle });
+  return Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 } } }).meet({ obstacle });
 }
 
 /** Both peers say this of the master. */
@@ -163,5 +163,5 @@ function repliedBy(lab: Lab, answer: ProbeResult): Lab {
 }
 
 function promoting(): Lab {
-  return new Lab({ record: recordOf({ table: tableOf({ phase: 'promoting', target: S(6) }) }) }).meet();
+  return new Lab({ record: recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) }) }).meet();
 }

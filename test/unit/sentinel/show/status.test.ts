@@ -6,7 +6,7 @@ import type { Fault, ProbeResult } from '../../../../sentinel/model/report.js';
 import { World } from '../../../../src/simulator/world/world.js';
 import { statusText } from '../../../../src/texts/status-text.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
-import { Lab, M, S, recordOf, reportOf, tableOf, viewOf } from '../../../kit/worlds/lab.js';
+import { Lab, M, S, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
 const elsewhere = { upstream: { master: S(9), isLinked: true, downMs: 0, isSyncing: false } };
@@ -15,8 +15,8 @@ const restarted = { position: null, upstream: { master: S(5), isLinked: false, d
 const gone = { views: [viewOf(S(5), { evidence: 'refused', isDown: true })] };
 const withoutMaster = () => Lab.well().pass(10).see(5, { kind: 'refused' }).meet(gone, gone);
 const syncing = { upstream: { master: S(5), isLinked: false, downMs: 100, isSyncing: true } };
-const noTable = recordOf({ table: null, votedFor: null });
-const promoting = recordOf({ table: tableOf({ phase: 'promoting', target: S(6) }) });
+const noGroupState = recordOf({ groupState: null, votedFor: null });
+const promoting = recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) });
 
 /** Both peers say this of server 5. */
 function told(change: Partial<View>): Lab {
@@ -28,7 +28,7 @@ const unanswered = (): Lab => new Lab().meet({ views: [] }, { views: [] });
 
 /** The last change was long ago. */
 /** The last change was long ago, although its leader's clock was an hour ahead. */
-const settled = (): Lab => Lab.well({ record: recordOf({ table: tableOf({ sinceUnixMs: 3_600_000 }) }) });
+const settled = (): Lab => Lab.well({ record: recordOf({ groupState: groupStateOf({ sinceUnixMs: 3_600_000 }) }) });
 
 /** The master wants two replicas, and one has lost its link. */
 function fewReplicas(): Lab {
@@ -41,7 +41,7 @@ function fewReplicas(): Lab {
 function replaced(): Lab {
   const failed = { server: S(5), by: M(6), atUnixMs: 0 };
   const lab = new Lab({
-    record: recordOf({ table: tableOf({ master: S(6), failed }) }),
+    record: recordOf({ groupState: groupStateOf({ master: S(6), failed }) }),
     settings: { rejoin: 'manual' },
   });
   return lab
@@ -53,10 +53,10 @@ function replaced(): Lab {
 /** The time that `ts` needs to start. */
 const TS_STARTS_MS = 150;
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 describe('the status of a server', () => {
-  it('is the word of its engine in the place of ok, on every monitor that hears its keeper', () => {
+  it('is the word of its engine in the place of ok, on every monitor that hears its local monitor', () => {
     const concerns = [{ word: 'replay paused', text: 'Resume it.' }];
     const views = [viewOf(S(5), { role: 'master', follows: null }), viewOf(S(6)), viewOf(S(7), { concerns })];
     expect(Lab.well().meet({}, { views }).status(7)).to.equal('replay paused');
@@ -87,7 +87,7 @@ describe('the status of a server', () => {
     ['refuses writes (misconfigured)', 5, () => told({ role: 'master', refusal: 'misconfigured' })],
     ['refuses writes (memory full)', 5, () => told({ role: 'master', refusal: 'memory-full' })],
     ['refuses writes (1 of 2 replicas)', 5, fewReplicas],
-    ['unguarded', 5, () => Lab.well({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true })],
+    ['unfenceable', 5, () => Lab.well({ settings: { lease } }).feed({ kind: 'unlinked', peer: M(5), isClosed: true })],
     ['degraded, no further failure allowed', 5, () => settled().see(6, reportOf('replica', linkDown))],
     ['sync lost', 5, () => Lab.well().see(5, reportOf('master', { shortage: { linked: 0, needed: 1, isSync: true } }))],
     ['failed', 5, replaced],
@@ -111,12 +111,12 @@ describe('the status of a server', () => {
     ['too old', 7, () => faulty('too-old')],
     ['unknown', 7, unanswered],
     ['no quorum', 6, () => new Lab().seeAll()],
-    ['waiting', 6, () => new Lab({ record: noTable }).meet().see(6, reportOf('replica'))],
-    ['claims master', 6, () => new Lab({ record: noTable }).meet().see(6, reportOf('master'))],
+    ['waiting', 6, () => new Lab({ record: noGroupState }).meet().see(6, reportOf('replica'))],
+    ['claims master', 6, () => new Lab({ record: noGroupState }).meet().see(6, reportOf('master'))],
     ['claims master', 6, () => Lab.well().see(6, reportOf('master'))],
-    ['keeping history', 5, () => told({ lostHistory: { kind: 'underway', percent: null } })],
-    ['keeping history 43 %', 5, () => told({ lostHistory: { kind: 'underway', percent: 43 } })],
-    ['history not kept', 5, () => told({ lostHistory: { kind: 'failed', reason: 'the disk is full' } })],
+    ['keeping history', 5, () => told({ divergence: { kind: 'underway', percent: null } })],
+    ['keeping history 43 %', 5, () => told({ divergence: { kind: 'underway', percent: 43 } })],
+    ['history not kept', 5, () => told({ divergence: { kind: 'failed', reason: 'the disk is full' } })],
     ['being promoted', 6, () => new Lab({ record: promoting }).meet().see(6, reportOf('replica'))],
     ['waiting', 7, () => new Lab({ record: promoting }).meet().see(7, reportOf('replica'))],
     ['not master', 5, () => told({ role: 'replica' })],
@@ -139,7 +139,7 @@ describe('the status of a server', () => {
     expect(lab.status(5)).to.equal('down (silent)');
   });
 
-  it('is ok on every monitor when ts can ask for it after a planned move', () => {
+  it('is ok on every monitor when ts can ask for it after a switchover', () => {
     const world = new World({ settings: { downAfterMs: 5000 } });
     world.run(10_000);
     world.request(5, 'r', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });
@@ -149,7 +149,7 @@ describe('the status of a server', () => {
     expect(new Set(kinds)).to.deep.equal(new Set(['ok']));
   });
 
-  it('has a row in the reference, and in the table above, for every possible text', () => {
+  it('has a row in the reference, and in the group state above, for every possible text', () => {
     const page = readFileSync(new URL('../../../../docs/reference/status.md', import.meta.url), 'utf8');
     const documented = [...page.matchAll(/^\| `([^`]+)` \|/gm)].map(([, word]) => word);
     const words = EVERY_STATUS.map(statusText);

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
 import { announce } from '../../../../sentinel/state/state.js';
-import { E, Lab, S, recordOf, tableOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 describe('an event', () => {
-  it('has the version of the table, its master, and the time of the host', () => {
+  it('has the version of the group state, its master, and the time of the host', () => {
     const lab = new Lab({
-      record: recordOf({ table: tableOf({ epoch: E(3), version: 7 }) }),
+      record: recordOf({ groupState: groupStateOf({ epoch: E(3), version: 7 }) }),
       settings: { group: 'g' },
     });
     lab.state.unixOffsetMs = 1_700_000_000_000.4;
@@ -15,7 +15,7 @@ describe('an event', () => {
     expect(event?.announcement).to.deep.equal({ kind: 'serverUp', server: S(6), ...circumstances });
   });
 
-  it('has no version before the first table', () => {
+  it('has no version before the first group state', () => {
     const lab = new Lab({ record: null, settings: { group: 'g' } });
     announce(lab.state, { kind: 'monitorResumed' });
     expect(lab.wanted('announce').at(-1)?.announcement.version).to.equal(null);

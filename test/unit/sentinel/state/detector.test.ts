@@ -15,7 +15,7 @@ import { M, S, reportOf } from '../../../kit/worlds/lab.js';
 
 const config: CoreConfig = smallGroup({ self: M(6), servers: [S(5)], voters: [M(5), M(6), M(7)] });
 const far: Standpoint = {
-  isKeeper: false,
+  isLocalMonitor: false,
   provenGoneAtMs: null,
   isMaster: true,
   lease: 'none',
@@ -24,7 +24,7 @@ const far: Standpoint = {
   hasLostData: false,
 };
 const slowDisks: Standpoint = { ...far, firstLeaseMs: 3000 };
-const near: Standpoint = { ...far, isKeeper: true };
+const near: Standpoint = { ...far, isLocalMonitor: true };
 const replica: Standpoint = { ...far, isMaster: false };
 const lost: Standpoint = { ...far, hasLostData: true };
 const proven: Standpoint = { ...far, provenGoneAtMs: 50 };
@@ -42,7 +42,7 @@ const ANSWERS: Readonly<Record<string, ProbeResult>> = {
 describe('detector', () => {
   const rows: readonly [string, Standpoint, string, string | null, boolean][] = [
     ['a server that answers is not suspect', far, '0? 1:master 900', null, false],
-    ['the keeper’s refusal is proof at once', near, '0? 1:refused', 'refused', true],
+    ['the local monitor’s refusal is proof at once', near, '0? 1:refused', 'refused', true],
     ['one refusal by a server on another host is no proof', far, '0? 1:refused 500', 'refused', false],
     ['two refusals 99 ms apart are no proof', far, '0? 1:refused 99? 100:refused', 'refused', false],
     ['two refusals 100 ms apart are proof', far, '0? 1:refused 100? 101:refused', 'refused', true],
@@ -60,7 +60,7 @@ describe('detector', () => {
     ['silence is no failure at exactly down_after', far, '0? 1000', 'silent', false],
     ['silence counts from the oldest unanswered probe', far, '0? 600:silent 700? 1001', 'silent', true],
     ['an answer ends the silence', far, '0? 600:silent 700? 701:master 1500? 1550', null, false],
-    ['silence is a failure after down_after for the keeper, too', near, '0? 1001', 'silent', true],
+    ['silence is a failure after down_after for the local monitor, too', near, '0? 1001', 'silent', true],
     ['loading is no failure', far, '0? 1:loading 9000? 9001:loading', 'loading', false],
     ['loading is a failure after reboot_after', far, '0? 1:loading 10001? 10002:loading', 'loading', true],
     ['a master that says it is a replica is suspect', far, '0? 1:replica 900', 'role-mismatch', false],
@@ -84,14 +84,14 @@ describe('detector', () => {
     ],
     ['a master that has lost its data is down at once', lost, '0? 1:master', 'refused', true],
     [
-      'the keeper is believed at once when it reports that the process has ended',
+      'the local monitor is believed at once when it reports that the process has ended',
       proven,
       '0? 1:master 51',
       'refused',
       true,
     ],
     ['an answer of the server after that report counts more', proven, '0? 60:master', null, false],
-    ['a monitor that has never seen the server believes the keeper', proven, '51', 'refused', true],
+    ['a monitor that has never seen the server believes the local monitor', proven, '51', 'refused', true],
   ];
   for (const [what, from, steps, evidence, isDown] of rows) {
     it(what, () => {

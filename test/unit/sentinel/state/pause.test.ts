@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { inspect } from '../../../../sentinel/index.js';
 import { agreedMaster, isWell } from '../../../../src/simulator/model/group-health.js';
 import { World } from '../../../../src/simulator/world/world.js';
-import { E, Lab, S, recordOf, tableOf } from '../../../kit/worlds/lab.js';
+import { E, Lab, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const HOUR_MS = 3_600_000;
 const HOSTS = [5, 6, 7];
@@ -48,13 +48,18 @@ describe('a pause of automatic failovers', () => {
   });
 
   it('is shown with its end by the clock of the host', () => {
-    const lab = Lab.well({ record: recordOf({ table: tableOf({ pause }) }), settings: { unixOffsetMs: HOUR_MS } });
+    const lab = Lab.well({
+      record: recordOf({ groupState: groupStateOf({ pause }) }),
+      settings: { unixOffsetMs: HOUR_MS },
+    });
     expect(inspect(lab.state).notes[0]).to.include({ kind: 'paused', untilUnixMs: HOUR_MS + 30_000 });
   });
 
   it('makes a voter refuse a failover, unless an operator has asked for it', () => {
-    const lab = Lab.well({ self: 5, record: recordOf({ table: tableOf({ pause }) }) }).see(5, { kind: 'refused' });
-    const request = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', table: null } as const;
+    const lab = Lab.well({ self: 5, record: recordOf({ groupState: groupStateOf({ pause }) }) }).see(5, {
+      kind: 'refused',
+    });
+    const request = { kind: 'voteRequest', epoch: E(2), purpose: 'failover', groupState: null } as const;
     lab.hear(7, request).hear(7, { ...request, isRequested: true });
     expect(lab.sent('vote').map(({ refusal }) => refusal?.kind)).to.deep.equal(['failoversPaused', undefined]);
   });

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { ElectedMaster, Observation, View } from '../../../../sentinel/model/message.js';
 import { claimants, electedMaster, isAgreedDown } from '../../../../sentinel/watching/merge.js';
-import { sampleView } from '../../../kit/monitor/sample-picture.js';
+import { sampleView } from '../../../kit/monitor/sample-snapshot.js';
 import { S } from '../../../kit/worlds/lab.js';
 
 const NOW = 1_800_000_000_000;

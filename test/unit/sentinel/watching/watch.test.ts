@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { groupState } from '../../../../src/api/documents/group-state.js';
+import { groupStatus } from '../../../../src/api/documents/group-status.js';
 import { noteText } from '../../../../src/texts/notes.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 import { WatchingSite } from './watching-site.js';
@@ -12,8 +12,8 @@ describe('a group that is only watched', () => {
   });
 
   const well = ['10.0.0.5 master ok', '10.0.0.6 replica ok', '10.0.0.7 replica ok'];
-  const notes = (n: number) => site.picture(n).notes.map((note) => noteText(note));
-  const states = () => [5, 6, 7].map((n) => groupState(site.picture(n)));
+  const notes = (n: number) => site.snapshot(n).notes.map((note) => noteText(note));
+  const states = () => [5, 6, 7].map((n) => groupStatus(site.snapshot(n)));
 
   it('looks the same on every monitor, and causes no event while it is well', () => {
     for (const n of [5, 6, 7]) expect(site.rows(n)).to.deep.equal(well);
@@ -41,7 +41,7 @@ describe('a group that is only watched', () => {
     for (const { announcement } of switches) {
       expect(announcement).to.deep.include({ version: { epoch: 0, version: 2 }, former: S(5), master: S(6) });
     }
-    expect(new Set([5, 6, 7].map((n) => site.picture(n).sinceUnixMs)).size).to.equal(1);
+    expect(new Set([5, 6, 7].map((n) => site.snapshot(n).sinceUnixMs)).size).to.equal(1);
   });
 
   it('has a note when two servers say that they are master, and shows the one elected last', () => {
@@ -68,8 +68,8 @@ describe('a group that is only watched', () => {
       .set(S(6), 'master')
       .set(S(7), { follows: S(6) });
     site.run(1500);
-    expect(site.picture(5).master).to.equal(S(6));
-    expect(groupState(site.picture(5))).to.equal('degraded');
+    expect(site.snapshot(5).master).to.equal(S(6));
+    expect(groupStatus(site.snapshot(5))).to.equal('degraded');
   });
 
   it('is not down for a monitor that was paused itself', () => {
@@ -87,10 +87,10 @@ describe('a group that is only watched', () => {
       .set(S(6), { follows: S(7) })
       .set(S(7), 'master');
     site.run(60_000);
-    const { sinceUnixMs, version } = site.picture(6);
+    const { sinceUnixMs, version } = site.snapshot(6);
     site.restart(M(5));
     site.run(2000);
-    expect(site.picture(5)).to.include({ sinceUnixMs, version, master: S(7) });
+    expect(site.snapshot(5)).to.include({ sinceUnixMs, version, master: S(7) });
   });
 
   it('refuses requests for a change', () => {

@@ -2,8 +2,8 @@ import type { Announcement } from '../../../../sentinel/model/announcement.js';
 import type { MonitorId, ServerId } from '../../../../sentinel/model/ids.js';
 import type { Input } from '../../../../sentinel/model/input.js';
 import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
-import type { GroupPicture } from '../../../../sentinel/show/picture.js';
-import { watchPicture } from '../../../../sentinel/watching/watch-picture.js';
+import type { GroupSnapshot } from '../../../../sentinel/show/snapshot.js';
+import { watchSnapshot } from '../../../../sentinel/watching/watch-snapshot.js';
 import type { Watch, WatchEffect } from '../../../../sentinel/watching/watch-state.js';
 import { createWatch, stepWatch, watchDeadline } from '../../../../sentinel/watching/watch.js';
 import { statusText } from '../../../../src/texts/status-text.js';
@@ -42,13 +42,13 @@ export class WatchingSite {
     }
   }
 
-  picture(n: number): GroupPicture {
-    return watchPicture(this.#watch(M(n)));
+  snapshot(n: number): GroupSnapshot {
+    return watchSnapshot(this.#watch(M(n)));
   }
 
   /** `10.0.0.5 master ok` and so on, as monitor n shows it. */
   rows(n: number): string[] {
-    const { servers } = this.picture(n);
+    const { servers } = this.snapshot(n);
     return servers.map(({ server, role, status }) => `${server.split(':')[0]} ${role} ${statusText(status)}`);
   }
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { DurableRecord, Effect, Table } from '../../../../sentinel/index.js';
+import type { DurableRecord, Effect, GroupState } from '../../../../sentinel/index.js';
 import { unbacked } from '../../../../src/simulator/checkers/claims.js';
 import { keepLedger, type Ledger } from '../../../../src/simulator/checkers/acknowledged.js';
 import { watchBallots } from '../../../../src/simulator/checkers/ballots.js';
@@ -9,14 +9,14 @@ import { watchNeedless } from '../../../../src/simulator/checkers/needless.js';
 import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
 import { watchPromotions } from '../../../../src/simulator/checkers/promotions.js';
 import { watchSuccessors } from '../../../../src/simulator/checkers/successor.js';
-import { watchHistories } from '../../../../src/simulator/checkers/histories.js';
+import { watchHistories } from '../../../../src/simulator/checkers/diverged-writes.js';
 import { perform, type ModelAction } from '../../../../src/simulator/model/perform.js';
 import type { Host } from '../../../../src/simulator/model/host.js';
 import type { Observer } from '../../../../src/simulator/model/site.js';
 import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
-import { E, M, S, beatOf, recordOf, tableOf } from '../../../kit/worlds/lab.js';
+import { E, M, S, beatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
-const lease = { lengthMs: 1000, marginMs: 100, unguardedMs: 1500 };
+const lease = { lengthMs: 1000, marginMs: 100, unfenceableMs: 1500 };
 
 describe('the checker of ballots', () => {
   it('sees an epoch that goes back', () => {
@@ -34,11 +34,11 @@ describe('the checker of ballots', () => {
     const { watch, host } = onBallots();
     watch.onStored?.(host(5), recordOf({ promised: E(2), votedFor: M(5) }));
     const vote = { kind: 'vote', epoch: E(2), isGranted: true, promised: E(2) } as const;
-    const message = { ...vote, refusal: null, freeInMs: 0, table: null, floor: null };
+    const message = { ...vote, refusal: null, freeInMs: 0, groupState: null, highWaterMark: null };
     expect(() => watch.onEffect?.(host(5), { kind: 'send', to: M(6), message })).to.throw('voted for');
   });
 
-  it('sees a leader without a majority, and two different tables with the same version', () => {
+  it('sees a leader without a majority, and two different group states with the same version', () => {
     const { watch, host } = onBallots();
     const announcement = { kind: 'leaderElected', epoch: E(2), atUnixMs: 0, version: null, master: null } as const;
     const elect = (disk: DurableRecord) => () =>
@@ -46,19 +46,19 @@ describe('the checker of ballots', () => {
     expect(elect(recordOf({ promised: E(1) }))).to.throw('its own vote is not on its disk');
     expect(elect(recordOf({ promised: E(2), votedFor: M(5) }))).to.throw('with 0 votes');
     watch.onStored?.(host(5), recordOf({ promised: E(1), votedFor: M(5) }));
-    const other = recordOf({ votedFor: M(5), table: tableOf({ master: S(6) }) });
-    expect(() => watch.onStored?.(host(6), other)).to.throw('two tables are version 1/1');
+    const other = recordOf({ votedFor: M(5), groupState: groupStateOf({ master: S(6) }) });
+    expect(() => watch.onStored?.(host(6), other)).to.throw('two group states are version 1/1');
   });
 
-  it('forgets a table only with the state of the one monitor that has stored it', () => {
+  it('forgets a group state only with the state of the one monitor that has stored it', () => {
     const replaceAfter = (holders: readonly number[]) => () => {
       const { watch, host } = onBallots();
       for (const n of holders) watch.onStored?.(host(n), recordOf({ votedFor: M(5) }));
       watch.onForgotten?.(host(5));
-      watch.onStored?.(host(5), recordOf({ votedFor: M(5), table: tableOf({ master: S(6) }) }));
+      watch.onStored?.(host(5), recordOf({ votedFor: M(5), groupState: groupStateOf({ master: S(6) }) }));
     };
     expect(replaceAfter([5])).to.not.throw();
-    expect(replaceAfter([5, 6])).to.throw('two tables are version 1/1');
+    expect(replaceAfter([5, 6])).to.throw('two group states are version 1/1');
   });
 });
 
@@ -85,17 +85,24 @@ describe('the checker of late actions', () => {
 describe('the checker of claims', () => {
   const disk = recordOf({ promised: E(2), votedFor: M(6), longestLeaseMs: 500 });
   const backing = { to: M(6), disk, lengthMs: 500 };
-  const vote = { kind: 'vote', isGranted: true, refusal: null, freeInMs: 0, table: null, floor: null } as const;
-  const newer = tableOf({ version: 2 });
+  const vote = {
+    kind: 'vote',
+    isGranted: true,
+    refusal: null,
+    freeInMs: 0,
+    groupState: null,
+    highWaterMark: null,
+  } as const;
+  const newer = groupStateOf({ version: 2 });
   for (const [name, message, isTrue] of [
-    ['a heartbeat of a later epoch, with a later table', beatOf({ promised: E(3), version: newer }), true],
+    ['a heartbeat of a later epoch, with a later group state', beatOf({ promised: E(3), version: newer }), true],
     ['the vote that is on disk', { ...vote, epoch: E(2), promised: E(2) }, true],
     ['a vote in another epoch', { ...vote, epoch: E(3), promised: E(3) }, false],
     ['a refusal', { ...vote, isGranted: false, epoch: E(9), promised: E(2) }, true],
-    ['a request in a later epoch', { kind: 'voteRequest', epoch: E(3), purpose: 'change', table: null }, true],
-    ['a write of a later table', { kind: 'write', epoch: E(2), table: newer }, true],
+    ['a request in a later epoch', { kind: 'voteRequest', epoch: E(3), purpose: 'change', groupState: null }, true],
+    ['a write of a later group state', { kind: 'write', epoch: E(2), groupState: newer }, true],
     [
-      'a confirmation of a later table',
+      'a confirmation of a later group state',
       { kind: 'written', epoch: E(1), version: 2, isStored: true, promised: E(2) },
       false,
     ],
@@ -113,17 +120,17 @@ describe('the checker of claims', () => {
   });
 });
 
-/** A leader asks a voter to store a table. */
-function writeOf(table: Table): Effect {
-  return { kind: 'send', to: M(7), message: { kind: 'write', epoch: table.epoch, table } };
+/** A leader asks a voter to store a group state. */
+function writeOf(groupState: GroupState): Effect {
+  return { kind: 'send', to: M(7), message: { kind: 'write', epoch: groupState.epoch, groupState } };
 }
 
 describe('the checker of promotions', () => {
   it('sees a promotion that is not on the disks of a majority', () => {
     const world = new World();
     const watch = watchPromotions(world);
-    const plan = recordOf({ table: tableOf({ phase: 'promoting', target: S(6) }) });
-    watch.onEffect?.(world.host(6), writeOf(plan.table ?? tableOf()));
+    const plan = recordOf({ groupState: groupStateOf({ phase: 'promoting', target: S(6) }) });
+    watch.onEffect?.(world.host(6), writeOf(plan.groupState ?? groupStateOf()));
     watch.onStored?.(world.host(6), plan);
     const promote = { kind: 'promote', server: S(6), opens: false, isReturn: false } as const;
     expect(() => watch.onEffect?.(world.host(6), promote)).to.throw('1 of 3 disks have the plan');
@@ -134,9 +141,9 @@ describe('the checker of promotions', () => {
   it('counts the voters that the plan names, not those on the slow disk of the leader', () => {
     const world = new World();
     const watch = watchPromotions(world);
-    const plan = recordOf({ table: tableOf({ version: 4, phase: 'promoting', target: S(7) }) });
-    const leader = { ...world.host(5), disk: recordOf({ table: tableOf({ voters: [M(5), M(6)] }) }) };
-    watch.onEffect?.(leader, writeOf(plan.table ?? tableOf()));
+    const plan = recordOf({ groupState: groupStateOf({ version: 4, phase: 'promoting', target: S(7) }) });
+    const leader = { ...world.host(5), disk: recordOf({ groupState: groupStateOf({ voters: [M(5), M(6)] }) }) };
+    watch.onEffect?.(leader, writeOf(plan.groupState ?? groupStateOf()));
     for (const n of [6, 7]) watch.onStored?.(world.host(n), plan);
     watch.onEffect?.(leader, { kind: 'promote', server: S(7), opens: false, isReturn: false });
   });
@@ -149,26 +156,26 @@ describe('the checker of successors', () => {
     world.server(6).lagBytes = 300;
     world.write(world.server(5), 500);
     world.run(3000);
-    const choice = (n: number) => writeOf(tableOf({ epoch: E(n), phase: 'promoting', target: S(n) }));
+    const choice = (n: number) => writeOf(groupStateOf({ epoch: E(n), phase: 'promoting', target: S(n) }));
     watch.onEffect?.(world.host(7), choice(7));
     expect(() => watch.onEffect?.(world.host(6), choice(6))).to.throw('10.0.0.7:6379 holds more');
   });
 });
 
 describe('the checker of needless failovers', () => {
-  const plan = tableOf({ epoch: E(2), phase: 'promoting', target: S(6) });
+  const plan = groupStateOf({ epoch: E(2), phase: 'promoting', target: S(6) });
 
   it('sees a failover of a healthy master', () => {
     const { watch, host } = onNeedless();
     expect(() => watch.onEffect?.(host, writeOf(plan))).to.throw('replaces 10.0.0.5:6379, well for');
   });
 
-  it('accepts a planned move that ends as a failover, also by the next leader, but no later failover', () => {
+  it('accepts a switchover that ends as a failover, also by the next leader, but no later failover', () => {
     const { watch, host, world } = onNeedless();
-    watch.onEffect?.(host, writeOf(tableOf({ epoch: E(2), phase: 'handover', target: S(6) })));
+    watch.onEffect?.(host, writeOf(groupStateOf({ epoch: E(2), phase: 'switchover', target: S(6) })));
     watch.onEffect?.(host, writeOf({ ...plan, version: 2 }));
     watch.onEffect?.(host, writeOf({ ...plan, epoch: E(3), version: 3 }));
-    watch.onEffect?.(host, writeOf(tableOf({ epoch: E(3), version: 4 })));
+    watch.onEffect?.(host, writeOf(groupStateOf({ epoch: E(3), version: 4 })));
     world.run(10_000);
     expect(() => watch.onEffect?.(host, writeOf({ ...plan, epoch: E(4), version: 5 }))).to.throw('well for');
   });
@@ -188,23 +195,23 @@ describe('the checker of histories', () => {
 });
 
 describe('the checkers of writers', () => {
-  it('see two servers that take writes, each with a keeper', () => {
+  it('see two servers that take writes, each with a local monitor', () => {
     const world = wellWorld([watchWriters]);
     Object.assign(world.server(6), { role: 'master', isFenced: false });
     expect(() => world.run(1)).to.throw('take writes at the same time');
   });
 
-  it('accept a second one if the keeper of the first died after its host was cut off', () => {
+  it('accept a second one if the local monitor of the first died after its host was cut off', () => {
     const world = wellWorld([watchWriters]);
     world.network.cut(5);
     world.kill(5);
     Object.assign(world.server(6), { role: 'master', isFenced: false });
     world.run(1);
     expect(world.server(5).isWritable && world.server(6).isWritable).to.equal(true);
-    expect(world.excused.counts).to.have.keys('one-writer/cut-off-without-keeper');
+    expect(world.excused.counts).to.have.keys('one-writer/cut-off-without-local-monitor');
   });
 
-  it('see a second one if the others knew of the dead keeper before its host was cut off', () => {
+  it('see a second one if the others knew of the dead local monitor before its host was cut off', () => {
     const world = wellWorld([watchWriters]);
     world.server(5).replicaRule = { least: 1, withinMs: 1000 };
     world.kill(5);
@@ -214,16 +221,17 @@ describe('the checkers of writers', () => {
     expect(() => world.run(1)).to.throw('take writes at the same time');
   });
 
-  it('see a keeper that plans to leave its server open for longer than the promises last', () => {
+  it('see a local monitor that plans to leave its server open for longer than the promises last', () => {
     const world = wellWorld([watchLeases]);
-    const claim = { kind: 'claimVirtualAddress', untilMs: world.now + lease.lengthMs, limitMs: 300 } as const;
+    const claim = { kind: 'claimVirtualAddress', untilMs: world.now + lease.lengthMs, timeoutMs: 300 } as const;
     expect(() => world.observers.onEffect(world.host(5), claim)).to.throw('only 1 of 3 voters are bound');
   });
 
-  it('count the promises of the present voters, even if the disk of the keeper still has former ones', () => {
+  it('count the promises of the present voters, even if the disk of the local monitor still has former ones', () => {
     let watch: Observer = {};
     const world = wellWorld([(site) => (watch = watchLeases(site))]);
-    for (const n of [8, 9]) watch.onStored?.(world.host(5), recordOf({ table: tableOf({ voters: [M(5), M(n)] }) }));
+    for (const n of [8, 9])
+      watch.onStored?.(world.host(5), recordOf({ groupState: groupStateOf({ voters: [M(5), M(n)] }) }));
     world.run(1);
     expect(world.server(5).isWritable).to.equal(true);
   });

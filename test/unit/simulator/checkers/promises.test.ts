@@ -4,7 +4,7 @@ import { watchPromises } from '../../../../src/simulator/checkers/promises/kept-
 import { watchStaleEpochs } from '../../../../src/simulator/checkers/promises/stale-epochs.js';
 import type { Observer, Site } from '../../../../src/simulator/model/site.js';
 import { World } from '../../../../src/simulator/world/world.js';
-import { E, M, beatOf, recordOf, tableOf } from '../../../kit/worlds/lab.js';
+import { E, M, beatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 const ASK_LEASE = beatOf({ lease: { lengthMs: 1000 } });
 const LEASED = { kind: 'leased', seq: ASK_LEASE.seq } as const;
@@ -14,10 +14,10 @@ const VOTE = { kind: 'vote', epoch: E(1), isGranted: true, promised: E(1), refus
 describe('the checker of stale epochs', () => {
   const talks: readonly (readonly [request: Message, answer: Message])[] = [
     [ASK_LEASE, LEASED],
-    [{ kind: 'write', epoch: E(1), table: tableOf() }, WRITTEN],
+    [{ kind: 'write', epoch: E(1), groupState: groupStateOf() }, WRITTEN],
     [
-      { kind: 'voteRequest', epoch: E(1), purpose: 'failover', table: null },
-      { ...VOTE, table: null, floor: null },
+      { kind: 'voteRequest', epoch: E(1), purpose: 'failover', groupState: null },
+      { ...VOTE, groupState: null, highWaterMark: null },
     ],
   ];
   for (const [request, answer] of talks) {
@@ -31,8 +31,8 @@ describe('the checker of stale epochs', () => {
 describe('the checker of promised leases', () => {
   const bound = () => voter(watchPromises, 1).hears(ASK_LEASE).says(LEASED);
 
-  it('sees a promise that ends early, unless the keeper has released it', () => {
-    const early = beatOf({ promise: { keeper: M(5), leftMs: 400 } });
+  it('sees a promise that ends early, unless the local monitor has released it', () => {
+    const early = beatOf({ promise: { localMonitor: M(5), leftMs: 400 } });
     expect(() => bound().says(early)).to.throw('600 ms early');
     bound().hears({ kind: 'release' }).says(early);
   });
@@ -40,7 +40,7 @@ describe('the checker of promised leases', () => {
   it('accepts one change of voters during a lease, and sees a second one', () => {
     const change = (from: number[], to: number[]): Message => {
       const next = { voters: to.map(M), order: [], former: [] };
-      return { kind: 'write', epoch: E(1), table: tableOf({ voters: from.map(M), next }) };
+      return { kind: 'write', epoch: E(1), groupState: groupStateOf({ voters: from.map(M), next }) };
     };
     bound()
       .hears(change([5, 6, 7], [5, 6, 7, 8]))

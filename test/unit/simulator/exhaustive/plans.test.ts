@@ -18,7 +18,7 @@ describe('a run through all interleavings', () => {
   });
 
   for (const [rule, loss, shows] of [
-    ['table-on-majority', 'kill', 'table-before-promotion'],
+    ['group-state-on-majority', 'kill', 'group-state-before-promotion'],
     ['persist-before-send', 'kill', 'disk-before-word'],
     ['fence-before-lease-ends', 'cut', 'one-writer'],
   ] as const) {
@@ -33,7 +33,7 @@ describe('a run through all interleavings', () => {
     let nowMs = 0;
     const results = runExhaustively({
       budget: 100_000,
-      limitMs: 60,
+      timeoutMs: 60,
       rules: new Set(),
       nowMs: () => (nowMs += 1),
       onProgress: () => undefined,

@@ -10,17 +10,17 @@ import {
 
 /** h0 up to 100, h1 up to 150, then h2. */
 const THRICE: Lineage = [
-  { history: 'h0', fromOffset: 0 },
-  { history: 'h1', fromOffset: 100 },
-  { history: 'h2', fromOffset: 150 },
+  { lineage: 'h0', fromOffset: 0 },
+  { lineage: 'h1', fromOffset: 100 },
+  { lineage: 'h2', fromOffset: 150 },
 ];
 const OTHER: Lineage = [
-  { history: 'h0', fromOffset: 0 },
-  { history: 'x1', fromOffset: 80 },
+  { lineage: 'h0', fromOffset: 0 },
+  { lineage: 'x1', fromOffset: 80 },
 ];
 
 describe('a lineage', () => {
-  for (const [history, offset, isHeld] of [
+  for (const [lineage, offset, isHeld] of [
     ['h0', 100, true],
     ['h0', 101, false],
     ['h1', 150, true],
@@ -29,19 +29,19 @@ describe('a lineage', () => {
     ['h2', 201, false],
     ['x1', 1, false],
   ] as const) {
-    it(`${isHeld ? 'holds' : 'does not hold'} ${history} up to ${offset}`, () => {
-      expect(holds(THRICE, 200, { history, offset })).to.equal(isHeld);
+    it(`${isHeld ? 'holds' : 'does not hold'} ${lineage} up to ${offset}`, () => {
+      expect(holds(THRICE, 200, { lineage, offset })).to.equal(isHeld);
     });
   }
 
   it('gives its last two parts as a position', () => {
     expect(positionOf(THRICE, 200)).to.deep.equal({
-      history: 'h2',
+      lineage: 'h2',
       offset: 200,
-      ancestors: [{ history: 'h1', forkOffset: 150 }],
+      ancestors: [{ lineage: 'h1', forkOffset: 150 }],
     });
-    expect(positionOf([{ history: 'h0', fromOffset: 0 }], 7)).to.deep.equal({
-      history: 'h0',
+    expect(positionOf([{ lineage: 'h0', fromOffset: 0 }], 7)).to.deep.equal({
+      lineage: 'h0',
       offset: 7,
       ancestors: [],
     });
@@ -49,23 +49,23 @@ describe('a lineage', () => {
   });
 
   it('lacks the writes after its end, or after the fork', () => {
-    const mark = (history: string, offset: number) => ({ history, offset, ancestors: [] });
+    const mark = (lineage: string, offset: number) => ({ lineage, offset, ancestors: [] });
     expect(lacking(THRICE, 200, mark('h0', 130))).to.equal(30);
     expect(lacking(THRICE, 200, mark('h2', 150))).to.equal(0);
     expect(lacking(THRICE, 200, mark('x9', 1))).to.equal(Number.POSITIVE_INFINITY);
     expect(lacking(OTHER, 90, positionOf(THRICE.slice(0, 2), 140))).to.equal(60);
     const ancestors = [
-      { history: 'h1', forkOffset: 150 },
-      { history: 'h0', forkOffset: 100 },
+      { lineage: 'h1', forkOffset: 150 },
+      { lineage: 'h0', forkOffset: 100 },
     ];
     expect(lacking(OTHER, 90, { ...positionOf(THRICE, 200), ancestors })).to.equal(120);
   });
 
   it('is the same as another one until one of them ends, or until the fork', () => {
-    expect(common({ lineage: THRICE, offset: 200 }, { lineage: THRICE, offset: 170 })).to.equal(170);
-    expect(common({ lineage: THRICE, offset: 200 }, { lineage: OTHER, offset: 300 })).to.equal(80);
+    expect(common({ lineages: THRICE, offset: 200 }, { lineages: THRICE, offset: 170 })).to.equal(170);
+    expect(common({ lineages: THRICE, offset: 200 }, { lineages: OTHER, offset: 300 })).to.equal(80);
     expect(
-      common({ lineage: THRICE, offset: 200 }, { lineage: [{ history: 'z', fromOffset: 0 }], offset: 9 }),
+      common({ lineages: THRICE, offset: 200 }, { lineages: [{ lineage: 'z', fromOffset: 0 }], offset: 9 }),
     ).to.equal(0);
   });
 

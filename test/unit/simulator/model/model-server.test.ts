@@ -52,7 +52,7 @@ describe('a model server', () => {
     master.write(10);
     replica.replicate(master);
     replica.promote({ opens: false, isReturn: false });
-    expect(replica.position.ancestors).to.deep.equal([{ history: master.position.history, forkOffset: 10 }]);
+    expect(replica.position.ancestors).to.deep.equal([{ lineage: master.position.lineage, forkOffset: 10 }]);
     expect([replica.isFenced, replica.isWritable]).to.deep.equal([true, false]);
     replica.fence(false);
     expect(replica.isWritable).to.equal(true);

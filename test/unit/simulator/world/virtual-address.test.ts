@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { watchHolders } from '../../../../src/simulator/checkers/one-holder.js';
 import { World } from '../../../../src/simulator/world/world.js';
 
-const settings = { hasVirtualAddress: true, lease: { lengthMs: 1000, marginMs: 100, unguardedMs: 2000 } };
+const settings = { hasVirtualAddress: true, lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 2000 } };
 
 function worldWith(): World {
   const world = new World({ settings, watch: [watchHolders] });
@@ -60,7 +60,7 @@ describe('virtual addresses in a simulated world', () => {
     );
   });
 
-  it('move with a planned move', () => {
+  it('move with a switchover', () => {
     const world = worldWith();
     const order = [6, 5, 7].map((n) => world.server(n).id);
     world.request(5, 'r', { kind: 'order', order });
@@ -91,7 +91,7 @@ describe('virtual addresses in a simulated world', () => {
   });
 });
 
-/** Server 6 is the master. Monitor 5 led the planned move to it, and still leads. */
+/** Server 6 is the master. Monitor 5 led the switchover to it, and still leads. */
 function ledFromAfar(): World {
   const world = worldWith();
   world.request(5, 'there', { kind: 'order', order: [6, 5, 7].map((n) => world.server(n).id) });

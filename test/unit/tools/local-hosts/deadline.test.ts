@@ -19,7 +19,7 @@ describe('waiting with a deadline', () => {
   it('ends as soon as nothing is missing', async () => {
     const timers = fakeTimers();
     const lacks = ['one', 'two', null];
-    await waitUntil({ what: 'all', limitMs: 1000, timers, missing: () => lacks.shift() ?? null, everyMs: 10 });
+    await waitUntil({ what: 'all', timeoutMs: 1000, timers, missing: () => lacks.shift() ?? null, everyMs: 10 });
     expect(timers.nowMs()).to.equal(20);
   });
 
@@ -27,7 +27,7 @@ describe('waiting with a deadline', () => {
     const timers = fakeTimers();
     const reason = await waitUntil({
       what: 'three monitors',
-      limitMs: 1500,
+      timeoutMs: 1500,
       timers,
       missing: () => 'one is silent',
     }).then(

@@ -30,14 +30,14 @@ const CHECKPOINT_MS = 3_600_000;
 const LENGTH_AT = 21;
 const VALUE_AT = 25;
 
-const entriesShape = z.array(
+const entriesSchema = z.array(
   z.object({ name: z.string().check(z.regex(/^(?!\.\.?$)[^/]+$/)), size: z.number(), isdir: z.boolean() }),
 );
 
 /** A file or a directory of the master. */
-export type Entry = z.output<typeof entriesShape>[number];
+export type Entry = z.output<typeof entriesSchema>[number];
 
-/** Reads the files of a master by SQL, between the start and the end of a backup. Every question has a time limit. */
+/** Reads the files of a master by SQL, between the start and the end of a backup. Every question has a timeout. */
 export class BackupSource {
   readonly #site: Site;
   readonly #session: Session;
@@ -80,7 +80,7 @@ export class BackupSource {
     const query = `select coalesce(json_agg(json_build_object('name', name, 'size', size, 'isdir', isdir)), '[]')
       from pg_ls_dir(${literal(directory)}, true, false) as name, pg_stat_file(${literal(`${directory}/`)} || name, true)
       where size is not null`;
-    return this.#inTime(this.#session.json(query, entriesShape));
+    return this.#inTime(this.#session.json(query, entriesSchema));
   }
 
   /** If the master has the same bytes as `known`, it does not send them, and `known` itself is returned. Null: no such file. */
@@ -113,8 +113,8 @@ export class BackupSource {
     );
   }
 
-  #inTime<T>(work: Promise<T>, limitMs = ANSWER_MS): Promise<T> {
+  #inTime<T>(work: Promise<T>, timeoutMs = ANSWER_MS): Promise<T> {
     const onLimit = (): Promise<T> => Promise.reject(new Error('the master does not answer'));
-    return within({ timers: this.#site.timers, limitMs, work, onLimit });
+    return within({ timers: this.#site.timers, timeoutMs, work, onLimit });
   }
 }

@@ -26,10 +26,10 @@ export interface Transfer {
 /** Under the name of its server, a clone that is not whole yet would count as a synchronous standby. */
 const COPY_NAME = 'quorate-copy';
 
-/** SQLSTATEs that another attempt does not mend: a missing right, a file name in another encoding, a loop of links. */
+/** SQLSTATEs that another attempt does not repair: a missing right, a file name in another encoding, a loop of links. */
 const LASTING_ERROR = /^(?:42...|22...|XX000)$/;
 /** `pg_basebackup` keeps up with more WAL, because it has a connection for that alone. */
-const MOST_TRIES = 3;
+const MAX_TRIES = 3;
 
 /** How the programs of PostgreSQL connect to the master for a copy. */
 export function sourceOf({ site, master }: Transfer): string {
@@ -62,7 +62,7 @@ async function tryDifferences(transfer: Transfer): Promise<boolean> {
       log.info({ master, ...(await fetchDifferences(transfer)) }, 'the clone has used the data on this host');
       return true;
     } catch (error) {
-      if (error instanceof WalRemoved && tries < MOST_TRIES) continue;
+      if (error instanceof WalRemoved && tries < MAX_TRIES) continue;
       if (!(error instanceof WalRemoved || LASTING_ERROR.test(codeOf(error)))) throw error;
       log.warn({ master, reason: reasonOf(error) }, 'the clone cannot use the data on this host');
       await discardClone(site);

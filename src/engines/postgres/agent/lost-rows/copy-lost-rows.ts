@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { basename } from 'node:path';
 import { createGzip } from 'node:zlib';
 import type { Fork } from '../../../../../sentinel/index.js';
-import type { LostTable } from '../../../contract/history-copy.js';
+import type { LostTable } from '../../../contract/diverged-writes.js';
 import type { Answer } from '../../agent-link/messages.js';
 import { openLocal, using } from '../../host/local-session.js';
 import type { Site } from '../../host/site.js';
@@ -23,7 +23,7 @@ export interface LostRowsOrder {
 }
 
 /** More tables would not fit into the manifest. Their rows are only in the WAL. */
-const MOST_TABLES = 1000;
+const MAX_TABLES = 1000;
 const PIECE_BYTES = 256 * 1024;
 
 /** Sends the rows that were committed after the fork, and the WAL itself. @returns the last answer */
@@ -80,8 +80,8 @@ async function copyDatabase(
       else if (table.is_catalog) found.remarks.add(CATALOG);
       else if (table.is_locked)
         found.remarks.add(`A transaction that did not end locks ${table.name}. Its rows are only in the WAL.`);
-      else if (found.tables.length >= MOST_TABLES)
-        found.remarks.add(`Only ${MOST_TABLES} tables are listed. The rows of the others are only in the WAL.`);
+      else if (found.tables.length >= MAX_TABLES)
+        found.remarks.add(`Only ${MAX_TABLES} tables are listed. The rows of the others are only in the WAL.`);
       else
         found.tables.push(
           await copyTable(order, {

@@ -28,7 +28,7 @@ export interface ChangedRelation {
 }
 
 /** How many files of WAL before the fork are searched for the beginning of a transaction. */
-const MOST_EARLIER_FILES = 256;
+const MAX_EARLIER_FILES = 256;
 
 /** Reads the WAL of a server that does not change any more. */
 export async function readCommitted(
@@ -124,7 +124,7 @@ async function linkWal(
   await mkdir(directory);
   const files: string[] = [];
   let from = Math.ceil(place.offset / segmentBytes) * segmentBytes;
-  while (from > Math.max(0, fork - MOST_EARLIER_FILES * segmentBytes)) {
+  while (from > Math.max(0, fork - MAX_EARLIER_FILES * segmentBytes)) {
     const timeline = place.line.find(({ begin }) => begin < from)?.number ?? 1;
     const file = join(site.dataDir, 'pg_wal', segmentName(timeline, from - 1, segmentBytes));
     if (!existsSync(file)) break;

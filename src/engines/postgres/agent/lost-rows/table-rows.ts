@@ -2,20 +2,20 @@ import * as z from 'zod/mini';
 import { identifier, type Session } from '../../sql/session.js';
 import type { ChangedRelation } from './read-wal.js';
 
-const tableShape = z.nullable(
+const tableSchema = z.nullable(
   z.object({
     name: z.string(),
     is_catalog: z.boolean(),
     is_table: z.boolean(),
     is_locked: z.boolean(),
     columns: z.array(z.string()),
-    most_rows: z.number(),
+    max_rows: z.number(),
     serials: z.array(z.object({ column: z.string(), sequence: z.string() })),
   }),
 );
 
 /** A table, with its name as SQL wants it. `columns` lacks those that are computed. */
-export type Table = NonNullable<z.output<typeof tableShape>>;
+export type Table = NonNullable<z.output<typeof tableSchema>>;
 
 /** One row; null is NULL. */
 export type Values = readonly (string | null)[];
@@ -29,7 +29,7 @@ export function describeTable(session: Session, { tablespace, filenode }: Change
                             and (relation in (c.oid, reltoastrelid)
                                  or relation in (select indexrelid from pg_index where indrelid in (c.oid, reltoastrelid)))
                             and database = (select oid from pg_database where datname = current_database())),
-       'most_rows', current_setting('block_size')::int / 28,
+       'max_rows', current_setting('block_size')::int / 28,
        'columns', array(select attname from pg_attribute where attrelid = c.oid and attnum > 0 and not attisdropped
                         and attgenerated = '' order by attnum),
        'serials', array(select json_build_object('column', attname, 'sequence', seqrelid::regclass::text)
@@ -38,7 +38,7 @@ export function describeTable(session: Session, { tablespace, filenode }: Change
                         and seqrelid = case when attnum > 0 and not attisdropped then
                           pg_get_serial_sequence(coalesce(pg_partition_root(c.oid), c.oid)::regclass::text, attname)::regclass end))
      from pg_class c where c.oid = pg_filenode_relation(${tablespace}, ${filenode})`,
-    tableShape,
+    tableSchema,
   );
 }
 
@@ -55,7 +55,7 @@ export async function* rowsOf(
   const all = [...blocks].toSorted((a, b) => a - b);
   for (let first = 0; first < all.length; first += BLOCKS_AT_ONCE) {
     const places = `select format('(%s,%s)', block, line)::tid
-      from unnest('{${all.slice(first, first + BLOCKS_AT_ONCE).join(',')}}'::bigint[]) block, generate_series(1, ${table.most_rows}) line`;
+      from unnest('{${all.slice(first, first + BLOCKS_AT_ONCE).join(',')}}'::bigint[]) block, generate_series(1, ${table.max_rows}) line`;
     const rows = await session.query(
       `select xmin${columns} from only ${table.name} where ctid = any (array(${places}))`,
     );

@@ -3,7 +3,7 @@ import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import type { Site } from '../../host/site.js';
 import { noDataNotice, type Copy } from '../../sql/knock.js';
 
-const MOST_CONNECTIONS = 100;
+const MAX_CONNECTIONS = 100;
 const LINGER_MS = 1000;
 
 /** Answers at the port of a server that has no usable data, so that clients and monitors learn why. */
@@ -28,7 +28,7 @@ export class Placeholder {
       );
       socket.resume().end(noDataNotice(this.#copy()));
     });
-    server.maxConnections = MOST_CONNECTIONS;
+    server.maxConnections = MAX_CONNECTIONS;
     server.on('error', () => this.close());
     this.#server = server.listen(splitAddress(this.#site.server));
   }

@@ -27,7 +27,7 @@ interface Job {
   readonly control: AbortController;
 }
 
-const MOST_RETRY_MS = 30_000;
+const MAX_RETRY_MS = 30_000;
 
 /** Gives the server the data of a master: by a rewind if that is possible, else by a clone. */
 export class Rejoin {
@@ -119,7 +119,7 @@ export class Rejoin {
       log.warn({ master, reason: failure }, 'the server cannot be rewound, so it is cloned');
     }
     const cloning = { ...transfer, onPercent: (percent: number) => this.#noteProgress(job, percent) };
-    for (let retryMs = 250; ; retryMs = Math.min(MOST_RETRY_MS, 2 * retryMs)) {
+    for (let retryMs = 250; ; retryMs = Math.min(MAX_RETRY_MS, 2 * retryMs)) {
       job.control.signal.throwIfAborted();
       demandReplaceable(site, hadData);
       job.copy = { master, way: 'cloning', percent: 0 };

@@ -21,9 +21,9 @@ export interface GateOptions {
 /** Which sessions are ended at this moment, as a condition of SQL; throws to give up. */
 export type Ending = (waitedMs: number) => string;
 
-const MOST_TRIES = 3;
+const MAX_TRIES = 3;
 
-const processesShape = z.array(z.object({ pid: z.number(), is_client: z.boolean() }));
+const processesSchema = z.array(z.object({ pid: z.number(), is_client: z.boolean() }));
 
 /**
  * Keeps clients out through `pg_hba.conf`. That is the only fence which no client can get around, and which ends without
@@ -54,7 +54,7 @@ export class Gate {
   }
 
   /** Writes the rules again if the members have changed, or somebody has replaced the file. */
-  async mend(): Promise<void> {
+  async repair(): Promise<void> {
     if (this.#write(this.#isClosed)) await this.#options.sessions.reload();
   }
 
@@ -85,8 +85,7 @@ export class Gate {
       // The test also fails while clients have taken all connections.
       await this.dismiss(ending);
       if (isInForce) return;
-      if (tries === MOST_TRIES)
-        throw new Error(`cannot be closed, because it does not read ${this.#file}: see its log`);
+      if (tries === MAX_TRIES) throw new Error(`cannot be closed, because it does not read ${this.#file}: see its log`);
     }
   }
 
@@ -134,7 +133,7 @@ export class Gate {
          'ended', case when is_client and (${condition}) then pg_terminate_backend(pid) end)), '[]')
        from (select *, coalesce(datid is not null and backend_type <> 'autovacuum worker' and not ${isOurs}, false) as is_client
              from pg_stat_activity where pid = any ('{${pids.join(',')}}')) as each`,
-      processesShape,
+      processesSchema,
     );
     return new Map(found.map(({ pid, is_client }) => [pid, is_client]));
   }

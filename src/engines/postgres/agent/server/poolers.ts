@@ -14,11 +14,11 @@ interface Means {
 }
 
 /** Lets the clients of each PgBouncer wait. It answers when their transactions have ended. Never rejects. */
-export function pausePoolers(means: Means, limitMs: number): Promise<void> {
-  return tellAll(means, 'PAUSE', limitMs);
+export function pausePoolers(means: Means, timeoutMs: number): Promise<void> {
+  return tellAll(means, 'PAUSE', timeoutMs);
 }
 
-const RESUME_LIMIT_MS = 3000;
+const RESUME_TIMEOUT_MS = 3000;
 /** The neighbours need a moment to learn where an address is now, in ms. */
 const ANNOUNCE_MS = 5;
 
@@ -26,20 +26,20 @@ const ANNOUNCE_MS = 5;
 export async function resumePoolers(means: Means, { awaitsAddresses }: { awaitsAddresses: boolean }): Promise<void> {
   const { settings, timers, virtualAddresses } = means.site;
   if (settings.pgbouncer.length === 0) return;
-  const untilMs = timers.nowMs() + (awaitsAddresses ? RESUME_LIMIT_MS : 0);
+  const untilMs = timers.nowMs() + (awaitsAddresses ? RESUME_TIMEOUT_MS : 0);
   const hasAddresses = (): boolean => virtualAddresses.every((address) => isOwnAddress(address, ownInterfaces()));
   while (timers.nowMs() < untilMs && !hasAddresses()) await pause(timers, ANNOUNCE_MS);
   await pause(timers, ANNOUNCE_MS);
-  await tellAll(means, 'RESUME', RESUME_LIMIT_MS);
+  await tellAll(means, 'RESUME', RESUME_TIMEOUT_MS);
 }
 
-async function tellAll({ site, log }: Means, command: 'PAUSE' | 'RESUME', limitMs: number): Promise<void> {
+async function tellAll({ site, log }: Means, command: 'PAUSE' | 'RESUME', timeoutMs: number): Promise<void> {
   const { login, settings, timers } = site;
   const told = settings.pgbouncer.map(async ({ host, port: given }) => {
     const port = given ?? 6432;
     const session = openSession({ host, port, ...login, name: AGENT_NAME, database: 'pgbouncer', settings: null });
     const work = session.query(command).then(() => 'done', reasonOf);
-    const result = await using(session, () => within({ timers, limitMs, work, onLimit: () => 'no answer in time' }));
+    const result = await using(session, () => within({ timers, timeoutMs, work, onLimit: () => 'no answer in time' }));
     log.info({ pgbouncer: joinAddress(host, port), command, result }, 'pgbouncer');
   });
   await Promise.all(told);

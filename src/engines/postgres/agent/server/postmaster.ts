@@ -20,9 +20,9 @@ export interface PostmasterOptions {
 const RESTART_AFTER_MS = 1000;
 /** The same after a planned stop, in ms. */
 const REST_MS = 200;
-const MOST_RETRY_MS = 30_000;
+const MAX_RETRY_MS = 30_000;
 /** A shutdown that takes longer is ended by force, in ms. */
-const SHUTDOWN_LIMIT_MS = 60_000;
+const SHUTDOWN_TIMEOUT_MS = 60_000;
 
 /** What is done around a restart. */
 export interface Restart {
@@ -108,7 +108,7 @@ export class Postmaster {
     const isWanted = state.isWanted || !(await readControl(site))('Database cluster state').startsWith('shut down');
     if (state !== this.#state) return;
     if (isWanted) this.start();
-    else this.#state = { ...state, startAtMs: site.timers.nowMs() + MOST_RETRY_MS };
+    else this.#state = { ...state, startAtMs: site.timers.nowMs() + MAX_RETRY_MS };
   }
 
   /** Begins a start. */
@@ -159,7 +159,7 @@ export class Postmaster {
   /** A primary sends all its WAL to the standbys that are connected before it ends. */
   async #shutDown(isUrgent: boolean): Promise<void> {
     const { site, log } = this.#options;
-    const untilMs = site.timers.nowMs() + SHUTDOWN_LIMIT_MS;
+    const untilMs = site.timers.nowMs() + SHUTDOWN_TIMEOUT_MS;
     log.info({ server: site.server }, 'stopping the server');
     const maySignal = isUrgent ? () => true : this.#runStopCommand();
     for (let told = 0, waitMs = 2; ; waitMs = Math.min(100, 1.03 * waitMs)) {
@@ -198,7 +198,7 @@ export class Postmaster {
     const { site, log } = this.#options;
     this.failure = reason;
     this.#state = { kind: 'down', startAtMs: site.timers.nowMs() + this.#retryMs, isWanted: true };
-    this.#retryMs = Math.min(MOST_RETRY_MS, 2 * this.#retryMs);
+    this.#retryMs = Math.min(MAX_RETRY_MS, 2 * this.#retryMs);
     log.warn({ server: site.server, reason }, 'the server does not start');
   }
 }

@@ -79,15 +79,15 @@ export function demandWholeReplay(facts: Facts): void {
  */
 export async function endReceiver(
   { site, sessions }: Pick<Promotion, 'site' | 'sessions'>,
-  limitMs: number,
+  timeoutMs: number,
 ): Promise<void> {
   const beganAtMs = site.timers.nowMs();
   for (;;) {
     const pid = firstValue(await sessions.quick().query(RECEIVER));
     if (pid === null) return;
     const waitedMs = site.timers.nowMs() - beganAtMs;
-    signal(Number(pid), waitedMs > limitMs ? 'SIGKILL' : 'SIGTERM');
-    if (waitedMs > limitMs) throw new Error('had a WAL receiver that hung, and recovers after it was killed');
+    signal(Number(pid), waitedMs > timeoutMs ? 'SIGKILL' : 'SIGTERM');
+    if (waitedMs > timeoutMs) throw new Error('had a WAL receiver that hung, and recovers after it was killed');
     await pause(site.timers, 1 + waitedMs / 20);
   }
 }

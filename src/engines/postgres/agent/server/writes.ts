@@ -26,7 +26,7 @@ export interface WritesOptions {
 /** How long the monitor still waits for an order, in ms; 0 when it has given up. */
 export type LeftMs = () => number;
 
-/** A transaction that has not written gets this long in a planned move, in ms. Then it counts as a reader, and is ended. */
+/** A transaction that has not written gets this long in a switchover, in ms. Then it counts as a reader, and is ended. */
 const READER_MS = 500;
 
 /** After this time the monitors are told that a promotion is under way. Otherwise they would give the server up, in ms. */
@@ -192,10 +192,10 @@ export class Writes {
     if ((await sessions.facts()).is_standby || this.fencedMs() !== null) return;
     // After this the shutdown has little to write. No client notices if it takes too long.
     const onLimit = (): Promise<void> =>
-      Promise.reject(new Error('is still writing a checkpoint: try again, or raise action_limit'));
+      Promise.reject(new Error('is still writing a checkpoint: try again, or raise action_timeout'));
     await within({
       timers: site.timers,
-      limitMs: leftMs() / 2,
+      timeoutMs: leftMs() / 2,
       work: checkpoint(site).catch(() => undefined),
       onLimit,
     });

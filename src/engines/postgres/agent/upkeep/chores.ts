@@ -12,7 +12,7 @@ import { noteOwnTimeline } from '../server/own-wal.js';
 import { adopt } from './adoption.js';
 import { hostsOf, type Parts } from './parts.js';
 import { readinessOf, type Readiness } from './readiness.js';
-import { mendReplication, type Following } from './replication.js';
+import { repairReplication, type Following } from './replication.js';
 import { keepSlots } from './slots.js';
 import { noteWaiting, syncNamesNow } from './standbys.js';
 import type { Watch } from './watch.js';
@@ -194,7 +194,7 @@ export class Chores {
     if (master === null || master !== group().master || (isStreaming(facts) && nowMs - this.#comparedAtMs < SELDOM_MS))
       return;
     this.#comparedAtMs = nowMs;
-    await mendReplication(this.#options, {
+    await repairReplication(this.#options, {
       master,
       facts,
       change,

@@ -22,8 +22,8 @@ export interface Following {
   readonly change: (work: () => Promise<void> | void) => Promise<void>;
 }
 
-/** Finds out why a standby does not get on, and mends that. */
-export async function mendReplication(parts: Parts, { master, facts, isStalled, change }: Following): Promise<void> {
+/** Finds out why a standby does not get on, and repairs that. */
+export async function repairReplication(parts: Parts, { master, facts, isStalled, change }: Following): Promise<void> {
   const { site, log, postmaster, sessions, rejoin } = parts;
   const comparison = await compareWith(site, master);
   const { fork, masterFacts } = comparison;

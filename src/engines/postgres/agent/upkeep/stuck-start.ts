@@ -15,7 +15,7 @@ import type { Parts } from './parts.js';
 /** A replay that has slept for this long waits for more WAL, in ms. With a `restore_command` it may wait for that. */
 const STUCK_MS = { usual: 1500, restoring: 15_000 };
 /** After each recovery that has not helped the wait is twice as long, up to this, in ms. */
-const MOST_STUCK_MS = 60_000;
+const MAX_STUCK_MS = 60_000;
 
 /** Helps a standby that admits no session before it gets more WAL. No order can do that, because all need a session. */
 export class StuckStart {
@@ -35,7 +35,7 @@ export class StuckStart {
     if (running.status === 'ready') this.#recoveries = 0;
     this.#sinceMs = this.#isWaiting(running) ? (this.#sinceMs ?? nowMs) : null;
     const sleptMs = nowMs - (this.#sinceMs ?? nowMs);
-    if (sleptMs < Math.min(MOST_STUCK_MS, STUCK_MS.usual * 2 ** this.#recoveries)) return;
+    if (sleptMs < Math.min(MAX_STUCK_MS, STUCK_MS.usual * 2 ** this.#recoveries)) return;
     if (sleptMs < STUCK_MS.restoring && (await readSetting(site, 'restore_command')) !== '') return;
     this.#sinceMs = null;
     const conninfo = await readSetting(site, 'primary_conninfo');

@@ -17,7 +17,7 @@ export interface WatchOptions extends Parts {
   /** Whether a promotion would fail. */
   readonly isUnfit: () => boolean;
   /** `min_healthy_replicas`; null for the default. */
-  readonly leastStandbys: number | null;
+  readonly minStandbys: number | null;
 }
 
 /** A monitor asks at least every two seconds. */
@@ -62,7 +62,7 @@ export class Watch {
     }
     await this.#stuckStart.look(running);
     if (!this.#isAsking && running.status === 'ready')
-      await within({ timers: site.timers, limitMs: ANSWER_MS, work: this.#ask(), onLimit: () => undefined });
+      await within({ timers: site.timers, timeoutMs: ANSWER_MS, work: this.#ask(), onLimit: () => undefined });
     await this.#guard();
   }
 
@@ -104,7 +104,7 @@ export class Watch {
       this.standbys.note(facts, site.timers.nowMs());
       postmaster.noteAnswer();
       await writes.verify(facts);
-      if (this.#options.isGroupKnown()) await gate.mend();
+      if (this.#options.isGroupKnown()) await gate.repair();
       await this.#tendGate(facts);
       await this.#noteReplay(facts);
       await this.tell();
@@ -136,10 +136,10 @@ export class Watch {
 
   /** Without its monitor and without standbys a master may have been replaced. */
   async #guard(): Promise<void> {
-    const { site, log, postmaster, writes, group, leastStandbys } = this.#options;
+    const { site, log, postmaster, writes, group, minStandbys } = this.#options;
     const { servers } = group();
     const nowMs = site.timers.nowMs();
-    const least = leastStandbys ?? Math.floor(servers.length / 2);
+    const least = minStandbys ?? Math.floor(servers.length / 2);
     if (!this.isMonitorSilent() || nowMs - this.standbys.lastEnoughAtMs(servers, least) < STANDBY_SILENCE_MS) return;
     if (this.facts !== null && !writes.isPrimary(this.facts)) return;
     if (
@@ -152,7 +152,7 @@ export class Watch {
       () => true,
       () => false,
     );
-    const isFenced = await within({ timers: site.timers, limitMs: ANSWER_MS, work, onLimit: () => false });
+    const isFenced = await within({ timers: site.timers, timeoutMs: ANSWER_MS, work, onLimit: () => false });
     if (this.facts === null) return;
     log.warn(
       { server: site.server, isKilled: !isFenced },

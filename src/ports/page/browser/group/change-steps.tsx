@@ -12,7 +12,7 @@ export interface ChangeStepsProps {
 /** A change that has ended is shown for this time, in ms. */
 const SHOWN_MS = 600_000;
 
-/** A failover or a planned move, step by step. */
+/** A failover or a switchover, step by step. */
 export function ChangeSteps({ steps, isRunning, nowUnixMs }: ChangeStepsProps) {
   const [first] = steps;
   const last = steps.at(-1);

@@ -3,11 +3,11 @@ import { DRAWING, lagLines, legendText } from './lag-line.js';
 import { sizeText } from '../../../../platform/values/measure-text.js';
 
 /** More lines could not be told apart. */
-const MOST_LINES = 4;
+const MAX_LINES = 4;
 
 /** How far the replicas were behind the master in the last hour. */
 export function LagChart({ lag, master }: { lag: LagDocument; master: string | null }) {
-  const { lines, top } = lagLines(lag, MOST_LINES);
+  const { lines, top } = lagLines(lag, MAX_LINES);
   return (
     <section class="card">
       <h2>Replication lag, last hour</h2>

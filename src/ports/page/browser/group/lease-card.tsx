@@ -6,7 +6,7 @@ import { hostOf } from '../pieces/host.js';
 /** How long the master may still take writes, who has promised that, and where the virtual addresses are. */
 export function LeaseCard({ group, addresses }: Pick<GroupDetails, 'group' | 'addresses'>) {
   const { lease, monitors } = group;
-  const promises = lease.promises.filter(({ keeper }) => keeper === lease.keeper);
+  const promises = lease.promises.filter(({ local_monitor: localMonitor }) => localMonitor === lease.local_monitor);
   const leftOf = (monitor: string): number | null => promises.find((each) => each.monitor === monitor)?.left_ms ?? null;
   const longest = Math.max(1, lease.held_ms ?? 0, ...promises.map(({ left_ms }) => left_ms));
   return (
@@ -59,11 +59,11 @@ function TimeLeft({ ms, longest }: { ms: number | null; longest: number }) {
  */
 function addressText(
   { address, is_here, held_seconds }: VirtualAddressDocument,
-  { group, addresses: { monitor, keeper } }: Pick<GroupDetails, 'group' | 'addresses'>,
+  { group, addresses: { monitor, local_monitor: localMonitor } }: Pick<GroupDetails, 'group' | 'addresses'>,
 ): string {
-  if (!is_here && keeper === null) return `${address} is nowhere.`;
+  if (!is_here && localMonitor === null) return `${address} is nowhere.`;
   const since = held_seconds === null ? '' : ` for ${ageText(held_seconds * 1000)}`;
-  const place = is_here ? `has been on ${hostOf(monitor)}${since}` : `belongs on ${hostOf(keeper ?? '')}`;
+  const place = is_here ? `has been on ${hostOf(monitor)}${since}` : `belongs on ${hostOf(localMonitor ?? '')}`;
   const { held_ms } = group.lease;
   const end = held_ms === null ? '' : ` If nobody renews the lease, it ends in ${secondsText(held_ms)}.`;
   return `${address} ${place}.${end}`;

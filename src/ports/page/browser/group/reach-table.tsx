@@ -2,14 +2,14 @@ import type { GroupDocument } from '../../../../api/documents/group.js';
 import { cutTexts, reachOf, type Reach, type Reachability } from './reach.js';
 
 /** A larger group shows only the hosts that somebody does not reach. */
-const MOST_HOSTS = 12;
+const MAX_HOSTS = 12;
 
 const WORDS: Readonly<Record<Reachability, string>> = { itself: '', yes: 'yes', no: 'no', unknown: '?' };
 
 /** Who reaches whom. A thick line shows where the network is cut. */
 export function ReachTable({ group }: { group: GroupDocument }) {
   const reach = reachOf(group);
-  const shown = reach.hosts.length <= MOST_HOSTS ? reach.hosts : reach.hosts.filter((host) => isTroubled(reach, host));
+  const shown = reach.hosts.length <= MAX_HOSTS ? reach.hosts : reach.hosts.filter((host) => isTroubled(reach, host));
   const cut = reach.hosts[reach.cutAt];
   const cutClass = (host: string): string => (host === cut ? 'cut' : '');
   const texts = cutTexts(reach);

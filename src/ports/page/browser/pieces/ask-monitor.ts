@@ -8,12 +8,12 @@ export type Answer<T> =
   | { readonly isDone: false; readonly code: string | null; readonly text: string };
 
 /** Longer than any change takes. */
-const LIMIT_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** Sends one request. Never rejects. */
 export async function askMonitor<T extends object>(path: string, request: RequestInit = {}): Promise<Answer<T>> {
   try {
-    const response = await fetch(path, { ...request, signal: AbortSignal.timeout(LIMIT_MS) });
+    const response = await fetch(path, { ...request, signal: AbortSignal.timeout(TIMEOUT_MS) });
     const document = readDocument<T | ErrorDocument>(await response.text());
     if (!('error' in document)) return { isDone: true, document };
     const { code, message, hint } = document.error;

@@ -8,11 +8,11 @@ import { toneOfServer } from './tone.js';
 type Row = GroupOverview['servers'][number] & Partial<Pick<ServerDocument, 'lag_bytes'>>;
 
 /** With more servers than this, those that are ok are behind a click. */
-const MOST_ROWS = 12;
+const MAX_ROWS = 12;
 
 /** The servers of a group: who is master, and how each one is. */
 export function ServerTable({ servers }: { servers: readonly Row[] }) {
-  if (servers.length <= MOST_ROWS) return <Rows servers={servers} />;
+  if (servers.length <= MAX_ROWS) return <Rows servers={servers} />;
   const first = servers.filter(({ role, is_ok }) => role === 'master' || !is_ok);
   const others = servers.filter((server) => !first.includes(server));
   return (

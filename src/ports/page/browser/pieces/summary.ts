@@ -1,4 +1,4 @@
-import type { GroupState } from '../../../../api/documents/group-state.js';
+import type { GroupStatus } from '../../../../api/documents/group-status.js';
 import type { GroupOverview } from '../../../../api/documents/live/group-overview.js';
 import type { Tone } from './tone.js';
 
@@ -9,7 +9,7 @@ export interface Summary {
 }
 
 /** Most serious first. */
-const STATES: Readonly<Record<GroupState, Summary>> = {
+const STATES: Readonly<Record<GroupStatus, Summary>> = {
   'no-master': { tone: 'bad', text: 'No server is master' },
   'no-writes': { tone: 'bad', text: 'Clients cannot write' },
   'no-quorum': { tone: 'bad', text: 'Too few monitors answer: no failover is possible' },

@@ -16,7 +16,7 @@ const BAD: ReadonlySet<string> = new Set([
   'not-master',
   'failed',
   'takeover',
-  'history-not-kept',
+  'diverged-writes-not-saved',
 ]);
 
 /** The tone of the status of a server. */

@@ -5,7 +5,7 @@ import { done } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, LIMIT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
 describe('the clients of a fenced Redis server', () => {
   const clients = new Set<Redis>();
@@ -32,10 +32,10 @@ describe('the clients of a fenced Redis server', () => {
     return client;
   };
   const fence = async (): Promise<void> => {
-    done(await quorate.fence({ limitMs: LIMIT_MS }));
+    done(await quorate.fence({ timeoutMs: TIMEOUT_MS }));
   };
   const dismiss = async (): Promise<void> => {
-    done(await quorate.dismiss(LIMIT_MS));
+    done(await quorate.dismiss(TIMEOUT_MS));
   };
 
   it('cannot finish transactions that they began before', async () => {
@@ -97,7 +97,7 @@ describe('the clients of a fenced Redis server', () => {
     quorate.onConnectionLost(() => (lost += 1));
     await fence();
     await dismiss();
-    await quorate.probe(LIMIT_MS);
+    await quorate.probe(TIMEOUT_MS);
     expect(lost).to.equal(0);
   });
 });

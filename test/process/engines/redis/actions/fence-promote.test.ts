@@ -6,11 +6,11 @@ import { answered, done, notDone } from '../../../../kit/contract/engine-contrac
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, LIMIT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
 const OPEN: WriteLimits = { min_replicas_to_write: 0, min_replicas_max_lag: 10 };
-const FENCED = { limitMs: LIMIT_MS, opens: false, limits: OPEN };
-const OPENED = { limitMs: LIMIT_MS, opens: true, limits: OPEN };
+const FENCED = { timeoutMs: TIMEOUT_MS, opens: false, limits: OPEN };
+const OPENED = { timeoutMs: TIMEOUT_MS, opens: true, limits: OPEN };
 
 describe('a fenced promotion of a Redis server', () => {
   afterEach(async () => {
@@ -23,7 +23,7 @@ describe('a fenced promotion of a Redis server', () => {
     const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master, args });
     const quorate = attach(replica.id);
     await waitFor('the replica is linked', async () => {
-      return answered(await quorate.probe(LIMIT_MS)).upstream?.isLinked === true;
+      return answered(await quorate.probe(TIMEOUT_MS)).upstream?.isLinked === true;
     });
     return { master, replica, quorate };
   };
@@ -45,9 +45,9 @@ describe('a fenced promotion of a Redis server', () => {
     await waitFor('the client is refused by the replica', () => (answers.get('READONLY') ?? 0) > 100);
     done(await quorate.promote(FENCED));
     await waitFor('the client is refused by the fence', () => (answers.get('NOREPLICAS') ?? 0) > 100);
-    expect(answered(await quorate.probe(LIMIT_MS))).to.deep.include({ role: 'master', isFenced: true });
+    expect(answered(await quorate.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
     expect([...answers.keys()].toSorted()).to.deep.equal(['NOREPLICAS', 'READONLY']);
-    done(await quorate.unfence({ limitMs: LIMIT_MS, limits: OPEN }));
+    done(await quorate.unfence({ timeoutMs: TIMEOUT_MS, limits: OPEN }));
     await waitFor('writes flow', () => (answers.get('OK') ?? 0) > 100);
     isOver = true;
     await writing;
@@ -56,7 +56,7 @@ describe('a fenced promotion of a Redis server', () => {
 
   it('opens the server at once on request, with the given limits', async () => {
     const { replica, quorate } = await startPair();
-    done(await quorate.fence({ limitMs: LIMIT_MS }));
+    done(await quorate.fence({ timeoutMs: TIMEOUT_MS }));
     const result = await quorate.promote({ ...OPENED, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 4 } });
     done(result);
     expect(await replica.cli('SET', 'key', 'x')).to.equal('OK');
@@ -87,7 +87,7 @@ describe('a fenced promotion of a Redis server', () => {
       const { replica, quorate } = await startPair();
       done(await quorate.promote(order));
       await replica.restart();
-      expect(answered(await quorate.probe(LIMIT_MS))).to.deep.include({ role: 'master', isFenced: true });
+      expect(answered(await quorate.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
       expect(await readFile(`${replica.dir}/redis.conf`, 'utf8')).to.include('min-replicas-to-write 1000000');
     });
   }
@@ -111,7 +111,7 @@ describe('a fenced promotion of a Redis server', () => {
     const { replica, quorate } = await startPair();
     await replica.cli('ACL', 'SETUSER', 'default', '-config|set');
     expect(notDone(await quorate.promote(FENCED))).to.include('NOPERM');
-    expect(answered(await quorate.probe(LIMIT_MS)).role).to.equal('replica');
+    expect(answered(await quorate.probe(TIMEOUT_MS)).role).to.equal('replica');
     done(await quorate.promote(OPENED));
     expect(await replica.cli('SET', 'key', 'x')).to.equal('OK');
   });

@@ -6,9 +6,9 @@ import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/ser
 import { bulk, masterReplies, startRedisStub } from '../../../../kit/servers/redis-stub.js';
 import type { TcpStub } from '../../../../kit/servers/tcp-stub.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, LIMIT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
-const LIMITS = { limitMs: LIMIT_MS };
+const LIMITS = { timeoutMs: TIMEOUT_MS };
 const OPEN: WriteLimits = { min_replicas_to_write: 0, min_replicas_max_lag: 10 };
 
 describe('the fence of Redis', () => {
@@ -40,8 +40,8 @@ describe('the fence of Redis', () => {
 
   it('does not report a server as silent because this process was paused', async () => {
     const quorate = attach((await start()).id);
-    await quorate.probe(LIMIT_MS);
-    const fenced = quorate.fence({ limitMs: 50 });
+    await quorate.probe(TIMEOUT_MS);
+    const fenced = quorate.fence({ timeoutMs: 50 });
     await new Promise(setImmediate);
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);
     expect(await fenced).to.deep.include({ isDone: true });
@@ -50,7 +50,7 @@ describe('the fence of Redis', () => {
   it('is in the next report of a master, and never in that of a replica', async () => {
     const server = await start();
     const quorate = attach(server.id);
-    const isFenced = async (): Promise<boolean | null> => answered(await quorate.probe(LIMIT_MS)).isFenced;
+    const isFenced = async (): Promise<boolean | null> => answered(await quorate.probe(TIMEOUT_MS)).isFenced;
     expect(await isFenced()).to.equal(false);
     done(await quorate.fence(LIMITS));
     expect(await isFenced()).to.equal(true);
@@ -66,9 +66,13 @@ describe('the fence of Redis', () => {
     const server = await start('min-replicas-to-write 3');
     const quorate = attach(server.id);
     const short = { isFenced: false, refusal: 'few-replicas', shortage: { linked: 0, needed: 3 } };
-    expect(answered(await quorate.probe(LIMIT_MS))).to.deep.include(short);
+    expect(answered(await quorate.probe(TIMEOUT_MS))).to.deep.include(short);
     done(await quorate.fence(LIMITS));
-    expect(answered(await quorate.probe(LIMIT_MS))).to.deep.include({ isFenced: true, refusal: null, shortage: null });
+    expect(answered(await quorate.probe(TIMEOUT_MS))).to.deep.include({
+      isFenced: true,
+      refusal: null,
+      shortage: null,
+    });
   });
 
   it("reports the operator's limits before it overwrites them, and no other limits", async () => {
@@ -89,10 +93,10 @@ describe('the fence of Redis', () => {
     expect(await attach(server.id).fence(LIMITS)).to.deep.include({ isDone: true, doubt: null });
   });
 
-  it('works while writes are held back for a planned move', async () => {
+  it('works while writes are held back for a switchover', async () => {
     const server = await start();
     const quorate = attach(server.id);
-    done(await quorate.hold(LIMIT_MS, LIMIT_MS));
+    done(await quorate.hold(TIMEOUT_MS, TIMEOUT_MS));
     expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: true, doubt: null });
     await server.cli('CLIENT', 'UNPAUSE');
     expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
@@ -101,10 +105,10 @@ describe('the fence of Redis', () => {
   it('is tested without storing anything', async () => {
     const server = await start();
     const quorate = attach(server.id);
-    const before = answered(await quorate.probe(LIMIT_MS)).position;
+    const before = answered(await quorate.probe(TIMEOUT_MS)).position;
     done(await quorate.fence(LIMITS));
     expect(await server.cli('DBSIZE')).to.equal('0');
-    expect(answered(await quorate.probe(LIMIT_MS)).position).to.deep.equal(before);
+    expect(answered(await quorate.probe(TIMEOUT_MS)).position).to.deep.equal(before);
   });
 
   it('is set on a replica without a test', async () => {
@@ -129,7 +133,7 @@ describe('the fence of Redis', () => {
     const server = await start();
     const quorate = attach(server.id);
     await server.kill('SIGSTOP');
-    expect(await quorate.fence({ limitMs: 150 })).to.deep.include({ isDone: false, server: 'silent' });
+    expect(await quorate.fence({ timeoutMs: 150 })).to.deep.include({ isDone: false, server: 'silent' });
     await server.kill('SIGKILL');
     expect(await quorate.fence(LIMITS)).to.deep.include({ isDone: false, server: 'gone' });
   });
@@ -137,7 +141,7 @@ describe('the fence of Redis', () => {
   it('cannot be set while a long script runs', async () => {
     const server = await start('lua-time-limit 20');
     const quorate = attach(server.id);
-    answered(await quorate.probe(LIMIT_MS));
+    answered(await quorate.probe(TIMEOUT_MS));
     const script = server.cli('EVAL', 'redis.call("set", KEYS[1], "x") while true do end', '1', 'key').catch(String);
     await waitFor('the server says BUSY', async () => (await server.cli('GET', 'key')).includes('BUSY'));
     const result = await quorate.fence(LIMITS);
@@ -208,7 +212,7 @@ describe('the fence of Redis', () => {
     stubs.add(stub);
     const quorate = attach(stub.id);
     for (let looks = 0; looks < 3; looks += 1) {
-      expect(answered(await quorate.probe(LIMIT_MS)).isFenced).to.equal(null);
+      expect(answered(await quorate.probe(TIMEOUT_MS)).isFenced).to.equal(null);
     }
     expect(asked).to.equal(1);
   });

@@ -8,7 +8,7 @@ import { answered } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { LIMIT_MS, attach, attacher, closeAttached } from '../../../../kit/servers/redis-engine.js';
+import { TIMEOUT_MS, attach, attacher, closeAttached } from '../../../../kit/servers/redis-engine.js';
 
 describe('the audit of a Redis server', function () {
   this.timeout(30_000);
@@ -20,7 +20,7 @@ describe('the audit of a Redis server', function () {
 
   const start = (...args: string[]) => startRedis({ host: freshHost(), port: 6379, args });
   const problemsOf = async ({ id }: RedisProcess) =>
-    ((await attach(id, { hasLeases: true }).advise?.(LIMIT_MS)) ?? []).map(({ problem }) => problem).join('\n');
+    ((await attach(id, { hasLeases: true }).advise?.(TIMEOUT_MS)) ?? []).map(({ problem }) => problem).join('\n');
 
   /** Probes with one connection until a report is as wanted. Each call begins a period of the audits later. */
   function watch(
@@ -33,10 +33,10 @@ describe('the audit of a Redis server', function () {
     const [toServer, toOther] = [attachInGroup(id), other && attachInGroup(other.id)];
     return async (isWanted) => {
       skippedMs += 10_000;
-      await toOther?.advise?.(LIMIT_MS);
-      let report = answered(await toServer.probe(LIMIT_MS));
+      await toOther?.advise?.(TIMEOUT_MS);
+      let report = answered(await toServer.probe(TIMEOUT_MS));
       const look = async () => {
-        report = answered(await toServer.probe(LIMIT_MS));
+        report = answered(await toServer.probe(TIMEOUT_MS));
         return isWanted(report);
       };
       await waitFor('the wanted report', look, 20_000);
@@ -117,7 +117,7 @@ describe('the audit of a Redis server', function () {
   it('reports that a rewrite of the configuration file has failed', async () => {
     const server = await start('replicaof 127.0.0.1 1');
     renameSync(server.dir, `${server.dir}.away`);
-    const promoted = await attach(server.id).promote({ limitMs: LIMIT_MS, opens: true, limits: null });
+    const promoted = await attach(server.id).promote({ timeoutMs: TIMEOUT_MS, opens: true, limits: null });
     renameSync(`${server.dir}.away`, server.dir);
     expect(promoted.isDone).to.equal(true);
     expect((await watch(server)(isConcerned)).concerns?.[0]?.text).to.include(

@@ -5,13 +5,13 @@ import { answered, done, notDone } from '../../../../kit/contract/engine-contrac
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, LIMIT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
 
 const PASSWORD = 'pass-word';
 const NOBODY: RedisAuth = { user: null, password: null };
 const DEFAULT_USER: RedisAuth = { user: null, password: PASSWORD };
 const ACL_USER: RedisAuth = { user: 'quorate', password: PASSWORD };
-const ORDER = { keepsClients: false, limitMs: LIMIT_MS };
+const ORDER = { keepsClients: false, timeoutMs: TIMEOUT_MS };
 
 describe('access to Redis', () => {
   afterEach(async () => {
@@ -30,9 +30,9 @@ describe('access to Redis', () => {
 
   it('needs the password', async () => {
     const { id } = await startLocked();
-    answered(await attach(id, { auth: DEFAULT_USER }).probe(LIMIT_MS));
+    answered(await attach(id, { auth: DEFAULT_USER }).probe(TIMEOUT_MS));
     for (const auth of [NOBODY, { user: null, password: 'other' }, { user: 'unknown', password: PASSWORD }]) {
-      const result = await attach(id, { auth }).probe(LIMIT_MS);
+      const result = await attach(id, { auth }).probe(TIMEOUT_MS);
       expect(result, JSON.stringify(auth)).to.deep.include({ kind: 'faulty', fault: 'wrong-password' });
       expect(result).to.have.property('detail').that.includes('groups[].auth in quorate.yaml');
     }
@@ -41,14 +41,14 @@ describe('access to Redis', () => {
   it('works again after the password was corrected', async () => {
     const server = await startLocked();
     const quorate = attach(server.id, { auth: { user: null, password: 'new' } });
-    expect((await quorate.probe(LIMIT_MS)).kind).to.equal('faulty');
+    expect((await quorate.probe(TIMEOUT_MS)).kind).to.equal('faulty');
     await server.cli('CONFIG', 'SET', 'requirepass', 'new');
-    answered(await quorate.probe(LIMIT_MS));
+    answered(await quorate.probe(TIMEOUT_MS));
   });
 
   it('works with a password on a server that needs none', async () => {
     const { id } = await startRedis({ host: freshHost(), port: 6379 });
-    answered(await attach(id, { auth: DEFAULT_USER }).probe(LIMIT_MS));
+    answered(await attach(id, { auth: DEFAULT_USER }).probe(TIMEOUT_MS));
   });
 
   it('lets a former master with a password follow another one', async () => {
@@ -81,16 +81,18 @@ describe('access to Redis', () => {
       const [one, two] = [attach(first.id, { auth: ACL_USER }), attach(second.id, { auth: ACL_USER })];
       done(await two.follow(first.id, ORDER));
       await waitFor('the second is linked', () => isLinked(two));
-      done(await one.hold(LIMIT_MS, LIMIT_MS));
+      done(await one.hold(TIMEOUT_MS, TIMEOUT_MS));
       done(await one.follow(second.id, { ...ORDER, keepsClients: true }));
       done(await two.promote(PROMOTE));
-      done(await one.resume({ dismissesClients: true, limitMs: LIMIT_MS }));
+      done(await one.resume({ dismissesClients: true, timeoutMs: TIMEOUT_MS }));
       await waitFor('the first is linked', () => isLinked(one));
-      done(await two.fence({ limitMs: LIMIT_MS }));
-      done(await two.dismiss(LIMIT_MS));
-      done(await two.unfence({ limitMs: LIMIT_MS, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 10 } }));
+      done(await two.fence({ timeoutMs: TIMEOUT_MS }));
+      done(await two.dismiss(TIMEOUT_MS));
+      done(
+        await two.unfence({ timeoutMs: TIMEOUT_MS, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 10 } }),
+      );
       done(await one.promote({ ...PROMOTE, opens: false }));
-      expect(answered(await one.probe(LIMIT_MS)).isFenced).to.equal(true);
+      expect(answered(await one.probe(TIMEOUT_MS)).isFenced).to.equal(true);
       done(await one.follow(second.id, ORDER));
       expect(await first.cli('ACL', 'LOG')).to.equal('');
       expect(await second.cli('ACL', 'LOG')).to.equal('');
@@ -105,7 +107,7 @@ describe('access to Redis', () => {
     for (const command of ['+ping', '+info']) {
       it(`is reported as lacking a right when ${command} is missing`, async () => {
         const { id } = await startWithUser(command);
-        const result = await attach(id, { auth: ACL_USER }).probe(LIMIT_MS);
+        const result = await attach(id, { auth: ACL_USER }).probe(TIMEOUT_MS);
         expect(result).to.deep.include({ kind: 'faulty', fault: 'no-permission' });
         expect('detail' in result && result.detail).to.include(command.slice(1).toUpperCase());
       });
@@ -116,25 +118,28 @@ describe('access to Redis', () => {
         const server = await startWithUser(rule);
         const quorate = attach(server.id, { auth: ACL_USER });
         const command = rule.slice(1).replace('|', ' ').toUpperCase();
-        expect(notDone(await quorate.fence({ limitMs: LIMIT_MS }))).to.include(`${command} with "NOPERM`);
+        expect(notDone(await quorate.fence({ timeoutMs: TIMEOUT_MS }))).to.include(`${command} with "NOPERM`);
         const limits = { min_replicas_to_write: 0, min_replicas_max_lag: 10 };
-        expect(await quorate.unfence({ limitMs: LIMIT_MS, limits })).to.include({ isDone: true });
+        expect(await quorate.unfence({ timeoutMs: TIMEOUT_MS, limits })).to.include({ isDone: true });
         await server.cli('CONFIG', 'SET', 'min-replicas-to-write', '1000000');
-        const closed = await quorate.unfence({ limitMs: LIMIT_MS, limits: { ...limits, min_replicas_to_write: 1 } });
+        const closed = await quorate.unfence({
+          timeoutMs: TIMEOUT_MS,
+          limits: { ...limits, min_replicas_to_write: 1 },
+        });
         expect(closed).to.include({ isForbidden: true });
         expect(notDone(closed)).to.match(/NOPERM.*docs\/reference\/redis-acl\.md$/);
         await server.cli('REPLICAOF', '127.0.0.1', '1');
         const forbidden = await quorate.promote({ ...PROMOTE, opens: false });
         expect(notDone(forbidden)).to.include('NOPERM');
         expect(forbidden).to.include({ isForbidden: true });
-        expect(answered(await quorate.probe(LIMIT_MS)).role).to.equal('replica');
+        expect(answered(await quorate.probe(TIMEOUT_MS)).role).to.equal('replica');
       });
     }
 
     for (const rule of ['+persist', '~quorate:fence-probe:*']) {
       it(`fences with a doubt without ${rule}`, async () => {
         const quorate = attach((await startWithUser(rule)).id, { auth: ACL_USER });
-        const result = await quorate.fence({ limitMs: LIMIT_MS });
+        const result = await quorate.fence({ timeoutMs: TIMEOUT_MS });
         done(result);
         expect('doubt' in result && result.doubt).to.include('NOPERM');
       });
@@ -142,7 +147,7 @@ describe('access to Redis', () => {
 
     it('gets a reason that names the forbidden command', async () => {
       const { id } = await startWithUser('+client|pause');
-      const reason = notDone(await attach(id, { auth: ACL_USER }).hold(LIMIT_MS, LIMIT_MS));
+      const reason = notDone(await attach(id, { auth: ACL_USER }).hold(TIMEOUT_MS, TIMEOUT_MS));
       expect(reason).to.match(new RegExp(`^${id} answered CLIENT PAUSE with "NOPERM`));
     });
 
@@ -152,7 +157,7 @@ describe('access to Redis', () => {
         await server.cli('REPLICAOF', '127.0.0.1', '1');
         const quorate = attach(server.id, { auth: ACL_USER });
         const result = await quorate.promote(PROMOTE);
-        expect(answered(await quorate.probe(LIMIT_MS)).role).to.equal(result.isDone ? 'master' : 'replica');
+        expect(answered(await quorate.probe(TIMEOUT_MS)).role).to.equal(result.isDone ? 'master' : 'replica');
       });
     }
 
@@ -168,7 +173,7 @@ describe('access to Redis', () => {
 });
 
 async function isLinked(server: ReturnType<typeof attach>): Promise<boolean> {
-  return answered(await server.probe(LIMIT_MS)).upstream?.isLinked === true;
+  return answered(await server.probe(TIMEOUT_MS)).upstream?.isLinked === true;
 }
 
 /** The rules in the reference page, with the password of this test. */

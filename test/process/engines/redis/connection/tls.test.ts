@@ -6,7 +6,7 @@ import { makeCertificates, type Certificates } from '../../../../kit/certificate
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, LIMIT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
 
 describe('Redis over TLS', () => {
   const hosts = [freshHost(), freshHost(), freshHost()] as const;
@@ -47,26 +47,26 @@ describe('Redis over TLS', () => {
     const toMaster = attach(master.id, { tls });
     const toReplica = attach(replica.id, { tls });
     await waitFor('the replica is linked', async () => {
-      return answered(await toReplica.probe(LIMIT_MS)).upstream?.isLinked === true;
+      return answered(await toReplica.probe(TIMEOUT_MS)).upstream?.isLinked === true;
     });
     done(await toReplica.promote(PROMOTE));
-    done(await toMaster.follow(replica.id, { keepsClients: false, limitMs: LIMIT_MS }));
-    expect(answered(await toMaster.probe(LIMIT_MS)).upstream?.master).to.equal(replica.id);
+    done(await toMaster.follow(replica.id, { keepsClients: false, timeoutMs: TIMEOUT_MS }));
+    expect(answered(await toMaster.probe(TIMEOUT_MS)).upstream?.master).to.equal(replica.id);
   });
 
   it('reports a killed process as refused at once', async () => {
     const master = await startTls(hosts[0]);
     const server = attach(master.id, { tls });
-    answered(await server.probe(LIMIT_MS));
+    answered(await server.probe(TIMEOUT_MS));
     const lost = new Promise<void>((resolve) => server.onConnectionLost(resolve));
     await master.kill('SIGKILL');
     await lost;
-    expect(await server.probe(LIMIT_MS)).to.deep.equal({ kind: 'refused' });
+    expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
   });
 
   const probeWith = async (host: string, changes: Partial<RedisTls>) => {
     const master = await startTls(host);
-    return attach(master.id, { tls: { ...tls, ...changes } }).probe(LIMIT_MS);
+    return attach(master.id, { tls: { ...tls, ...changes } }).probe(TIMEOUT_MS);
   };
 
   it('refuses a certificate of another authority', async () => {

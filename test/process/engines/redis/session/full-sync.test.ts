@@ -3,10 +3,10 @@ import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { copyInto } from '../../../../kit/servers/copy-bed.js';
-import { LIMIT_MS, attach, closeAttached } from '../../../../kit/servers/redis-engine.js';
+import { TIMEOUT_MS, attach, closeAttached } from '../../../../kit/servers/redis-engine.js';
 
 const FOR_EVER = '2147483647';
-const OPEN = { limitMs: LIMIT_MS, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 10 } };
+const OPEN = { timeoutMs: TIMEOUT_MS, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 10 } };
 
 describe('full copies of a Redis server in a group with leases', () => {
   afterEach(async () => {
@@ -23,7 +23,7 @@ describe('full copies of a Redis server in a group with leases', () => {
   it('are withheld by a master that starts fenced until it is opened, and from the start of its next process', async () => {
     const server = await startFenced();
     const toServer = led(server);
-    await toServer.probe(LIMIT_MS);
+    await toServer.probe(TIMEOUT_MS);
     await waitFor('an endless delay', async () => (await delayOf(server)) === FOR_EVER);
     expect(await toServer.unfence(OPEN)).to.include({ isDone: true });
     expect(await delayOf(server)).to.equal('0');
@@ -35,9 +35,9 @@ describe('full copies of a Redis server in a group with leases', () => {
   it('are given by a replica once it is linked, and by a successor at once, but not by its next process', async () => {
     const [master, server] = await Promise.all([start(), start()]);
     const toServer = led(server);
-    await toServer.follow(master.id, { keepsClients: true, limitMs: LIMIT_MS });
+    await toServer.follow(master.id, { keepsClients: true, timeoutMs: TIMEOUT_MS });
     expect(await delayOf(server)).to.equal(FOR_EVER);
-    await waitFor('no delay', async () => (await toServer.probe(LIMIT_MS)) && (await delayOf(server)) === '0');
+    await waitFor('no delay', async () => (await toServer.probe(TIMEOUT_MS)) && (await delayOf(server)) === '0');
     expect(await toServer.promote({ ...OPEN, opens: false })).to.include({ isDone: true });
     expect(await delayOf(server)).to.equal('0');
     await server.restart();

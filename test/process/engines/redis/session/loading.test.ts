@@ -3,7 +3,7 @@ import { answered } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
-import { attach, closeAttached, LIMIT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
 /** The server needs a millisecond for each key that it loads, and answers requests at the same time. */
 const SLOW_LOADING = [
@@ -26,9 +26,9 @@ describe('a Redis server that loads its data', () => {
     await server.cli('SAVE');
     const restarted = server.restart();
     const quorate = attach(server.id);
-    await waitFor('it is loading', async () => (await quorate.probe(LIMIT_MS)).kind === 'loading', 3000);
+    await waitFor('it is loading', async () => (await quorate.probe(TIMEOUT_MS)).kind === 'loading', 3000);
     await restarted;
-    answered(await quorate.probe(LIMIT_MS));
+    answered(await quorate.probe(TIMEOUT_MS));
   });
 
   it('is reported as syncing, not as loading, while a replica loads its first copy', async () => {
@@ -40,13 +40,13 @@ describe('a Redis server that loads its data', () => {
       args: [...SLOW_LOADING, 'repl-diskless-load swapdb'],
     });
     const quorate = attach(replica.id);
-    await quorate.follow(master.id, { keepsClients: false, limitMs: LIMIT_MS });
+    await quorate.follow(master.id, { keepsClients: false, timeoutMs: TIMEOUT_MS });
     await waitFor(
       'it is syncing',
-      async () => answered(await quorate.probe(LIMIT_MS)).upstream?.isSyncing === true,
+      async () => answered(await quorate.probe(TIMEOUT_MS)).upstream?.isSyncing === true,
       3000,
     );
-    const upstream = answered(await quorate.probe(LIMIT_MS)).upstream;
+    const upstream = answered(await quorate.probe(TIMEOUT_MS)).upstream;
     expect(upstream).to.deep.include({ isLinked: false, downMs: null });
   });
 });

@@ -4,7 +4,7 @@ import { bulk, masterReplies, startRedisStub } from '../../../../kit/servers/red
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis } from '../../../../kit/servers/redis-server.js';
 import type { TcpStub } from '../../../../kit/servers/tcp-stub.js';
-import { attach, closeAttached, LIMIT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
 /** As in Redis 6.2: a replica answers PING normally, whatever the state of its disk. */
 const REPLICA_INFO = bulk(
@@ -59,13 +59,13 @@ describe('the disk of a Redis replica', () => {
   for (const [title, replies, refusal] of cases) {
     it(`${refusal === null ? 'would not keep' : 'would keep'} it from taking writes as a master: ${title}`, async () => {
       stub = await startRedisStub({ replies: masterReplies({ 'INFO replication': REPLICA_INFO, ...replies }) });
-      expect(answered(await attach(stub.id).probe(LIMIT_MS)).refusal).to.equal(refusal);
+      expect(answered(await attach(stub.id).probe(TIMEOUT_MS)).refusal).to.equal(refusal);
     });
   }
 
   it('is not checked on a master: PING shows at once when it can save again', async () => {
     stub = await startRedisStub({ replies: masterReplies({ ...failedSnapshot, ...stops, ...saves }) });
-    expect(answered(await attach(stub.id).probe(LIMIT_MS)).refusal).to.equal(null);
+    expect(answered(await attach(stub.id).probe(TIMEOUT_MS)).refusal).to.equal(null);
   });
 });
 
@@ -84,7 +84,7 @@ describe('the memory of a Redis master', () => {
       await server.cli('SET', 'key', 'value');
       await server.cli('CONFIG', 'SET', 'maxmemory', '1');
       expect(await server.cli('SET', 'key', 'value')).to.match(/^OOM/);
-      expect(answered(await attach(server.id).probe(LIMIT_MS)).refusal).to.equal('memory-full');
+      expect(answered(await attach(server.id).probe(TIMEOUT_MS)).refusal).to.equal('memory-full');
     });
   }
 
@@ -93,7 +93,7 @@ describe('the memory of a Redis master', () => {
       const memory = bulk(`used_memory:200\r\nmaxmemory:100\r\nmaxmemory_policy:${policy}\r\n`);
       const keyspace = bulk('db0:keys=20,expires=0,avg_ttl=0\r\ndb1:keys=3,expires=1,avg_ttl=9\r\n');
       stub = await startRedisStub({ replies: masterReplies({ 'INFO memory': memory, 'INFO keyspace': keyspace }) });
-      expect(answered(await attach(stub.id).probe(LIMIT_MS)).refusal).to.equal(null);
+      expect(answered(await attach(stub.id).probe(TIMEOUT_MS)).refusal).to.equal(null);
     });
   }
 });

@@ -1,20 +1,20 @@
 import { expect } from 'chai';
-import { monitorId, type GroupPicture } from '../../../../../sentinel/index.js';
+import { monitorId, type GroupSnapshot } from '../../../../../sentinel/index.js';
 import { startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
-import { sampleMonitor, samplePicture, sampleView } from '../../../../kit/monitor/sample-picture.js';
+import { sampleMonitor, sampleSnapshot, sampleView } from '../../../../kit/monitor/sample-snapshot.js';
 import { M, S } from '../../../../kit/worlds/lab.js';
 import { ts } from '../../ts-bed.js';
 
 /** The group while these monitors and these servers do not answer. */
-function pictureWithout(monitors: readonly string[], servers: readonly string[]): GroupPicture {
-  const picture = samplePicture();
+function snapshotWithout(monitors: readonly string[], servers: readonly string[]): GroupSnapshot {
+  const snapshot = sampleSnapshot();
   const isIn = (hosts: readonly string[], id: string) => hosts.some((host) => id.startsWith(host));
   return {
-    ...picture,
-    monitors: picture.monitors.map((each) => ({ ...each, isLive: !isIn(monitors, each.monitor) })),
-    servers: picture.servers.map((each) => {
+    ...snapshot,
+    monitors: snapshot.monitors.map((each) => ({ ...each, isLive: !isIn(monitors, each.monitor) })),
+    servers: snapshot.servers.map((each) => {
       const view = sampleView({ evidence: isIn(servers, each.server) ? 'silent' : null });
-      return { ...each, views: [{ monitor: picture.self, view }] };
+      return { ...each, views: [{ monitor: snapshot.self, view }] };
     }),
   };
 }
@@ -30,7 +30,7 @@ describe('ts reset-cluster', () => {
     ts(['reset-cluster', ...words, '--monitor', `127.0.0.1:${bed.server.port}`]);
 
   it('removes each host whose monitor and server do not answer, after a confirmation', async () => {
-    bed.supervisor.pictures = [pictureWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.7'])];
+    bed.supervisor.snapshots = [snapshotWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.7'])];
     bed.supervisor.answer = { isDone: true, text: '10.0.0.7 is removed' };
     const effect = 'With 2 voters the group survives no more failures than with 1: add an arbiter, or remove a voter.';
     expect(await reset()).to.include({
@@ -53,7 +53,7 @@ To confirm, repeat the command with --yes.
   });
 
   it('says with --dry-run which removals would be refused', async () => {
-    bed.supervisor.pictures = [pictureWithout(['10.0.0.5'], ['10.0.0.5'])];
+    bed.supervisor.snapshots = [snapshotWithout(['10.0.0.5'], ['10.0.0.5'])];
     expect(
       (await reset('--dry-run')).stdout,
     ).to.equal(`Hosts that do not answer, and would be removed one by one: 10.0.0.5
@@ -63,7 +63,7 @@ The removal of 10.0.0.5 would be refused: it is the master.
 
   it('resets nothing without --yes when the majority is lost', async () => {
     const [lost, voters] = [[M(6), M(7)], [M(5)]];
-    bed.supervisor.pictures = [{ ...samplePicture(), hasQuorum: false }];
+    bed.supervisor.snapshots = [{ ...sampleSnapshot(), hasQuorum: false }];
     bed.supervisor.preview = () => ({ kind: 'reset', lost, voters, master: S(5), promotion: null, waitMs: 12_000 });
     const { exitCode, stderr } = await reset();
     expect([exitCode, stderr.includes('there will be two masters')]).to.deep.equal([64, true]);
@@ -73,14 +73,14 @@ The removal of 10.0.0.5 would be refused: it is the master.
   });
 
   it('removes an arbiter that does not answer', async () => {
-    const picture = samplePicture();
+    const snapshot = sampleSnapshot();
     const arbiter = sampleMonitor({ monitor: monitorId('10.0.0.9:26379'), isLive: false });
-    bed.supervisor.pictures = [{ ...picture, monitors: [...picture.monitors, arbiter] }];
+    bed.supervisor.snapshots = [{ ...snapshot, monitors: [...snapshot.monitors, arbiter] }];
     expect((await reset('--dry-run')).stdout).to.match(/: 10\.0\.0\.9\n$/);
   });
 
   it('ends with the first refusal', async () => {
-    bed.supervisor.pictures = [pictureWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.6', '10.0.0.7'])];
+    bed.supervisor.snapshots = [snapshotWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.6', '10.0.0.7'])];
     bed.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: 'too few monitors' };
     expect(await reset('--yes')).to.include({ exitCode: 2, stderr: 'ts: too few monitors [E_NO_QUORUM]\n' });
     expect(bed.supervisor.requests).to.have.length(1);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { serverId } from '../../../../../sentinel/index.js';
 import { pressKey } from '../../../../../src/cli/commands/watch/keys.js';
 import { takeAnswer, takeEffect, type WatchState } from '../../../../../src/cli/commands/watch/watch-state.js';
-import { sampleServer } from '../../../../kit/monitor/sample-picture.js';
+import { sampleServer } from '../../../../kit/monitor/sample-snapshot.js';
 import { seenGroups, watching } from './sample-state.js';
 
 const press = (state: WatchState, ...keys: readonly string[]): WatchState => keys.reduce(pressKey, state);
@@ -60,7 +60,7 @@ describe('the keys of ts watch', () => {
 
   it('give up only writes that could not be kept', () => {
     const server = serverId('10.0.0.7:6379');
-    const servers = [sampleServer({ server, role: 'replica', status: { kind: 'historyNotKept' } })];
+    const servers = [sampleServer({ server, role: 'replica', status: { kind: 'divergedWritesNotSaved' } })];
     expect(confirm(watching({ servers }), 'g').running?.command).to.equal(
       'ts lost give-up 10.0.0.7 --yes-lose-history --group telemetry',
     );

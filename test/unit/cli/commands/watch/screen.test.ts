@@ -1,10 +1,10 @@
 import { expect } from 'chai';
-import { serverId, type GroupPicture, type Status } from '../../../../../sentinel/index.js';
+import { serverId, type GroupSnapshot, type Status } from '../../../../../sentinel/index.js';
 import { pressKey } from '../../../../../src/cli/commands/watch/keys.js';
 import { renderScreen, type ScreenOptions } from '../../../../../src/cli/commands/watch/screen.js';
 import { takeEffect, type WatchState } from '../../../../../src/cli/commands/watch/watch-state.js';
 import { localTime } from '../../../../../src/platform/values/times.js';
-import { sampleServer } from '../../../../kit/monitor/sample-picture.js';
+import { sampleServer } from '../../../../kit/monitor/sample-snapshot.js';
 import { watching } from './sample-state.js';
 
 const FRESH: ScreenOptions = { width: 80, height: 24, hasColor: false, ageMs: 0, isLate: false };
@@ -19,7 +19,7 @@ function drawn(state: WatchState, options: Partial<ScreenOptions> = {}): string 
 }
 
 /** A group whose master has this status, and a note. */
-function troubled(status: Status): Partial<GroupPicture> {
+function troubled(status: Status): Partial<GroupSnapshot> {
   const [master, ...replicas] = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.7:6379'].map(serverId);
   return {
     servers: [

@@ -3,7 +3,7 @@ import type { ReadStream, WriteStream } from 'node:tty';
 import { expect } from 'chai';
 import { serverId } from '../../../../../sentinel/index.js';
 import { startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
-import { samplePicture } from '../../../../kit/monitor/sample-picture.js';
+import { sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { ts, type TsResult } from '../../ts-bed.js';
 
@@ -45,7 +45,7 @@ describe('ts watch', () => {
 
   it('shows what has changed since', async () => {
     const result = await whileWatching(async ({ screen }) => {
-      beds[0]!.supervisor.pictures = [samplePicture({ hasQuorum: false })];
+      beds[0]!.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
       await waitFor('the new state', () => screen().includes('telemetry: no-quorum'));
     });
     expect(result).to.deep.equal({ exitCode: 0, stdout: '', stderr: '' });
@@ -60,7 +60,7 @@ describe('ts watch', () => {
     });
   });
 
-  it('says why its picture is old when no monitor answers', async () => {
+  it('says why its snapshot is old when no monitor answers', async () => {
     await whileWatching(async ({ screen }) => {
       for (const { server } of beds) await server.close();
       await waitFor('the reason', () => /OLD: this is \ds old; no monitor answered:/.test(screen()));
@@ -71,7 +71,7 @@ describe('ts watch', () => {
   /** Asks to move the master, and waits for what that would do. */
   async function askToMove({ type, screen }: ReturnType<typeof createTerminal>): Promise<void> {
     const [master, former] = ['10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
-    beds[0]!.supervisor.preview = () => ({ kind: 'move', master: master!, former: former!, limitMs: 5000 });
+    beds[0]!.supervisor.preview = () => ({ kind: 'move', master: master!, former: former!, timeoutMs: 5000 });
     type('m');
     await waitFor('the preview', () => screen().includes('10.0.0.6:6379 would become the master'));
     expect(beds[0]!.supervisor.requests).to.deep.equal([]);

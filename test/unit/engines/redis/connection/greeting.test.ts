@@ -7,7 +7,7 @@ import {
   type RedisStubOptions,
 } from '../../../../kit/servers/redis-stub.js';
 import { listenAs, type TcpStub } from '../../../../kit/servers/tcp-stub.js';
-import { attach, closeAttached, LIMIT_MS } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
 describe('Redis greeting', () => {
   let stub: TcpStub | undefined;
@@ -19,7 +19,7 @@ describe('Redis greeting', () => {
 
   const probeStub = async (options: RedisStubOptions, password: string | null = null) => {
     stub = await startRedisStub(options);
-    return attach(stub.id, { auth: { user: null, password } }).probe(LIMIT_MS);
+    return attach(stub.id, { auth: { user: null, password } }).probe(TIMEOUT_MS);
   };
 
   const cases: readonly (readonly [what: string, changes: Record<string, string>, fault: string, detail: string])[] = [
@@ -123,7 +123,7 @@ describe('Redis greeting', () => {
   ]) {
     it(`works with a server that sends something first: ${JSON.stringify(banner)}`, async () => {
       stub = await listenAs((socket) => socket.end(banner, 'latin1'));
-      expect((await attach(stub.id).probe(LIMIT_MS)).kind).to.equal('faulty');
+      expect((await attach(stub.id).probe(TIMEOUT_MS)).kind).to.equal('faulty');
     });
   }
 });

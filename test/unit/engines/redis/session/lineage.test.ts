@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import { createLineage } from '../../../../../src/engines/redis/session/lineage.js';
 import type { Position, ServerReport } from '../../../../../sentinel/index.js';
 
-describe('the lineage of a Redis server', () => {
-  const at = (history: string, offset: number, ...ancestors: Position['ancestors']): Position => ({
-    history,
+describe('the lineages of a Redis server', () => {
+  const at = (lineage: string, offset: number, ...ancestors: Position['ancestors']): Position => ({
+    lineage,
     offset,
     ancestors,
   });
@@ -24,24 +24,24 @@ describe('the lineage of a Redis server', () => {
   });
 
   it('records a new history of the same process as a fork of the one before', () => {
-    const lineage = createLineage();
-    expect(lineage(report(at('a', 10))).position).to.deep.equal(at('a', 10));
-    expect(lineage(report(at('b', 12))).position).to.deep.equal(at('b', 12, { history: 'a', forkOffset: 10 }));
-    expect(lineage(report(at('b', 90))).position).to.deep.equal(at('b', 90, { history: 'a', forkOffset: 10 }));
-    const third = at('c', 91, { history: 'b', forkOffset: 90 }, { history: 'a', forkOffset: 10 });
-    expect(lineage(report(at('c', 91))).position).to.deep.equal(third);
+    const lineages = createLineage();
+    expect(lineages(report(at('a', 10))).position).to.deep.equal(at('a', 10));
+    expect(lineages(report(at('b', 12))).position).to.deep.equal(at('b', 12, { lineage: 'a', forkOffset: 10 }));
+    expect(lineages(report(at('b', 90))).position).to.deep.equal(at('b', 90, { lineage: 'a', forkOffset: 10 }));
+    const third = at('c', 91, { lineage: 'b', forkOffset: 90 }, { lineage: 'a', forkOffset: 10 });
+    expect(lineages(report(at('c', 91))).position).to.deep.equal(third);
   });
 
   it('remembers the older ancestors of a master, also after its process restarted', () => {
-    const lineage = createLineage();
-    lineage(report(at('b', 20, { history: 'a', forkOffset: 10 })));
-    const restarted = report(at('c', 30, { history: 'b', forkOffset: 25 }), { instance: 'run 2' });
+    const lineages = createLineage();
+    lineages(report(at('b', 20, { lineage: 'a', forkOffset: 10 })));
+    const restarted = report(at('c', 30, { lineage: 'b', forkOffset: 25 }), { instance: 'run 2' });
     const line = [
-      { history: 'b', forkOffset: 25 },
-      { history: 'a', forkOffset: 10 },
+      { lineage: 'b', forkOffset: 25 },
+      { lineage: 'a', forkOffset: 10 },
     ];
-    expect(lineage(restarted).position).to.deep.equal(at('c', 30, ...line));
-    expect(lineage(restarted).position).to.deep.equal(at('c', 30, ...line));
+    expect(lineages(restarted).position).to.deep.equal(at('c', 30, ...line));
+    expect(lineages(restarted).position).to.deep.equal(at('c', 30, ...line));
   });
 
   const unrelated: readonly (readonly [string, ServerReport, Position | null])[] = [
@@ -49,24 +49,24 @@ describe('the lineage of a Redis server', () => {
     ['a lower position', report(at('b', 9)), at('b', 9)],
     [
       'a server that names another ancestor itself',
-      report(at('b', 12, { history: 'x', forkOffset: 3 })),
-      at('b', 12, { history: 'x', forkOffset: 3 }),
+      report(at('b', 12, { lineage: 'x', forkOffset: 3 })),
+      at('b', 12, { lineage: 'x', forkOffset: 3 }),
     ],
     ['no position', report(null), null],
     ['a replica', report(at('b', 12), { role: 'replica' }), at('b', 12)],
   ];
   for (const [what, given, expected] of unrelated) {
     it(`adds nothing for ${what}`, () => {
-      const lineage = createLineage();
-      lineage(report(at('a', 10)));
-      expect(lineage(given).position).to.deep.equal(expected);
+      const lineages = createLineage();
+      lineages(report(at('a', 10)));
+      expect(lineages(given).position).to.deep.equal(expected);
     });
   }
 
   it('forgets older histories when the server was a replica in between', () => {
-    const lineage = createLineage();
-    lineage(report(at('a', 10)));
-    lineage(report(at('z', 50), { role: 'replica' }));
-    expect(lineage(report(at('b', 60))).position).to.deep.equal(at('b', 60));
+    const lineages = createLineage();
+    lineages(report(at('a', 10)));
+    lineages(report(at('z', 50), { role: 'replica' }));
+    expect(lineages(report(at('b', 60))).position).to.deep.equal(at('b', 60));
   });
 });

@@ -36,7 +36,7 @@ describe('Redis report', () => {
       kind: 'answered',
       role: 'master',
       instance: 'run',
-      position: { history: ID, offset: 42, ancestors: [] },
+      position: { lineage: ID, offset: 42, ancestors: [] },
       priority: 7,
       upstream: null,
       replicas: [],
@@ -48,7 +48,7 @@ describe('Redis report', () => {
       kind: 'answered',
       role: 'replica',
       instance: 'run',
-      position: { history: ID, offset: 43, ancestors: [] },
+      position: { lineage: ID, offset: 43, ancestors: [] },
       priority: 100,
       upstream: { master: '10.0.0.5:6379', isLinked: true, downMs: 0, isSyncing: false },
       replicas: [],
@@ -57,7 +57,7 @@ describe('Redis report', () => {
 
   it("places the fork one before the first offset of the server's own history", () => {
     const position = report([...MASTER, `master_replid2:${ID2}`, 'second_repl_offset:31'])?.position;
-    expect(position?.ancestors).to.deep.equal([{ history: ID2, forkOffset: 30 }]);
+    expect(position?.ancestors).to.deep.equal([{ lineage: ID2, forkOffset: 30 }]);
   });
 
   const links: readonly (readonly [what: string, lines: readonly string[], downMs: number | null])[] = [

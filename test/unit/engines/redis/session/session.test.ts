@@ -5,7 +5,7 @@ import { masterReplies, startRedisStub } from '../../../../kit/servers/redis-stu
 import { listenAs, type TcpStub } from '../../../../kit/servers/tcp-stub.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { systemTimers } from '../../../../../src/platform/timers.js';
-import { attach, closeAttached, LIMIT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
+import { attach, closeAttached, TIMEOUT_MS, PROMOTE } from '../../../../kit/servers/redis-engine.js';
 
 describe('Redis session', () => {
   let stub: TcpStub | undefined;
@@ -19,8 +19,8 @@ describe('Redis session', () => {
     const names: string[] = [];
     stub = await startRedisStub({ replies: recording(names) });
     const server = attach(stub.id);
-    const results = await Promise.all([1, 2, 3].map(() => server.probe(LIMIT_MS)));
-    await server.probe(LIMIT_MS);
+    const results = await Promise.all([1, 2, 3].map(() => server.probe(TIMEOUT_MS)));
+    await server.probe(TIMEOUT_MS);
     expect(results.map(({ kind }) => kind)).to.deep.equal(['answered', 'answered', 'answered']);
     expect(names.filter((name) => name === 'CLIENT SETNAME quorate-test')).to.have.length(1);
   });
@@ -31,11 +31,11 @@ describe('Redis session', () => {
     const replies = recording(names);
     stub = await startRedisStub({ replies: (command) => (isMute ? undefined : replies(command)) });
     const server = attach(stub.id);
-    await server.probe(LIMIT_MS);
+    await server.probe(TIMEOUT_MS);
     isMute = true;
     expect(await server.probe(30)).to.deep.equal({ kind: 'silent' });
     isMute = false;
-    expect((await server.probe(LIMIT_MS)).kind).to.equal('answered');
+    expect((await server.probe(TIMEOUT_MS)).kind).to.equal('answered');
     expect(names.filter((name) => name === 'CLIENT SETNAME quorate-test')).to.have.length(2);
   });
 
@@ -45,7 +45,7 @@ describe('Redis session', () => {
       replies: (command) => (command === 'PING' && ++connections === 1 ? 'close' : masterReplies()(command)),
       write: closing,
     });
-    expect((await attach(stub.id).probe(LIMIT_MS)).kind).to.equal('answered');
+    expect((await attach(stub.id).probe(TIMEOUT_MS)).kind).to.equal('answered');
     expect(connections).to.equal(2);
   });
 
@@ -55,7 +55,7 @@ describe('Redis session', () => {
       connections += 1;
       socket.destroy();
     });
-    expect(await attach(stub.id).probe(LIMIT_MS)).to.deep.equal({ kind: 'silent' });
+    expect(await attach(stub.id).probe(TIMEOUT_MS)).to.deep.equal({ kind: 'silent' });
     expect(connections).to.equal(3);
   });
 
@@ -68,12 +68,12 @@ describe('Redis session', () => {
     let lost = 0;
     const first = attach(stub.id);
     first.onConnectionLost(() => (lost += 1));
-    await first.probe(LIMIT_MS);
+    await first.probe(TIMEOUT_MS);
     await first.close();
     expect(lost).to.equal(0);
     const second = attach(stub.id);
     second.onConnectionLost(() => (lost += 1));
-    await second.probe(LIMIT_MS);
+    await second.probe(TIMEOUT_MS);
     sockets.at(-1)?.destroy();
     await waitFor('the loss is told', () => lost === 1);
   });
@@ -85,14 +85,14 @@ describe('Redis session', () => {
     stub = await startRedisStub({
       replies: (command) => {
         asked.push(command);
-        if (command === 'INFO replication') pausedMs += LIMIT_MS;
+        if (command === 'INFO replication') pausedMs += TIMEOUT_MS;
         return replies(command);
       },
     });
     const timers = { ...systemTimers, nowMs: () => systemTimers.nowMs() + pausedMs };
     const result = await attach(stub.id, { timers }).follow(serverId('10.0.0.9:6379'), {
       keepsClients: true,
-      limitMs: LIMIT_MS,
+      timeoutMs: TIMEOUT_MS,
     });
     expect(result.isDone).to.equal(false);
     expect(asked.filter((command) => command.startsWith('REPLICAOF'))).to.deep.equal([]);
@@ -112,7 +112,7 @@ describe('Redis session', () => {
     });
     const held: (() => void)[] = [];
     const server = attach(stub.id);
-    await server.probe(LIMIT_MS);
+    await server.probe(TIMEOUT_MS);
     isSlow = true;
     const promoted = server.promote(PROMOTE);
     expect(await server.probe(30)).to.deep.equal({ kind: 'silent' });
@@ -122,7 +122,7 @@ describe('Redis session', () => {
 
   it('is silent for a host name, and does not use DNS', async () => {
     const server = attach(serverId('redis.example:6379'));
-    expect(await server.probe(LIMIT_MS)).to.deep.equal({ kind: 'silent' });
+    expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'silent' });
     const result = await server.promote(PROMOTE);
     expect(result.isDone ? '' : result.reason).to.include('redis.example');
   });
@@ -132,7 +132,7 @@ describe('Redis session', () => {
     const server = attach(stub.id);
     const probes = Array.from({ length: 64 }, () => server.probe(100));
     const beganMs = performance.now();
-    expect(await server.probe(LIMIT_MS)).to.deep.equal({ kind: 'silent' });
+    expect(await server.probe(TIMEOUT_MS)).to.deep.equal({ kind: 'silent' });
     expect(performance.now() - beganMs).to.be.below(50);
     await Promise.all(probes);
   });

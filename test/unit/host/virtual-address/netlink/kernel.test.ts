@@ -73,7 +73,7 @@ describe('a request to the kernel', () => {
     expect(await removing).to.deep.equal({ isDone: true, value: null });
   });
 
-  it('ends at its time limit without an answer, and at once if nothing can be sent', async () => {
+  it('ends at its timeout without an answer, and at once if nothing can be sent', async () => {
     const { kernel, timers } = kernelWith();
     const listing = kernel.list(100);
     await turns();
@@ -101,7 +101,7 @@ describe('a request to the kernel', () => {
     expect(changes[1]).to.include({ address: COPY.address, isRemoved: true });
   });
 
-  it('for a list waits for the end of the list before it on its socket, within its own time limit', async () => {
+  it('for a list waits for the end of the list before it on its socket, within its own timeout', async () => {
     const { kernel, sent, sequence, timers } = kernelWith();
     const end = async (own: number): Promise<void> => {
       kernel.receive(netlinkRequest({ type: NETLINK.done, flags: 0, sequence: own }, Buffer.alloc(4)));

@@ -48,7 +48,7 @@ describe('a virtual address with a problem', () => {
     }
     expect(here()).to.deep.equal([{ address: ADDRESS, prefix: 32, interfaceIndex: 7, validSeconds: 3 }]);
     expect(findings).to.have.length(1);
-    expect(findings[0]).to.include('mended').and.include('10.0.0.100/24').and.include('remove it there');
+    expect(findings[0]).to.include('repaired').and.include('10.0.0.100/24').and.include('remove it there');
   });
 
   it('is added and announced again if somebody removes it too early, with one report', async () => {
@@ -119,6 +119,6 @@ describe('a virtual address with a problem', () => {
     link.addresses.push({ address: ADDRESS, prefix: 24, interfaceIndex: 7, validSeconds: null });
     await settled(mover.start());
     expect(here().map(({ validSeconds }) => validSeconds)).to.deep.equal([3]);
-    expect(findings.join()).to.include('mended').and.include('remove it there');
+    expect(findings.join()).to.include('repaired').and.include('remove it there');
   });
 });

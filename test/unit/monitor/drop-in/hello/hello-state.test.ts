@@ -8,7 +8,7 @@ import { S } from '../../../../kit/worlds/lab.js';
 describe('the hello of a monitor', () => {
   it('lets a Sentinel learn the new master, at whatever moments of a failover it is sent', () => {
     const world = new World({});
-    world.runUntil('the first table', () => isWell(world));
+    world.runUntil('the first group state', () => isWell(world));
     world.run(2000);
     world.killServer(5);
     let believed = helloStateOf(inspect(world.state(6)));

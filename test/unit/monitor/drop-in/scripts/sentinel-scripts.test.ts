@@ -36,7 +36,7 @@ describe('the scripts of a group', () => {
   it('get a new master, from the leader and from the others', () => {
     const { supervisor, commands } = begin();
     const change = { kind: 'masterChanged', former: OLD, master: NEW } as const;
-    supervisor.announce('telemetry', { kind: 'tableReceived', monitor: OTHER });
+    supervisor.announce('telemetry', { kind: 'groupStateReceived', monitor: OTHER });
     supervisor.announce('telemetry', change);
     supervisor.announce('telemetry', { kind: 'leaderElected', epoch: epoch(3) });
     supervisor.announce('telemetry', change);

@@ -68,7 +68,7 @@ describe('parse', () => {
       'a b{c\nd{e f}}',
       'a b # comment {\n\n{ # }\nc\nd { e f # }\n}}\n',
     ];
-    const shape = (text: string): unknown => shapeOf(parse({ text }).nodes);
+    const shape = (text: string): unknown => schemaOf(parse({ text }).nodes);
     for (const text of same) {
       expect(problemsIn(text), text).to.deep.equal([]);
       expect(shape(text), text).to.deep.equal(['a b', ['c', 'd', ['e f']]]);
@@ -105,9 +105,9 @@ describe('parse', () => {
 
   it('reads conditional lines like a host with that id', () => {
     const text = 'a {\n @main b 1\n @^main b 2\n @other\n}\n@main c\n';
-    expect(shapeOf(parse({ text, configId: 'main' }).nodes)).to.deep.equal(['a', ['b 1'], 'c']);
-    expect(shapeOf(parse({ text, configId: 'other' }).nodes)).to.deep.equal(['a', ['b 2']]);
-    expect(shapeOf(parse({ text }).nodes)).to.deep.equal(['a', ['b 2']]);
+    expect(schemaOf(parse({ text, configId: 'main' }).nodes)).to.deep.equal(['a', ['b 1'], 'c']);
+    expect(schemaOf(parse({ text, configId: 'other' }).nodes)).to.deep.equal(['a', ['b 2']]);
+    expect(schemaOf(parse({ text }).nodes)).to.deep.equal(['a', ['b 2']]);
   });
 
   it('replaces variables by their values', () => {
@@ -125,7 +125,7 @@ describe('parse', () => {
     const texts = ['~SEQ(X,1,3) a $X', '~LST(X,a,b) a $X', '$A= \\\n a { \\\n }\n\n$A', '$A=b {\n$A'];
     for (const text of texts) {
       const { nodes, problems } = parse({ text });
-      expect(shapeOf(nodes), text).to.deep.equal([]);
+      expect(schemaOf(nodes), text).to.deep.equal([]);
       expect(isOpenEnded(nodes), text).to.equal(true);
       expect(problems, text).to.deep.equal([]);
     }
@@ -166,9 +166,9 @@ describe('parse', () => {
 });
 
 /** The text of each statement, and a list for each block after its header. */
-function shapeOf(nodes: Parameters<typeof entriesOf>[0]): unknown[] {
+function schemaOf(nodes: Parameters<typeof entriesOf>[0]): unknown[] {
   return [...entriesOf(nodes)].flatMap(({ keyword, words, node }): unknown[] => {
     const text = [keyword, ...words].join(' ');
-    return node.kind === 'block' ? [text, shapeOf(node.children)] : [text];
+    return node.kind === 'block' ? [text, schemaOf(node.children)] : [text];
   });
 }

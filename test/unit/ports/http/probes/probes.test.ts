@@ -2,45 +2,45 @@ import { expect } from 'chai';
 import {
   monitorId,
   serverId,
-  type GroupPicture,
-  type ServerPicture,
+  type GroupSnapshot,
+  type ServerSnapshot,
   type View,
 } from '../../../../../sentinel/index.js';
-import { sampleMonitor, samplePicture, sampleServer, sampleView } from '../../../../kit/monitor/sample-picture.js';
+import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../../../kit/monitor/sample-snapshot.js';
 import { ask, startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
 
 const SELF = monitorId('10.0.0.5:26379');
 const OWN = serverId('10.0.0.5:6379');
 const OTHER = serverId('10.0.0.6:6379');
-const LEASE = { isOn: true, keeper: SELF, heldMs: 3000, promises: [] };
+const LEASE = { isOn: true, localMonitor: SELF, heldMs: 3000, promises: [] };
 
 interface Changes {
-  readonly picture?: Partial<GroupPicture>;
-  readonly server?: Partial<ServerPicture>;
+  readonly snapshot?: Partial<GroupSnapshot>;
+  readonly server?: Partial<ServerSnapshot>;
   /** What the asked monitor sees of its own server. */
   readonly view?: Partial<View>;
 }
 
 /** The server on the host of the asked monitor is the master, and its monitor holds the lease. */
-function asMaster({ picture = {}, server = {}, view = {} }: Changes = {}): GroupPicture {
-  return samplePicture({ lease: LEASE, servers: [ownServer({ role: 'master', ...server }, view)], ...picture });
+function asMaster({ snapshot = {}, server = {}, view = {} }: Changes = {}): GroupSnapshot {
+  return sampleSnapshot({ lease: LEASE, servers: [ownServer({ role: 'master', ...server }, view)], ...snapshot });
 }
 
-function asReplica({ picture = {}, server = {}, view = {} }: Changes = {}): GroupPicture {
+function asReplica({ snapshot = {}, server = {}, view = {} }: Changes = {}): GroupSnapshot {
   const own = ownServer({ role: 'replica', lagBytes: 2_000_000, ...server }, { follows: OTHER, ...view });
-  const lease = { ...LEASE, keeper: monitorId('10.0.0.6:26379') };
-  return samplePicture({ master: OTHER, lease, servers: [own, sampleServer({ server: OTHER })], ...picture });
+  const lease = { ...LEASE, localMonitor: monitorId('10.0.0.6:26379') };
+  return sampleSnapshot({ master: OTHER, lease, servers: [own, sampleServer({ server: OTHER })], ...snapshot });
 }
 
-function ownServer(server: Partial<ServerPicture>, view: Partial<View>): ServerPicture {
+function ownServer(server: Partial<ServerSnapshot>, view: Partial<View>): ServerSnapshot {
   const seen = sampleView({ role: server.role ?? null, ...view });
   return sampleServer({ server: OWN, views: [{ monitor: SELF, view: seen }], ...server });
 }
 
 const GONE: Changes = { view: { isDown: true, evidence: 'refused' } };
-const CUT_OFF: Changes = { picture: { hasQuorum: false } };
+const CUT_OFF: Changes = { snapshot: { hasQuorum: false } };
 const UNLEASED = { ...LEASE, heldMs: null };
-const NO_LEASES = { isOn: false, keeper: null, heldMs: null, promises: [] };
+const NO_LEASES = { isOn: false, localMonitor: null, heldMs: null, promises: [] };
 const ARBITER = monitorId('10.0.0.9:26379');
 
 const PROBES = ['primary', 'replica', 'read-only', 'readiness', 'health'];
@@ -48,16 +48,16 @@ const AS_MASTER = 'primary read-only readiness health';
 const AS_REPLICA = 'replica read-only readiness health';
 
 /** What runs beside the monitor, the probes that it passes, and the answer to a ping. */
-const CASES: readonly (readonly [what: string, picture: GroupPicture, passes: string, word: PingWord])[] = [
+const CASES: readonly (readonly [what: string, snapshot: GroupSnapshot, passes: string, word: PingWord])[] = [
   ['a master with a lease', asMaster(), AS_MASTER, 'ok'],
-  ['a master of a group without leases', asMaster({ picture: { lease: NO_LEASES } }), AS_MASTER, 'ok'],
-  ['a master during a planned move', asMaster({ picture: { phase: 'handover', target: OTHER } }), AS_MASTER, 'ok'],
+  ['a master of a group without leases', asMaster({ snapshot: { lease: NO_LEASES } }), AS_MASTER, 'ok'],
+  ['a master during a switchover', asMaster({ snapshot: { phase: 'switchover', target: OTHER } }), AS_MASTER, 'ok'],
   ['a master that is silent for a moment', asMaster({ view: { evidence: 'silent' } }), AS_MASTER, 'ok'],
-  ['a master that is not open yet', asMaster({ picture: { lease: UNLEASED } }), 'read-only health', 'standby'],
+  ['a master that is not open yet', asMaster({ snapshot: { lease: UNLEASED } }), 'read-only health', 'standby'],
   [
     'a master that is fenced',
     asMaster({
-      picture: { lease: UNLEASED, writeStop: { cause: 'no-lease' } },
+      snapshot: { lease: UNLEASED, writeStop: { cause: 'no-lease' } },
       view: { evidence: 'fenced', isDown: true },
     }),
     'read-only health',
@@ -65,12 +65,12 @@ const CASES: readonly (readonly [what: string, picture: GroupPicture, passes: st
   ],
   [
     'a master with too few replicas',
-    asMaster({ picture: { writeStop: { cause: 'few-replicas', linked: 0, needed: 1 } } }),
+    asMaster({ snapshot: { writeStop: { cause: 'few-replicas', linked: 0, needed: 1 } } }),
     'read-only health',
     'standby',
   ],
   ['a master without quorum', asMaster(CUT_OFF), 'health', 'standby'],
-  ['a master that is being replaced', asMaster({ picture: { phase: 'promoting' } }), 'health', 'standby'],
+  ['a master that is being replaced', asMaster({ snapshot: { phase: 'promoting' } }), 'health', 'standby'],
   ['a former master that has just been demoted', asMaster({ view: { role: 'replica' } }), 'health', 'standby'],
   ['a master that hangs', asMaster({ view: { evidence: 'silent', isDown: true } }), '', 'down'],
   ['a master whose process has ended', asMaster(GONE), '', 'down'],
@@ -82,10 +82,10 @@ const CASES: readonly (readonly [what: string, picture: GroupPicture, passes: st
   ['a returned master that does not follow yet', asReplica({ view: { role: 'master' } }), 'health', 'standby'],
   ['a replica that loads its data', asReplica({ view: { evidence: 'loading' } }), '', 'down'],
   ['a replica whose process has ended', asReplica(GONE), '', 'down'],
-  ['no server', asReplica({ picture: { self: ARBITER } }), '', 'down'],
+  ['no server', asReplica({ snapshot: { self: ARBITER } }), '', 'down'],
   [
     'two servers',
-    asMaster({ picture: { servers: [ownServer({}, {}), sampleServer({ server: serverId('10.0.0.5:6380') })] } }),
+    asMaster({ snapshot: { servers: [ownServer({}, {}), sampleServer({ server: serverId('10.0.0.5:6380') })] } }),
     '',
     'down',
   ],
@@ -105,9 +105,9 @@ describe('the probes for load balancers', () => {
 
   const statusOf = async (path: string, method = 'GET') => (await ask(bed, path, { method })).status;
 
-  for (const [what, picture, passes, word] of CASES) {
+  for (const [what, snapshot, passes, word] of CASES) {
     it(`answer 200 to ${passes || 'nothing'} beside ${what}, and ${word} to a ping`, async () => {
-      bed.supervisor.pictures = [picture];
+      bed.supervisor.snapshots = [snapshot];
       const statuses = await Promise.all(PROBES.map((name) => statusOf(`/${name}`)));
       expect(PROBES.filter((_, place) => statuses[place] === 200).join(' ')).to.equal(passes);
       expect(statuses.every((status) => status === 200 || status === 503)).to.equal(true);
@@ -119,11 +119,11 @@ describe('the probes for load balancers', () => {
   }
 
   it('know the master by two more names', async () => {
-    for (const [picture, status] of [
+    for (const [snapshot, status] of [
       [asMaster(), 200],
       [asReplica(), 503],
     ] as const) {
-      bed.supervisor.pictures = [picture];
+      bed.supervisor.snapshots = [snapshot];
       expect([await statusOf('/master'), await statusOf('/read-write')]).to.deep.equal([status, status]);
     }
   });
@@ -139,19 +139,19 @@ describe('the probes for load balancers', () => {
     ['10 apples', 400],
   ] as const) {
     it(`answer ${status} for a replica that lacks 2 MB, where lag=${lag}`, async () => {
-      bed.supervisor.pictures = [asReplica()];
+      bed.supervisor.snapshots = [asReplica()];
       const paths = ['/replica', '/read-only', '/readiness'].map((path) => `${path}?lag=${encodeURIComponent(lag)}`);
       expect(await Promise.all(paths.map((path) => statusOf(path)))).to.deep.equal([status, status, status]);
     });
   }
 
   it('find no replica near enough whose lag is unknown', async () => {
-    bed.supervisor.pictures = [asReplica({ server: { lagBytes: null } })];
+    bed.supervisor.snapshots = [asReplica({ server: { lagBytes: null } })];
     expect([await statusOf('/replica'), await statusOf('/replica?lag=1GB')]).to.deep.equal([200, 503]);
   });
 
   it('say what they know of the server', async () => {
-    bed.supervisor.pictures = [asReplica({ server: { status: { kind: 'linkDown' } }, view: { isLinked: false } })];
+    bed.supervisor.snapshots = [asReplica({ server: { status: { kind: 'linkDown' } }, view: { isLinked: false } })];
     expect((await ask(bed, '/replica')).json).to.deep.equal({
       group: 'telemetry',
       state: 'degraded',
@@ -163,10 +163,10 @@ describe('the probes for load balancers', () => {
   });
 
   it('ask about the first group, unless another is named', async () => {
-    bed.supervisor.pictures = [
+    bed.supervisor.snapshots = [
       asMaster(),
-      asReplica({ picture: { group: 'events' } }),
-      asMaster({ picture: { group: '2' } }),
+      asReplica({ snapshot: { group: 'events' } }),
+      asMaster({ snapshot: { group: '2' } }),
     ];
     expect(await statusOf('/primary')).to.equal(200);
     expect(await statusOf('/primary?group=events')).to.equal(503);
@@ -184,7 +184,7 @@ describe('the probes for load balancers', () => {
     '/v2/ping/net/2/se/',
   ]) {
     it(`answer ${path} with 404, because there is no such group`, async () => {
-      bed.supervisor.pictures = [asMaster()];
+      bed.supervisor.snapshots = [asMaster()];
       const { status, json } = await ask(bed, path);
       expect(status).to.equal(404);
       expect(json).to.have.nested.property('error.code', 'E_UNKNOWN_GROUP');
@@ -198,7 +198,7 @@ describe('the probes for load balancers', () => {
     ['/v2/ping/net/1?group=events', '"group" after the question mark is not known here'],
   ] as const) {
     it(`answer ${path} with 400`, async () => {
-      bed.supervisor.pictures = [asMaster()];
+      bed.supervisor.snapshots = [asMaster()];
       const { status, json } = await ask(bed, path);
       expect(status).to.equal(400);
       expect(json).to.have.nested.property('error.code', 'E_USAGE');
@@ -207,11 +207,11 @@ describe('the probes for load balancers', () => {
   }
 
   it('answer HEAD and OPTIONS with the same status and no body, and no other method', async () => {
-    for (const [picture, status] of [
+    for (const [snapshot, status] of [
       [asMaster(), 200],
       [asReplica(), 503],
     ] as const) {
-      bed.supervisor.pictures = [picture];
+      bed.supervisor.snapshots = [snapshot];
       for (const method of ['HEAD', 'OPTIONS']) {
         for (const path of ['/primary', '/v2/ping/net/1/se/']) {
           const reply = await ask(bed, path, { method });
@@ -224,7 +224,7 @@ describe('the probes for load balancers', () => {
   });
 
   it('answer whatever name the balancer has for the monitor', async () => {
-    bed.supervisor.pictures = [asMaster({ picture: { monitors: [sampleMonitor({ isSelf: true })] } })];
+    bed.supervisor.snapshots = [asMaster({ snapshot: { monitors: [sampleMonitor({ isSelf: true })] } })];
     const headers = { Host: 'redis.example' };
     expect((await ask(bed, '/primary', { headers })).status).to.equal(200);
     expect((await ask(bed, '/v2/ping/net/1/', { headers })).status).to.equal(200);

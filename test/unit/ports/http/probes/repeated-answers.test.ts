@@ -1,7 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { expect } from 'chai';
 import { createRepeatedAnswers } from '../../../../../src/ports/http/gate/repeated-answers.js';
-import { samplePicture } from '../../../../kit/monitor/sample-picture.js';
+import { sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
 import { sendBytes, startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
 
 const PARSED = 'http.server.request.start';
@@ -14,7 +14,7 @@ describe('a probe that comes again and again', () => {
 
   beforeEach(async () => {
     bed = await startHttpBed();
-    bed.supervisor.pictures = [samplePicture()];
+    bed.supervisor.snapshots = [sampleSnapshot()];
     parsed = 0;
     subscribe(PARSED, count);
   });
@@ -27,7 +27,7 @@ describe('a probe that comes again and again', () => {
     const probe = 'GET /liveness HTTP/1.0\r\n\r\n';
     for (let n = 0; n < 10; n++) expect(await send(probe)).to.include('"state": "ok"');
     expect(parsed).to.be.within(1, 9);
-    bed.supervisor.pictures = [samplePicture({ hasQuorum: false })];
+    bed.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
     expect(await send(probe)).to.include('"state": "no-quorum"');
   });
 

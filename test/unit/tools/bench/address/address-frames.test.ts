@@ -61,7 +61,7 @@ describe('the report about addresses', () => {
     expect(rows).to.include('| quorate: move | 2 | 101 (101) | 120 (120) | 200 (200) | 200 (200) | 0 |\n');
     expect(rows).to.include('| quorate: gone | 1 | - | - | - | - | 0 |\n');
     expect(rows).to.include('| quorate: move | 125 (125) | 125 (125) | 2 | 1 | 1 | 0 |\n');
-    expect(rows).to.include('| planned move, through a | 2 | 20 (20) | -1 (-1) | 150 (150) |\n');
+    expect(rows).to.include('| switchover, through a | 2 | 20 (20) | -1 (-1) | 150 (150) |\n');
     expect(reportOf([gone])).not.to.include('silent');
   });
 

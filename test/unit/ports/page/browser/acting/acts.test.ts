@@ -1,34 +1,34 @@
 import { expect } from 'chai';
-import type { GroupPicture } from '../../../../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../../../../sentinel/index.js';
 import { groupDocument } from '../../../../../../src/api/documents/group.js';
 import { possibleActs } from '../../../../../../src/ports/page/browser/acting/acts.js';
-import { NOW_UNIX_MS, samplePicture } from '../../../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot } from '../../../../../kit/monitor/sample-snapshot.js';
 
-const groupOf = (changes: Partial<GroupPicture>) =>
-  groupDocument({ picture: samplePicture(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
-const actOf = (title: RegExp, changes: Partial<GroupPicture> = {}) => {
+const groupOf = (changes: Partial<GroupSnapshot>) =>
+  groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+const actOf = (title: RegExp, changes: Partial<GroupSnapshot> = {}) => {
   const act = possibleActs(groupOf(changes)).find((each) => title.test(each.title));
   if (act === undefined) throw new Error(`there is no act ${title}`);
   return act;
 };
-const titles = (changes: Partial<GroupPicture> = {}) => possibleActs(groupOf(changes)).map(({ title }) => title);
+const titles = (changes: Partial<GroupSnapshot> = {}) => possibleActs(groupOf(changes)).map(({ title }) => title);
 
 describe('what an operator can do on the page', () => {
   const ANYWAY = ['Fail over to the best replica', 'Pause failovers for 30 minutes'];
 
   it('is a move to each replica that is well, a failover, and a pause', () => {
     expect(titles()).to.deep.equal(['Make 10.0.0.6 the master', 'Make 10.0.0.7 the master', ...ANYWAY]);
-    const servers = samplePicture().servers.map((server) => ({ ...server, status: { kind: 'syncing' } as const }));
+    const servers = sampleSnapshot().servers.map((server) => ({ ...server, status: { kind: 'syncing' } as const }));
     expect(titles({ servers })).to.deep.equal(ANYWAY);
   });
 
   it('is no move while there is no master that could wait for the replica', () => {
-    const servers = samplePicture().servers.map((server) => ({ ...server, isOdown: server.role === 'master' }));
+    const servers = sampleSnapshot().servers.map((server) => ({ ...server, isOdown: server.role === 'master' }));
     expect(titles({ servers })).to.deep.equal(ANYWAY);
   });
 
   it('is nothing while the master changes, and where others lead the group', () => {
-    expect([titles({ phase: 'handover' }), titles({ leadership: 'watching' })]).to.deep.equal([[], []]);
+    expect([titles({ phase: 'switchover' }), titles({ leadership: 'watching' })]).to.deep.equal([[], []]);
   });
 
   it('is the same as a command of ts', () => {

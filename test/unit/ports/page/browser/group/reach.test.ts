@@ -5,10 +5,10 @@ import { cutTexts, reachOf } from '../../../../../../src/ports/page/browser/grou
 import {
   NOW_UNIX_MS,
   sampleMonitor,
-  samplePicture,
+  sampleSnapshot,
   sampleServer,
   sampleView,
-} from '../../../../../kit/monitor/sample-picture.js';
+} from '../../../../../kit/monitor/sample-snapshot.js';
 
 const HOSTS = [5, 6, 7];
 const hostOf = (n: number): string => `10.0.0.${n}`;
@@ -26,8 +26,8 @@ function reach(sees: Readonly<Record<number, readonly (Evidence | null)[]>>) {
   const monitors = HOSTS.map((n) =>
     sampleMonitor({ monitor: monitorId(`${hostOf(n)}:26379`), isSelf: n === 5, isLive: n in sees }),
   );
-  const picture = samplePicture({ servers, monitors });
-  return reachOf(groupDocument({ picture, engine: 'redis', nowUnixMs: NOW_UNIX_MS }));
+  const snapshot = sampleSnapshot({ servers, monitors });
+  return reachOf(groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS }));
 }
 
 /** One line for each host: what it sees of the others. */

@@ -1,15 +1,15 @@
 import { expect } from 'chai';
-import type { GroupPicture } from '../../../../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../../../../sentinel/index.js';
 import { groupDocument } from '../../../../../../src/api/documents/group.js';
 import { summaryOf, summaryOfAll } from '../../../../../../src/ports/page/browser/pieces/summary.js';
-import { NOW_UNIX_MS, samplePicture, sampleServer } from '../../../../../kit/monitor/sample-picture.js';
+import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../../../kit/monitor/sample-snapshot.js';
 
-const groupOf = (changes: Partial<GroupPicture> = {}) =>
-  groupDocument({ picture: samplePicture(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
+const groupOf = (changes: Partial<GroupSnapshot> = {}) =>
+  groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 
 describe('the summary of all groups', () => {
   const well = groupOf();
-  const changing = groupOf({ group: 'billing', phase: 'handover' });
+  const changing = groupOf({ group: 'billing', phase: 'switchover' });
   const lost = groupOf({ group: 'cache', master: null });
 
   it('says that all is well', () => {
@@ -26,7 +26,7 @@ describe('the summary of all groups', () => {
 });
 
 describe('the summary of a group without a quorum', () => {
-  const textOf = (changes: Partial<GroupPicture>) => summaryOf(groupOf({ hasQuorum: false, ...changes })).text;
+  const textOf = (changes: Partial<GroupSnapshot>) => summaryOf(groupOf({ hasQuorum: false, ...changes })).text;
 
   it('says whether clients can still write', () => {
     const refusing = sampleServer({ status: { kind: 'writesRefused', stop: { cause: 'no-lease' } } });

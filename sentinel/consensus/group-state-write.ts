@@ -1,0 +1,277 @@
+import { isImpossible } from './epoch-check.js';
+import type { Write } from '../state/leadership.js';
+import { leadsEpoch } from './heartbeat.js';
+import { isFounded } from '../fencing/guard.js';
+import { dropLease, onSameGroupState } from '../lease/lease.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import { isEnough, isMember, isPresent, promiseLack, serversOf, settledVoters } from '../members/members.js';
+import { announceMembers, isBoundByFormerVoters, isSameElectorate, maybeTellRemoval } from '../members/membership.js';
+import type { Written } from '../model/message.js';
+import { patienceMs } from '../members/pace.js';
+import type { DurableRecord } from '../model/record.js';
+import { lagBehind } from '../model/position.js';
+import type { Position } from '../model/report.js';
+import { isRuleOn } from '../model/switchable-rules.js';
+import { announce, save, send, sendAll, type State } from '../state/state.js';
+import { currentPause, noteNewPause } from '../state/pause.js';
+import { recentLosses } from '../state/failures.js';
+import { newReign } from '../state/reign.js';
+import {
+  MAX_SHORT_LIVED,
+  compareGroupStates,
+  isSameOrder,
+  isSound,
+  type Membership,
+  type Pause,
+  type Phase,
+  type GroupState,
+} from '../model/group-state.js';
+import { probeSoon, wantReports } from '../detection/probe.js';
+
+/** What a leader changes in the group state; the rest stays as it is. */
+export interface GroupStateChange {
+  readonly phase: Phase;
+  readonly master: ServerId;
+  readonly target: ServerId | null;
+  readonly order?: readonly ServerId[];
+  /** Takes the place of order, voters and former members. */
+  readonly members?: Membership;
+  /** If left out, it stays as it is. */
+  readonly pause?: Pause | null | undefined;
+  /** The planned next members; if left out, they stay as they are. */
+  readonly next?: Membership | null;
+  /** If left out, it stays for as long as that server is the master. */
+  readonly forced?: ServerId | undefined;
+}
+
+/** The next version of the group state, as the leader of `epoch` writes it. */
+export function nextGroupState(state: State, epoch: Epoch, change: GroupStateChange): GroupState {
+  const groupState = state.record.groupState;
+  const order = change.members?.order ?? change.order ?? serversOf(state);
+  const isSame = groupState !== null && groupState.master === change.master && isSameOrder(order, groupState.order);
+  const isSameReign = change.phase !== 'promoting' && change.master === groupState?.forced;
+  const forced = isSameReign ? change.master : change.forced;
+  return {
+    epoch,
+    version: (groupState?.version ?? 0) + 1,
+    phase: change.phase,
+    master: change.master,
+    target: change.target,
+    order,
+    voters: change.members?.voters ?? settledVoters(state),
+    former: change.members?.former ?? groupState?.former ?? [],
+    pause: change.pause === undefined ? currentPause(state) : change.pause,
+    next: change.next === undefined ? (groupState?.next ?? null) : change.next,
+    ...(forced === undefined ? {} : { forced }),
+    ...shortLivedAfter(state, change),
+    ...failedAfter(state, change, order),
+    sinceUnixMs: isSame ? groupState.sinceUnixMs : Math.round(state.now + state.unixOffsetMs),
+  };
+}
+
+/** A master that is about to be replaced before it has served well is added to those before it. */
+function shortLivedAfter(state: State, change: GroupStateChange): Pick<GroupState, 'shortLived'> {
+  const isShort = isLoss(state, change) && !state.reign.hasServedWell;
+  const shortLived = [...recentLosses(state), ...(isShort ? [change.master] : [])].slice(-MAX_SHORT_LIVED);
+  return shortLived.length === 0 ? {} : { shortLived };
+}
+
+/** The preferred master has failed from its loss on, until it has the role again or an operator changes the order. */
+function failedAfter(state: State, change: GroupStateChange, [first]: readonly ServerId[]): Pick<GroupState, 'failed'> {
+  const { config, record, now, unixOffsetMs } = state;
+  if (config.rejoin === 'manual' && isLoss(state, change) && change.master === first) {
+    return { failed: { server: first, by: config.self, atUnixMs: Math.round(now + unixOffsetMs) } };
+  }
+  const failed = record.groupState?.failed;
+  const isBack = change.phase === 'stable' && change.master === first;
+  return failed === undefined || failed.server !== first || isBack ? {} : { failed };
+}
+
+/** Whether the change begins a failover. A switchover may end as one, too, but its master has not failed. */
+function isLoss({ record: { groupState } }: State, { phase }: GroupStateChange): boolean {
+  return groupState?.phase === 'stable' && phase === 'promoting';
+}
+
+/** Stores the group state here and asks every voter to store it, all at the same time. */
+export function startWrite(state: State, groupState: GroupState): Write {
+  adopt(state, groupState, null);
+  const write: Write = { groupState, stored: new Set(), refused: new Set(), sentAtMs: state.now };
+  sendAll(state, { kind: 'write', epoch: groupState.epoch, groupState });
+  return write;
+}
+
+/** Stores a group state that no majority has agreed to, and tells it to the peers. Only a reset does that. */
+export function impose(state: State, groupState: GroupState): void {
+  adopt(state, groupState, null, { promised: groupState.epoch, votedFor: state.config.self });
+  sendAll(state, { kind: 'groupState', groupState });
+}
+
+/** Sends the write again to every peer that has not confirmed it. */
+export function resendWrite(state: State, write: Write): void {
+  write.sentAtMs = state.now;
+  for (const [to, peer] of state.peers) {
+    if (!peer.isLinked || write.stored.has(to)) continue;
+    send(state, to, { kind: 'write', epoch: write.groupState.epoch, groupState: write.groupState });
+  }
+}
+
+/** Whether so many voters have the group state on disk that every later leader will find it. */
+export function isStoredByMajority(state: State, write: Write): boolean {
+  const isStored = (voter: MonitorId): boolean =>
+    voter === state.config.self ? isStoredHere(state, write.groupState) : write.stored.has(voter);
+  return isEnough(state, isStored) || !isRuleOn(state.config, 'group-state-on-majority');
+}
+
+/**
+ * Whether enough voters have the group state on disk or are still writing it. The leader does not give up such a write. A voter
+ * that is bound by an old promise learns the group state, too, but may have to refuse it for up to a minute. The leader does
+ * not wait for that.
+ */
+export function isBeingStored(state: State, { groupState, stored, refused }: Write): boolean {
+  return isEnough(state, (voter) => {
+    if (voter === state.config.self) return !isBoundByFormerVoters(state, groupState);
+    if (stored.has(voter) || refused.has(voter)) return stored.has(voter);
+    const beat = isPresent(state, voter) ? state.peers.get(voter)?.heartbeat : null;
+    return beat?.muted === null && compareGroupStates(beat.version, groupState) === 0;
+  });
+}
+
+function isStoredHere(state: State, groupState: GroupState): boolean {
+  return compareGroupStates(state.durable.groupState, groupState) >= 0 && !isBoundByFormerVoters(state, groupState);
+}
+
+/** A leader's write: stored unless a higher epoch was promised. */
+export function onWrite(state: State, from: MonitorId, epoch: Epoch, groupState: GroupState): void {
+  if (promiseLack(state) !== null || isImpossible(state, epoch)) return;
+  if (groupState.epoch !== epoch || !isSound(groupState) || isForeign(state, from, groupState)) return;
+  const { promised } = state.record;
+  const isStored = epoch >= promised && !isBoundByFormerVoters(state, groupState);
+  if (isStored) {
+    const votedFor = epoch > promised ? null : state.record.votedFor;
+    if (compareGroupStates(groupState, state.record.groupState) > 0)
+      adopt(state, groupState, from, { promised: epoch, votedFor });
+    else if (epoch > promised) save(state, { promised: epoch, votedFor });
+    state.standDownUntilMs = state.now + patienceMs(state);
+  }
+  const answer = {
+    kind: 'written',
+    epoch,
+    version: groupState.version,
+    isStored,
+    promised: state.record.promised,
+  } as const;
+  send(state, from, answer);
+}
+
+/** Counts a voter's answer to a write; true when the voter has promised a higher epoch: this leader must stop. */
+export function onWritten(from: MonitorId, answer: Written, write: Write | null): boolean {
+  if (write === null || answer.epoch !== write.groupState.epoch) return false;
+  if (answer.version === write.groupState.version) (answer.isStored ? write.stored : write.refused).add(from);
+  return !answer.isStored && answer.promised > answer.epoch;
+}
+
+/**
+ * A peer tells its group state, but does not ask this monitor to store it. A newer group state is taken over, and raises the promised
+ * epoch if its own is later; the peer gets no confirmation.
+ */
+export function onGroupState(state: State, from: MonitorId, groupState: GroupState): void {
+  if (isImpossible(state, groupState.epoch) || !isSound(groupState)) return;
+  if (compareGroupStates(groupState, state.record.groupState) <= 0 || isForeign(state, from, groupState)) return;
+  // Nobody else writes in an epoch that this monitor leads.
+  if (leadsEpoch(state) === groupState.epoch) return;
+  adopt(state, groupState, from);
+  // A leader was working on a change when it wrote this group state: it gets the time to finish.
+  if (groupState.phase !== 'stable') state.standDownUntilMs = state.now + patienceMs(state);
+}
+
+/**
+ * A new member may be the only one that still has the change that adds it: the leader ended before the voters had it on
+ * disk. They do not know this monitor, and without its group state nobody would ever finish the change.
+ */
+export function maybeAdoptLostChange(state: State, from: MonitorId, groupState: GroupState | null): void {
+  const isAdded = groupState?.next?.voters.includes(from) === true;
+  if (isAdded && isSameElectorate(groupState.voters, state.record.groupState?.voters ?? []))
+    onGroupState(state, from, groupState);
+}
+
+/**
+ * A monitor that has lost its disk may have learned an old group state from a host that was removed. The members of the new
+ * group state are strangers to it then, and tell it that group state.
+ */
+export function maybeCatchUp(state: State, from: MonitorId, groupState: GroupState): void {
+  const voters = [...groupState.voters, ...(groupState.next?.voters ?? [])];
+  if (voters.includes(from) && voters.includes(state.config.self)) onGroupState(state, from, groupState);
+}
+
+/**
+ * Whether the group state belongs to another group: it names this member neither as a voter nor as removed. This happens when
+ * a state file was copied from a host of one group to a host of another.
+ */
+function isForeign(state: State, from: MonitorId, { voters, next, former }: GroupState): boolean {
+  const { self, discovers } = state.config;
+  if (discovers || state.record.groupState === null || !isMember(state, self)) return false;
+  const named = [...voters, ...(next?.voters ?? []), ...former.map(({ monitor }) => monitor)];
+  if (named.includes(self)) return false;
+  state.disputed = { by: from, atMs: state.now };
+  return true;
+}
+
+/** Stores `groupState` as this monitor's own, and announces what is new in it. */
+function adopt(state: State, groupState: GroupState, from: MonitorId | null, extra: Partial<DurableRecord> = {}): void {
+  const before = state.record.groupState;
+  const isNewMaster = before !== null && before.master !== groupState.master;
+  const highWaterMark =
+    before === null || isNewReign(before, groupState)
+      ? firstHighWaterMark(state, groupState)
+      : state.record.highWaterMark;
+  // The group state proves that a leader was elected in its epoch: this monitor has no vote left in that epoch or below.
+  const isLater = groupState.epoch > state.record.promised;
+  const { promised, votedFor } = isLater ? { promised: groupState.epoch, votedFor: null } : state.record;
+  noteNewPause(state, groupState);
+  save(state, { groupState, highWaterMark, promised, votedFor, ...extra });
+  state.isHeartbeatDue = true;
+  // Only a new group waits for its first lease. A monitor that lost its disk has had that time since its start.
+  if (before === null && !isFounded(state)) state.groupStateSinceMs = state.now;
+  state.corrections.clear();
+  announceMembers(state, before, groupState);
+  maybeTellRemoval(state, before);
+  wantReports(state);
+  if (isNewReign(before, groupState)) probeSoon(state, groupState.master);
+  if (isNewMaster) {
+    state.isOdown = false;
+    state.isToldOdown = false;
+    state.reignSinceMs = state.now;
+    state.reign = newReign();
+    dropLease(state);
+    if (from !== null) onSameGroupState(state, from);
+    if (from !== null) announce(state, { kind: 'groupStateReceived', monitor: from });
+    state.untoldSwitch = { from: state.untoldSwitch?.from ?? before.master, sinceMs: state.now, version: groupState };
+  } else if (before !== null && !isSameOrder(before.order, groupState.order)) {
+    announce(state, { kind: 'orderChanged', order: groupState.order });
+  }
+}
+
+/**
+ * The position that the master had a moment ago, during the change or before the first group state; null if that is not known.
+ * Without it, a master that comes back empty before its next report would count as complete.
+ */
+function firstHighWaterMark(state: State, { master, version }: GroupState): Position | null {
+  const { highWaterMark, groupState } = state.record;
+  const health = state.serverHealth.get(master);
+  const seen = health?.report?.position ?? null;
+  if (seen === null || state.now - (health?.reportedAtMs ?? 0) > 2 * state.periods.reportMs) return null;
+  if (groupState === null) return health?.report?.role === 'master' ? seen : null;
+  const isNext = groupState.version === version - 1 && [groupState.target, groupState.master].includes(master);
+  return isNext && highWaterMark !== null && lagBehind(highWaterMark, seen) !== null ? seen : null;
+}
+
+/**
+ * Whether the saved position of the master (the high-water mark) is out of date: the master has changed, or may have changed under
+ * a leader that was missed, or a change has just ended.
+ */
+function isNewReign(before: GroupState | null, groupState: GroupState): boolean {
+  if (before === null) return false;
+  const isAgain = before.phase !== 'stable' && groupState.phase === 'stable';
+  const hasMissedLeader = groupState.epoch > before.epoch && groupState.version > before.version + 1;
+  return before.master !== groupState.master || isAgain || hasMissedLeader;
+}

@@ -1,0 +1,149 @@
+import { isEnough, serversOf } from '../members/members.js';
+import { highWaterMarkPeriodMs } from '../members/pace.js';
+import type { ServerId } from '../model/ids.js';
+import { borneOut, furthest, hasLeft, lagBehind, reachIn } from '../model/position.js';
+import type { Position, ServerReport } from '../model/report.js';
+import { missingMs, type ServerHealth } from '../state/detector.js';
+import { healthOf } from '../state/server-health.js';
+import { announce, save, type State } from '../state/state.js';
+import { hasLostData, hasRestarted, isAlone } from './lost-data.js';
+import { lacksData } from './successor.js';
+import { viewsOf } from './verdict.js';
+
+interface Reports {
+  readonly before: ServerReport | null;
+  readonly report: ServerReport;
+}
+
+/**
+ * Remembers the master's highest position (the high-water mark): neither a successor nor the master itself may later hold much
+ * less. A large step counts only after another report confirms it. Written to disk at most once a second.
+ */
+export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { before, report }: Reports): void {
+  const groupState = state.record.groupState;
+  if (groupState?.phase !== 'stable' || groupState.master !== health.server || report.role !== 'master') return;
+  if (hasDroppedRemnant(state, { before, report })) save(state, { highWaterMark: report.position });
+  if (report.position === null || hasLostData(state, health)) return;
+  if (hasRestarted(state, health) && !isNewLineageSettled(state, health, report.position)) return;
+  health.isRestarted = false;
+  // The server may have copied other data since its last report. Then that report says nothing about the present ones.
+  const earlier = before?.position ?? null;
+  const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.highWaterMark;
+  const position = isAlone(state) ? report.position : borneOut(known, report.position, state.config.maxLagBytes);
+  if (position !== report.position) health.isReportWanted = true;
+  if (isBelowHighWaterMark(state, position)) maybeAnnounceLoss(state, health.server, [position]);
+  remember(state, isAlone(state) ? position : nextHighWaterMark(state.record.highWaterMark, position));
+}
+
+/**
+ * Whether a process that had the data has forked below the high-water mark. The stream from the old master may end in the middle of
+ * a record. PostgreSQL counts that part as received, and drops it when it forks. No write is lost by that.
+ */
+function hasDroppedRemnant(state: State, { before, report }: Reports): boolean {
+  const { highWaterMark } = state.record;
+  if (highWaterMark === null || report.position === null || before?.instance !== report.instance) return false;
+  const isForked =
+    report.position.ancestors[0]?.lineage === highWaterMark.lineage && hasLeft(report.position, highWaterMark);
+  return isForked && before.position?.lineage === highWaterMark.lineage && !lacksData(state, before);
+}
+
+/**
+ * Whether the lineage that a restart has begun counts from now on: a replica follows it, or it has more writes than a
+ * failover may lose. Until then the replicas with the old lineage can still take the master's place. If they are all away
+ * and the master lacks nothing, its first write is enough: after another restart it may not name the old lineage any more.
+ */
+function isNewLineageSettled(state: State, master: ServerHealth, position: Position): boolean {
+  const { highWaterMark } = state.record;
+  const writtenBytes = position.offset - (highWaterMark === null ? 0 : (reachIn(highWaterMark, position) ?? 0));
+  if (isAlone(state) || writtenBytes > state.config.maxLagBytes) return true;
+  const others = serversOf(state).flatMap((server) => (server === master.server ? [] : healthOf(state, server)));
+  if (others.some(({ report }) => report?.position?.lineage === position.lineage)) return true;
+  const known = [highWaterMark, ...others.map(({ report }) => report?.position ?? null)];
+  const lacksNothing = known.every((each) => each === null || !hasLeft(position, each));
+  return writtenBytes > 0 && lacksNothing && others.every(({ isDown }) => isDown);
+}
+
+function remember(state: State, highWaterMark: Position): void {
+  const before = state.record.highWaterMark;
+  if (
+    highWaterMark.lineage === before?.lineage &&
+    highWaterMark.offset === before.offset &&
+    !state.isHighWaterMarkUnsaved
+  )
+    return;
+  state.isHighWaterMarkUnsaved =
+    before !== null && state.now - state.highWaterMarkSavedAtMs < highWaterMarkPeriodMs(state);
+  if (state.isHighWaterMarkUnsaved) {
+    state.record = { ...state.record, highWaterMark };
+    return;
+  }
+  state.highWaterMarkSavedAtMs = state.now;
+  save(state, { highWaterMark });
+}
+
+/** A master that goes on from a snapshot never reaches the high-water mark of its former lineage. */
+function nextHighWaterMark(highWaterMark: Position | null, position: Position): Position {
+  return highWaterMark !== null && hasLeft(position, highWaterMark)
+    ? position
+    : (furthest(highWaterMark, position) ?? position);
+}
+
+/**
+ * Accepts the master's data loss when no server can take its place: its present data become the data of the group. This
+ * happens at once if no other server has better data, as after a power cut in which every server began a new lineage.
+ * Otherwise a server with better data first gets the time to come back, unless it could not be elected anyway.
+ */
+export function maybeAcceptLoss(state: State, health: ServerHealth): void {
+  const position = health.report?.position ?? null;
+  if (!health.isDown || missingMs(health, state.now) > 0 || position === null || !hasLostData(state, health)) return;
+  const others = serversOf(state).filter((server) => server !== health.server);
+  const isBest = others.every((server) => isNoBetter(state, healthOf(state, server), health));
+  const waitedMs = state.now - (health.downSinceMs ?? state.now);
+  const isOutvoted = waitedMs > state.config.downAfterMs && isAcceptedByOthers(state, health.server, position);
+  if (!isBest && !isOutvoted && waitedMs <= state.config.rebootAfterMs) return;
+  health.isRestarted = false;
+  if (!isBest || health.report?.hasData === false || isBelowHighWaterMark(state, position)) {
+    maybeAnnounceLoss(state, health.server, [position]);
+  }
+  save(state, { highWaterMark: position });
+}
+
+/** False if the histories cannot be compared, as after a restart from an append-only file: nothing may be lost then. */
+function isBelowHighWaterMark({ record: { highWaterMark } }: State, position: Position): boolean {
+  return highWaterMark !== null && hasLeft(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
+}
+
+/** Before the high-water mark moves to a new master: announces what the best of its positions lacks of the old one. */
+export function maybeAnnounceLoss(state: State, server: ServerId, positions: readonly (Position | null)[]): void {
+  const highWaterMark = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
+  const known = positions.filter((position) => position !== null);
+  if (highWaterMark === null || highWaterMark.offset === 0 || known.length === 0) return;
+  const lags = known.flatMap((position) => lagBehind(highWaterMark, position) ?? []);
+  const bytes = lags.length === 0 ? null : Math.min(...lags);
+  if (bytes !== 0) announce(state, { kind: 'writesLost', server, bytes });
+}
+
+/** Whether so many voters have nothing against the master's present lineage that the others cannot elect a leader. */
+function isAcceptedByOthers(state: State, master: ServerId, { lineage }: Position): boolean {
+  const accepting = viewsOf(state, master).filter(
+    ({ view }) => view.evidence === null && view.position?.lineage === lineage,
+  );
+  return !isEnough(state, (voter) => accepting.every(({ monitor }) => monitor !== voter));
+}
+
+/**
+ * Whether the server answers, and has no more of the lost history than the master. If it has nothing of it, it must also
+ * have no data if the master has none.
+ */
+function isNoBetter(state: State, other: ServerHealth, master: ServerHealth): boolean {
+  const { highWaterMark } = state.record;
+  const { report, unansweredSinceMs, loadingSinceMs, reportedAtMs } = other;
+  if (report === null || unansweredSinceMs !== null || loadingSinceMs !== null) return false;
+  if (highWaterMark === null || report.position === null) return false;
+  const reach = reachIn(highWaterMark, report.position);
+  if (reach === null) return master.report?.hasData === true || report.hasData === false;
+  // An earlier report may lack writes that were still on their way.
+  const isFinal = (reportedAtMs ?? 0) > (master.downSinceMs ?? state.now) + state.periods.graceMs;
+  const own = master.report?.position ?? null;
+  return isFinal && own !== null && reach <= (reachIn(highWaterMark, own) ?? -1);
+}

@@ -1,0 +1,178 @@
+import { isImpossible } from '../consensus/epoch-check.js';
+import { leadsEpoch } from '../consensus/heartbeat.js';
+import { probeSoon } from '../detection/probe.js';
+import { isKeptHere, isPresent, localMonitorOf } from '../members/members.js';
+import { actionTimeoutMs, writeMs } from '../members/pace.js';
+import type { AskedAction, ServerAction } from '../model/action.js';
+import type { Effect } from '../model/effect.js';
+import type { MonitorId } from '../model/ids.js';
+import type { Input } from '../model/input.js';
+import type { Act, Message } from '../model/message.js';
+import type { ActRefusal, Setback } from '../model/outcome.js';
+import { isRuleOn } from '../model/switchable-rules.js';
+import type { OpenQuestion } from '../state/asked-actions.js';
+import { endAction } from './end-action.js';
+import { awaitedAction } from './underway.js';
+import { emit, save, send, type State } from '../state/state.js';
+
+/** The end of an action, as the shell reports it. */
+type Performed = Extract<Input, { readonly kind: 'performed' }>;
+
+/**
+ * For groups in which a server can be changed only on its own host. Turns each action on another host into a request to
+ * the local monitor there. The rest of the core sees no difference: it wants an action, and later hears how it ended.
+ */
+export function askLocalMonitors(state: State): void {
+  if (state.config.actsFrom !== 'own-host') return;
+  state.effects = state.effects.flatMap((effect) =>
+    isLeadersAction(effect) && !isKeptHere(state, effect.server) ? ask(state, effect) : effect,
+  );
+  maybeAskAgain(state);
+}
+
+/** What a leader does to servers. Only the local monitor of a server fences it and keeps its history; a power fence needs no local monitor. */
+type LeadersAction = Exclude<ServerAction, { readonly kind: 'fence' | 'saveDivergedWrites' | 'powerOff' }>;
+
+/** Whether a leader can ask another monitor for an action. */
+const IS_ASKED: Readonly<Record<LeadersAction['kind'], boolean>> = {
+  promote: true,
+  follow: true,
+  hold: true,
+  resume: true,
+  unfence: false,
+};
+
+function isLeadersAction(effect: Effect): effect is LeadersAction {
+  return Object.hasOwn(IS_ASKED, effect.kind);
+}
+
+function isAsked(action: LeadersAction): action is AskedAction {
+  return IS_ASKED[action.kind];
+}
+
+/** Clocks differ: at least this part of a time that is measured here has passed on every other clock. */
+const SURE_PART = 0.9;
+
+/** The request to the local monitor; empty when no local monitor can be asked. Then the action fails at the next step. */
+function ask(state: State, action: LeadersAction): readonly Effect[] {
+  const { asked, now } = state;
+  const { kind, server } = action;
+  const localMonitor = localMonitorOf(state, server);
+  const epoch = leadsEpoch(state);
+  const heard = localMonitor === null ? null : latestHeard(state, localMonitor);
+  asked.seq += 1;
+  if (!isAsked(action) || localMonitor === null || epoch === null || heard === null) {
+    asked.open.set(asked.seq, { action: kind, server, epoch, localMonitor: null, untilMs: now + 1 });
+    return [];
+  }
+  const withinMs = actionTimeoutMs(state, server);
+  const repeat = { action, atMs: now + writeMs(state), beginByMs: now + withinMs };
+  asked.open.set(asked.seq, { action: kind, server, epoch, localMonitor, untilMs: now + 2 * withinMs, repeat });
+  return [{ kind: 'send', to: localMonitor, message: { kind: 'act', epoch, seq: asked.seq, heard, withinMs, action } }];
+}
+
+/**
+ * A request or its reply is lost when a link is replaced. So the leader repeats the request for which it waits, with the
+ * time that is left. An earlier one is not repeated: it would overtake the later ones.
+ */
+function maybeAskAgain(state: State): void {
+  const { asked, now } = state;
+  const { seq } = asked;
+  const { repeat, localMonitor = null, epoch = null } = asked.open.get(seq) ?? {};
+  if (repeat === undefined || localMonitor === null || epoch === null || now < repeat.atMs) return;
+  const { action } = repeat;
+  const isAwaited = epoch === leadsEpoch(state) && awaitedAction(state)?.action === action.kind;
+  const [heard, withinMs] = [latestHeard(state, localMonitor), Math.floor(repeat.beginByMs - now)];
+  repeat.atMs = now + writeMs(state);
+  if (isAwaited && heard !== null && withinMs > 0)
+    send(state, localMonitor, { kind: 'act', epoch, seq, heard, withinMs, action });
+}
+
+/**
+ * The latest heartbeat of a local monitor, and how long ago it came at least: clocks run at different rates. Null when the local monitor
+ * is absent.
+ */
+function latestHeard(state: State, localMonitor: MonitorId): Act['heard'] | null {
+  const { heartbeat = null, heardAtMs = null } = state.peers.get(localMonitor) ?? {};
+  if (!isPresent(state, localMonitor) || heartbeat === null || heardAtMs === null) return null;
+  return { seq: heartbeat.seq, agoMs: Math.floor(SURE_PART * (state.now - heardAtMs)) };
+}
+
+/** Gives up every action whose local monitor is absent, has ended, or did not answer in time. */
+export function giveUpActions(state: State): void {
+  for (const [seq, { action, server, localMonitor, untilMs }] of state.asked.open) {
+    const hasEnded = localMonitor !== null && state.peers.get(localMonitor)?.hasClosed !== false;
+    if (state.now < untilMs && !hasEnded) continue;
+    state.asked.open.delete(seq);
+    const setback: Setback =
+      localMonitor === null ? { kind: 'localMonitorAbsent', server } : { kind: 'localMonitorLate', localMonitor };
+    endAction(state, { action, server }, { kind: 'failed', setback });
+  }
+}
+
+/** The local monitor's answer, as the end of the action; null when nobody waits for it any more. */
+export function onActed(
+  state: State,
+  from: MonitorId,
+  { epoch, seq, result }: Extract<Message, { kind: 'acted' }>,
+): Performed | null {
+  const asked = takeQuestion(state, from, { epoch, seq });
+  return asked === null ? null : { kind: 'performed', action: asked.action, server: asked.server, result };
+}
+
+/** The local monitor refuses the action. */
+export function onActRefused(state: State, from: MonitorId, message: Extract<Message, { kind: 'actRefused' }>): void {
+  const asked = takeQuestion(state, from, message);
+  const setback = { kind: 'localMonitorRefused', refusal: message.refusal } as const;
+  if (asked !== null) endAction(state, asked, { kind: 'failed', setback });
+}
+
+/** The question that was answered; it is not open any more. Null when nobody waits for the answer. */
+function takeQuestion(state: State, from: MonitorId, { epoch, seq }: Pick<Act, 'epoch' | 'seq'>): OpenQuestion | null {
+  const asked = state.asked.open.get(seq);
+  // The numbers begin anew when a monitor restarts, but then it leads another epoch.
+  if (asked === undefined || asked.localMonitor !== from || asked.epoch !== epoch) return null;
+  state.asked.open.delete(seq);
+  return asked;
+}
+
+/** The leader asks this monitor to act on its server. A repeated request is not judged again, and gets the same reply. */
+export function onAct(state: State, from: MonitorId, act: Act): void {
+  const { epoch, seq, action } = act;
+  const known = state.asked.received.get(from);
+  if (known?.epoch === epoch && known.seq === seq) {
+    if (known.reply !== null) send(state, from, known.reply);
+    return;
+  }
+  const refusal = whyNot(state, act);
+  const reply = refusal && ({ kind: 'actRefused', epoch, seq, refusal } as const);
+  state.asked.received.set(from, { epoch, seq, reply });
+  if (reply !== null) return send(state, from, reply);
+  // A majority has voted for this leader, so nobody leads an earlier epoch any more.
+  if (epoch > state.record.promised) save(state, { promised: epoch, votedFor: null });
+  emit(state, { kind: 'performFor', asker: { monitor: from, epoch, seq }, action });
+}
+
+/** Tells the leader how its action ended. */
+export function onPerformedFor(state: State, input: Extract<Input, { readonly kind: 'performedFor' }>): void {
+  const { asker, server, result } = input;
+  const reply = { kind: 'acted', epoch: asker.epoch, seq: asker.seq, result } as const;
+  const known = state.asked.received.get(asker.monitor);
+  if (known?.epoch === asker.epoch && known.seq === asker.seq) known.reply = reply;
+  send(state, asker.monitor, reply);
+  probeSoon(state, server);
+}
+
+/** Why this monitor refuses the leader's request; null when it agrees. */
+function whyNot(state: State, { epoch, heard, withinMs, action }: Act): ActRefusal | null {
+  const { config, now, pace, record } = state;
+  if (!isKeptHere(state, action.server)) return { kind: 'notLocalMonitor', monitor: config.self };
+  if (isImpossible(state, epoch)) return { kind: 'epochImpossible', epoch };
+  if (epoch < record.promised && isRuleOn(config, 'latest-leader-acts')) {
+    return { kind: 'epochPromised', epoch: record.promised };
+  }
+  // When the leader sent this, at least `agoMs` had passed since that heartbeat left.
+  const sentAtMs = pace.sentAtMs.get(heard.seq);
+  const isInTime = sentAtMs !== undefined && now <= sentAtMs + heard.agoMs + withinMs;
+  return isInTime ? null : { kind: 'tooLate' };
+}

@@ -1,0 +1,76 @@
+import { isPresent, localMonitorOf, livenessMs } from '../members/members.js';
+import type { MonitorId, ServerId } from '../model/ids.js';
+import type { View } from '../model/message.js';
+import { healthOf } from '../state/server-health.js';
+import type { State } from '../state/state.js';
+
+/** Notes since when no local monitor could fence the master. Once the master is down, this does not change any more. */
+export function judgeLocalMonitor(state: State): void {
+  const { groupState } = state.record;
+  if (state.config.lease === null || groupState === null || healthOf(state, groupState.master).isDown) return;
+  const localMonitor = localMonitorOf(state, groupState.master);
+  const answeredAtMs = healthOf(state, groupState.master).answeredAtMs ?? 0;
+  // The local monitor's last heartbeat counts, even if its host has been silent since.
+  const said = localMonitor === null ? undefined : state.peers.get(localMonitor)?.heartbeat?.views;
+  const isSeeing = said?.some((view) => view.server === groupState.master && isBlind(view)) !== true;
+  const isKept =
+    localMonitor !== null &&
+    isSeeing &&
+    (isPresent(state, localMonitor) || isPerhapsKept(state, localMonitor, answeredAtMs));
+  state.unfenceableSinceMs = isKept ? null : (state.unfenceableSinceMs ?? state.now);
+}
+
+/** If a whole host is silent, its local monitor may still run and fence. If only the monitor has ended, there is no local monitor. */
+function isPerhapsKept(state: State, localMonitor: MonitorId, answeredAtMs: number): boolean {
+  return state.peers.get(localMonitor)?.hasClosed !== true && answeredAtMs <= keptUntilMs(state, localMonitor);
+}
+
+/** A local monitor that was silent for this many lease lengths counts as gone. */
+const GONE_LEASES = 2;
+
+/**
+ * Whether the server has no local monitor that could open it under a lease: the local monitor has ended, or was silent for long. A
+ * local monitor that is slow or briefly out of reach still counts: it would fence a server that others open.
+ */
+export function isLocalMonitorGone(state: State, server: ServerId): boolean {
+  const localMonitor = localMonitorOf(state, server);
+  if (localMonitor === null || isPresent(state, localMonitor)) return localMonitor === null;
+  const peer = state.peers.get(localMonitor);
+  const lastMs = Math.max(state.startedAtMs, peer?.heardAtMs ?? 0, peer?.linkTurnedAtMs ?? 0);
+  return peer?.hasClosed === true || state.now - lastMs >= GONE_LEASES * (state.config.lease?.lengthMs ?? 0);
+}
+
+/**
+ * Until when a local monitor that is silent now may still have guarded its server; -Infinity if it was not heard in this run.
+ */
+function keptUntilMs(state: State, localMonitor: MonitorId): number {
+  const { given } = state.lease;
+  const promisedMs = given?.localMonitor === localMonitor ? given.untilMs : Number.NEGATIVE_INFINITY;
+  const peer = state.peers.get(localMonitor);
+  const heardUntilMs =
+    (peer?.heardAtMs ?? Number.NEGATIVE_INFINITY) + (peer === undefined ? 0 : livenessMs(state, peer));
+  return Math.max(promisedMs, heardUntilMs);
+}
+
+/**
+ * Until when a master without a local monitor may take writes. It stops by itself only after its replicas stop answering, if
+ * its engine can do that. A fenced master may still be opened by a command that its leader has already sent. All
+ * this holds during a switchover, too: the move may have been undone.
+ */
+export function unfenceableUntilMs(state: State): number {
+  const { groupState } = state.record;
+  const length = state.config.lease;
+  if (state.unfenceableSinceMs === null || groupState === null || groupState.phase === 'promoting' || length === null)
+    return 0;
+  const health = healthOf(state, groupState.master);
+  if (health.evidence === 'fenced') return (health.fencedSinceMs ?? state.now) + length.unfenceableMs;
+  const silentSinceMs = health.unansweredSinceMs ?? health.askedAtMs;
+  if (health.evidence !== 'silent' || silentSinceMs === null) return 0;
+  // If this monitor could not see the promotion of the master, the master may have lost its replicas only then.
+  return Math.max(silentSinceMs, state.reignSinceMs) + length.unfenceableMs;
+}
+
+/** Whether the monitor could never log in to its server or read it. It cannot fence the server, so it is no local monitor. */
+export function isBlind({ fault, role }: View): boolean {
+  return fault !== null && role === null;
+}

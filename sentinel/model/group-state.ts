@@ -1,0 +1,140 @@
+import type { Epoch, MonitorId, ServerId } from './ids.js';
+
+/**
+ * The agreed record of a group, a register that only the leader of `epoch` writes.
+ *
+ * - `stable`: `master` serves; `target` is null.
+ * - `promoting`: `master` is lost and `target` is being promoted in its place.
+ * - `switchover`: `master` is healthy and gives its role to `target` without losing a write.
+ */
+export interface GroupState {
+  /** Epoch of the leader that wrote this version. */
+  readonly epoch: Epoch;
+  /** Grows by one with every write; group states are ordered by (epoch, version). */
+  readonly version: number;
+  readonly phase: Phase;
+  /** The server that holds the role. In `promoting` the lost one, until the promotion is confirmed. */
+  readonly master: ServerId;
+  /** The server that is to become master; null exactly when the phase is `stable`. */
+  readonly target: ServerId | null;
+  /** The operator's list: every server of the group, first the preferred master. */
+  readonly order: readonly ServerId[];
+  /** The monitors whose majority decides. */
+  readonly voters: readonly MonitorId[];
+  /** Hosts that were removed, the latest last. Each is told so when it comes back. At most `MAX_FORMER`. */
+  readonly former: readonly Former[];
+  /**
+   * The members after the change that is under way; null when there is none. Its voters differ from `voters` by one at
+   * most. Until the change ends, everything takes a majority of both.
+   */
+  readonly next: Membership | null;
+  /** An operator has switched automatic failovers off for a time; null if not. */
+  readonly pause: Pause | null;
+  /**
+   * The target or master that an operator has promoted by force; absent once another server has the role. The other
+   * servers may have data that it lacks, in histories that cannot be compared with its own.
+   */
+  readonly forced?: ServerId | undefined;
+  /**
+   * The masters that were lost one after the other before they had served well, the latest last. At most
+   * `MAX_SHORT_LIVED`; absent without any. It does not count once the present master has served well.
+   */
+  readonly shortLived?: readonly ServerId[] | undefined;
+  /** With `rejoin: manual`: the first server of the order, if it was lost as the master; absent if it was not. */
+  readonly failed?: Failure | undefined;
+  /** When the master or the order last changed: Unix time in ms, by the clock of the leader that wrote it. */
+  readonly sinceUnixMs: number;
+}
+
+/** For how long, and why, no monitor replaces the master by itself. */
+export interface Pause {
+  /** How long it lasts, in ms. The monitors count this time on their monotonic clocks (`state/pause.ts`). */
+  readonly forMs: number;
+  /** When it should end: Unix time in ms, by the clock of the monitor that was asked. It decides nothing. */
+  readonly untilUnixMs: number;
+  /** In the words of the operator. */
+  readonly reason: string;
+}
+
+/** A pause as people are told of it. */
+export type PauseNotice = Omit<Pause, 'forMs'>;
+
+/** The record of a server that waits for an operator. */
+export interface Failure {
+  readonly server: ServerId;
+  /** The leader that replaced it. */
+  readonly by: MonitorId;
+  /** Unix time in ms, by the clock of that leader. */
+  readonly atUnixMs: number;
+}
+
+/** Who belongs to a group: what an operator adds to and removes from. */
+export interface Membership {
+  readonly order: readonly ServerId[];
+  readonly voters: readonly MonitorId[];
+  readonly former: readonly Former[];
+}
+
+/** A host that was removed. */
+export interface Former {
+  readonly monitor: MonitorId | null;
+  readonly server: ServerId | null;
+  /** Unix time in ms, by the clock of the leader that removed it. */
+  readonly atUnixMs: number;
+}
+
+/** How many removed hosts are remembered. */
+export const MAX_FORMER = 16;
+
+/** How many short-lived masters are remembered. */
+export const MAX_SHORT_LIVED = 16;
+
+/** The most servers, and the most voters, that a group may have. */
+export const MAX_MEMBERS = 64;
+
+export type Phase = 'stable' | 'promoting' | 'switchover';
+
+/** Negative when `a` is older than `b`, 0 when they are the same version; null is older than every group state. */
+export function compareGroupStates(a: Version | null, b: Version | null): number {
+  if (a === null || b === null) return Number(a !== null) - Number(b !== null);
+  return a.epoch - b.epoch || a.version - b.version;
+}
+
+/** The version, by which group states are ordered. */
+export interface Version {
+  readonly epoch: Epoch;
+  readonly version: number;
+}
+
+/** Whether no change is under way, neither of the master nor of the members. */
+export function isAtRest({ phase, next }: GroupState): boolean {
+  return phase === 'stable' && next === null;
+}
+
+/** The server whose forced promotion is under way; null when there is none. */
+export function forcedTarget(groupState: GroupState | null): ServerId | null {
+  return groupState?.phase === 'promoting' && groupState.forced === groupState.target ? groupState.target : null;
+}
+
+/** Whether a leader can have written this group state. A group state from outside is checked, not trusted. */
+export function isSound({ phase, master, target, order, voters, next }: GroupState): boolean {
+  const named = target === null ? [master] : [master, target];
+  const isWhole = isWholeFor(named, { order, voters }) && (next === null || isWholeFor(named, next));
+  return isWhole && (target === null) === (phase === 'stable') && (next === null || isOneStep(voters, next.voters));
+}
+
+/** Whether the voters differ by one at most. Then any majority of `a` shares a voter with any majority of `b`. */
+export function isOneStep(a: readonly MonitorId[], b: readonly MonitorId[]): boolean {
+  const differing = a.filter((voter) => !b.includes(voter)).length + b.filter((voter) => !a.includes(voter)).length;
+  return differing <= 1;
+}
+
+function isWholeFor(named: readonly ServerId[], { order, voters }: Pick<Membership, 'order' | 'voters'>): boolean {
+  const isDoubled = new Set(order).size < order.length || new Set(voters).size < voters.length;
+  return named.every((server) => order.includes(server)) && voters.length > 0 && !isDoubled;
+}
+
+/** Whether both hold the same servers in the same order. */
+export function isSameOrder(a: readonly ServerId[], b: readonly ServerId[]): boolean {
+  return a.length === b.length && a.every((server, place) => server === b[place]);
+}

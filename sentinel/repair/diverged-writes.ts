@@ -1,0 +1,138 @@
+import { forkOf } from './fork.js';
+import { isHeardAfresh } from '../detection/successor.js';
+import type { ServerId } from '../model/ids.js';
+import type { ActionResult } from '../model/action.js';
+import { isKeptHere, localMonitorOf } from '../members/members.js';
+import type { ServerReport } from '../model/report.js';
+import type { Divergence } from '../state/divergence.js';
+import { announce, emit, type State } from '../state/state.js';
+import { healthOf } from '../state/server-health.js';
+
+/** Time between two attempts to keep a lineage, in ms. */
+export const SAVE_RETRY_MS = 10_000;
+
+/** After a network failure the link to a monitor can come back this much later than its server, in ms. */
+const LOCAL_MONITOR_WAIT_MS = 3000;
+
+/**
+ * Whether the server may hold writes that the master lacks. A server that is a master may, until the opposite is
+ * proven. A replica has only copied from a master, so it counts only if `hasOwnWrites`.
+ */
+export function mayHoldMore(state: State, server: ServerId, master: ServerId): boolean {
+  if (!areDivergedWritesSaved(state, server)) return false;
+  const { report } = healthOf(state, server);
+  return report !== null && (report.role === 'master' || hasOwnWrites(state, report, master));
+}
+
+/** Whether the server can follow without loss: extra writes are absent, kept or given up. Else begins to keep them. */
+export function mayFollow(state: State, server: ServerId, master: ServerId): boolean {
+  const { report } = healthOf(state, server);
+  if (report === null || !areDivergedWritesSaved(state, server)) return true;
+  if (mayDiscard(state, server)) return true;
+  const known = divergenceOf(state, server, report);
+  if (known?.state === 'underway') return false;
+  if (known?.state === 'failed' && state.now - known.sinceMs < SAVE_RETRY_MS) return false;
+  if (!isComparable(state, server, master)) return false;
+  if (isProvenPrefix(state, server, report, master)) return true;
+  if (!isLocalMonitorAwaited(state, server, report)) begin(state, server, report, master);
+  return false;
+}
+
+/**
+ * Two monitors that do not hear each other would both keep the lineage. So the local monitor gets time to come back, unless the
+ * server still takes writes.
+ */
+function isLocalMonitorAwaited(state: State, server: ServerId, { isFenced }: ServerReport): boolean {
+  const sinceMs = state.corrections.get(server)?.sinceMs ?? state.now;
+  return isFenced === true && !isKeptHere(state, server) && state.now - sinceMs < LOCAL_MONITOR_WAIT_MS;
+}
+
+/** Whether the writes that only this server has are kept, or given up. */
+export function mayDiscard(state: State, server: ServerId): boolean {
+  const { report } = healthOf(state, server);
+  const known = report === null ? null : divergenceOf(state, server, report);
+  return known?.state === 'kept' || known?.state === 'givenUp';
+}
+
+/** How the attempt to keep a lineage ended. */
+export function onSaveResult(state: State, server: ServerId, result: ActionResult): void {
+  const known = state.divergences.get(server);
+  if (known?.state !== 'underway') return;
+  state.isHeartbeatDue = true;
+  if (result.isDone) {
+    state.divergences.set(server, { ...known, state: 'kept', sinceMs: state.now, percent: null, reason: '' });
+    if (result.text !== undefined) announce(state, { kind: 'divergedWritesSaved', server, text: result.text });
+    return;
+  }
+  const isNews = known.reason !== result.reason;
+  const { reason } = result;
+  state.divergences.set(server, { ...known, state: 'failed', sinceMs: state.now, percent: null, reason });
+  if (isNews) announce(state, { kind: 'divergedWritesNotSaved', server, text: reason });
+}
+
+/** Notes how far the attempt is, in percent. */
+export function onSaveProgress(state: State, server: ServerId, percent: number | null): void {
+  const known = state.divergences.get(server);
+  if (known?.state !== 'underway' || known.percent === percent) return;
+  state.divergences.set(server, { ...known, percent });
+  state.isHeartbeatDue = true;
+}
+
+/** The operator says that a lineage which could not be kept may be destroyed. */
+export function onDivergedWritesDiscarded(state: State, server: ServerId): void {
+  const known = state.divergences.get(server);
+  if (known?.state !== 'failed') return;
+  state.divergences.set(server, { ...known, state: 'givenUp', sinceMs: state.now });
+  announce(state, { kind: 'divergedWritesDiscarded', server, text: known.reason });
+}
+
+/** The server is as the group state says: forgets what was known of its lost history. */
+export function forgetDivergence(state: State, server: ServerId): void {
+  if (state.divergences.get(server)?.state === 'underway') return;
+  if (state.divergences.delete(server)) state.isHeartbeatDue = true;
+}
+
+/** Whether extra writes are kept at all. Without a local monitor or without leases an old master follows at once. */
+export function areDivergedWritesSaved(state: State, server: ServerId): boolean {
+  return state.config.lease !== null && localMonitorOf(state, server) !== null;
+}
+
+function divergenceOf(state: State, server: ServerId, { instance }: ServerReport): Divergence | null {
+  const known = state.divergences.get(server);
+  return known === undefined || (known.instance !== instance && known.state !== 'underway') ? null : known;
+}
+
+/**
+ * Whether the new master reports its role, and an old master on this host was fenced before its last report. A fenced
+ * server also waits until the new master answers: that one may have lost its data since it was last heard.
+ */
+function isComparable(state: State, server: ServerId, master: ServerId): boolean {
+  const { report, reportedAtMs } = healthOf(state, server);
+  if (healthOf(state, master).report?.role !== 'master') return false;
+  if (report?.role !== 'master' || !isKeptHere(state, server)) return true;
+  return state.guard.state === 'fenced' && (reportedAtMs ?? 0) > state.guard.sinceMs && isHeardAfresh(state, master);
+}
+
+/** Whether the server surely has no extra writes. An open master elsewhere may have taken one since its last report. */
+function isProvenPrefix(state: State, server: ServerId, report: ServerReport, master: ServerId): boolean {
+  if (report.role === 'replica') return !hasOwnWrites(state, report, master);
+  const reference = healthOf(state, master).report?.position ?? null;
+  if (report.position === null || reference === null) return false;
+  if (!isKeptHere(state, server) && report.isFenced !== true) return false;
+  return forkOf(reference, report.position)?.bytes === 0;
+}
+
+/** Whether a replica is known to be ahead. After a forced promotion, data that cannot be compared count as well. */
+function hasOwnWrites(state: State, { position, hasData }: ServerReport, master: ServerId): boolean {
+  const reference = healthOf(state, master).report?.position ?? null;
+  const fork = position === null || reference === null ? null : forkOf(reference, position);
+  return fork === null ? hasData === true && state.record.groupState?.forced === master : fork.bytes > 0;
+}
+
+function begin(state: State, server: ServerId, { instance }: ServerReport, master: ServerId): void {
+  const reason = state.divergences.get(server)?.reason ?? '';
+  state.divergences.set(server, { instance, state: 'underway', sinceMs: state.now, percent: null, reason });
+  state.isHeartbeatDue = true;
+  const reference = healthOf(state, master).report?.position ?? null;
+  emit(state, { kind: 'saveDivergedWrites', server, master, reference });
+}

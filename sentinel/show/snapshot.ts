@@ -1,0 +1,107 @@
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { View } from '../model/message.js';
+import type { MuteCause } from '../model/outcome.js';
+import type { Details, Position } from '../model/report.js';
+import type { Former, Phase } from '../model/group-state.js';
+import type { WriteStop } from '../fencing/write-stop.js';
+import type { Note } from './note.js';
+import type { Status } from './status.js';
+
+/** A read-only snapshot of a group as this monitor knows it: plain data, made anew at each call. */
+export interface GroupSnapshot {
+  readonly group: string;
+  readonly self: MonitorId;
+  readonly epoch: Epoch;
+  readonly version: number;
+  /** `unsettled` until a first group state exists. */
+  readonly phase: Phase | 'unsettled';
+  readonly master: ServerId | null;
+  /** Where clients are sent: to the former master until its successor takes writes. */
+  readonly clientMaster: ServerId | null;
+  readonly target: ServerId | null;
+  readonly order: readonly ServerId[];
+  /** Unix time in ms of the last change of master or order; null before the first group state. */
+  readonly sinceUnixMs: number | null;
+  readonly quorum: number;
+  readonly majority: number;
+  readonly hasQuorum: boolean;
+  /** In the order of the group state. */
+  readonly servers: readonly ServerSnapshot[];
+  /** In the order of their ids; includes this monitor itself. */
+  readonly monitors: readonly MonitorSnapshot[];
+  /** Hosts that were removed, the latest last. */
+  readonly former: readonly Former[];
+  /** The voters after the change of members that is under way; null when there is none. */
+  readonly nextVoters: readonly MonitorId[] | null;
+  /** State of this monitor's own part in a failover (a state of sentinel/failover/transitions.ts). */
+  readonly leadership: string;
+  /** The monitor that leads at this moment, as far as this one knows. */
+  readonly leader: MonitorId | null;
+  readonly lease: LeaseSnapshot;
+  /** Why clients cannot write to the master that answers; null when nothing is known to hinder them. */
+  readonly writeStop: WriteStop | null;
+  /** The state of the group's virtual addresses on this host; null where the group has none. */
+  readonly virtualAddress: 'unknown' | 'claiming' | 'held' | 'releasing' | 'free' | null;
+  /** For a watched group that needs several of its servers. `isActiveActive`: all of them work as masters. */
+  readonly workers?: { readonly working: number; readonly needed: number; readonly isActiveActive: boolean };
+  /** What the operator should know; empty when all is well. Monitors that see the same have the same notes. */
+  readonly notes: readonly Note[];
+}
+
+/** Which monitor may let the master take writes, and which voters have promised not to vote the master away. */
+export interface LeaseSnapshot {
+  /** False when leases are switched off, or when the master has no local monitor. */
+  readonly isOn: boolean;
+  readonly localMonitor: MonitorId | null;
+  /** How long the local monitor may still let its server take writes, as it last said, in ms; null without a lease. */
+  readonly heldMs: number | null;
+  /** The voters that keep a promise, in the order of their ids; how much of it is left, in ms. */
+  readonly promises: readonly {
+    readonly monitor: MonitorId;
+    readonly localMonitor: MonitorId;
+    readonly leftMs: number;
+  }[];
+}
+
+/** One server, as the group sees it. */
+export interface ServerSnapshot {
+  readonly server: ServerId;
+  /** By the group state; null before the first group state. */
+  readonly role: 'master' | 'replica' | null;
+  /** Agreed among the monitors. */
+  readonly status: Status;
+  /** The monitor that shares the host with it; null when there is none or it is not unique. */
+  readonly localMonitor: MonitorId | null;
+  readonly priority: number | null;
+  readonly position: Position | null;
+  /** Bytes behind the master; null when unknown or on the master. */
+  readonly lagBytes: number | null;
+  readonly isLinked: boolean;
+  /** Whether this monitor finds the server down, and whether the quorum does. */
+  readonly isSdown: boolean;
+  readonly isOdown: boolean;
+  readonly sdownForMs: number | null;
+  readonly answeredAgoMs: number | null;
+  readonly instance: string | null;
+  /** What else its engine reports; absent where that is nothing. */
+  readonly details?: Details | undefined;
+  /** In an active-active group: Unix time in ms at which this monitor saw it fail or come back. */
+  readonly sinceUnixMs?: number | undefined;
+  /** What each live monitor sees. */
+  readonly views: readonly { readonly monitor: MonitorId; readonly view: View }[];
+}
+
+/** One monitor, as this one knows it. */
+export interface MonitorSnapshot {
+  readonly monitor: MonitorId;
+  readonly isSelf: boolean;
+  /** Heard from recently, on a link that is up. Always true for this monitor itself. */
+  readonly isLive: boolean;
+  /** Null for this monitor itself, and for a monitor that was never heard. */
+  readonly heardAgoMs: number | null;
+  readonly promised: Epoch | null;
+  readonly votedFor: MonitorId | null;
+  readonly muted: MuteCause | null;
+  /** False for a monitor that speaks only the Sentinel protocol. */
+  readonly speaksNative: boolean;
+}

@@ -1,0 +1,190 @@
+import type { WriteStop } from '../fencing/write-stop.js';
+import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
+import type { View } from '../model/message.js';
+import { lagBehind } from '../model/position.js';
+import type { Note } from '../show/note.js';
+import type { GroupSnapshot, MonitorSnapshot, ServerSnapshot } from '../show/snapshot.js';
+import { concernStatus, mostFrequent, type PlainStatus, type Status } from '../show/status.js';
+import type { ServerHealth } from '../state/detector.js';
+import { claimants, isAgreedDown, isReached } from './merge.js';
+import { freshObservations, type HeardObservation, type Watch } from './watch-state.js';
+import { concernNotes } from '../show/concerns.js';
+
+/** A watched group in the same form as every other group. */
+export function watchSnapshot(known: Watch): GroupSnapshot {
+  const watch: SeenWatch = { ...known, observations: freshObservations(known) };
+  const { config, master } = watch;
+  return {
+    group: config.group,
+    self: config.self,
+    epoch: 0 as Epoch,
+    version: master?.version ?? 0,
+    phase: master === null && config.isActiveActive !== true ? 'unsettled' : 'stable',
+    master: master?.server ?? null,
+    clientMaster: master?.server ?? null,
+    target: null,
+    order: orderOf(watch),
+    sinceUnixMs: master?.sinceUnixMs ?? null,
+    // One monitor is enough to watch a group.
+    quorum: 1,
+    majority: 1,
+    hasQuorum: true,
+    servers: [...watch.serverHealth.values()].map((health) => serverSnapshot(watch, health)),
+    monitors: config.voters.toSorted().map((monitor) => monitorSnapshot(watch, monitor)),
+    former: [],
+    nextVoters: null,
+    leadership: 'watching',
+    leader: null,
+    lease: {
+      isOn: false,
+      localMonitor: null,
+      heldMs: null,
+      promises: [],
+    },
+    virtualAddress: null,
+    writeStop: writeStop(watch),
+    ...workersOf(watch),
+    notes: notesOf(watch),
+  };
+}
+
+/** Servers that elect among themselves keep the order as their priorities. */
+function orderOf(watch: SeenWatch): readonly ServerId[] {
+  const { servers, minWorking } = watch.config;
+  const rank = (server: ServerId): number =>
+    watch.serverHealth.get(server)?.report?.priority || Number.MAX_SAFE_INTEGER;
+  return minWorking === undefined ? servers : servers.toSorted((a, b) => rank(a) - rank(b));
+}
+
+function workersOf(watch: SeenWatch): Pick<GroupSnapshot, 'workers'> {
+  const { servers, minWorking: needed, isActiveActive = false } = watch.config;
+  if (needed === undefined) return {};
+  const working = servers.filter((server) => {
+    const view = bestView(viewsOf(watch, server));
+    return view?.fault === null && !view.isSyncing && !isAgreedDown(watch.observations, server);
+  });
+  return { workers: { working: working.length, needed, isActiveActive } };
+}
+
+/** What this monitor knows, and what is seen at this moment. */
+interface SeenWatch extends Watch {
+  readonly observations: readonly HeardObservation[];
+}
+
+interface SeenView {
+  readonly monitor: MonitorId;
+  readonly view: View;
+}
+
+function viewsOf(watch: SeenWatch, server: ServerId): readonly SeenView[] {
+  return watch.observations.flatMap(({ monitor, views }) =>
+    views.filter((view) => view.server === server).map((view) => ({ monitor, view })),
+  );
+}
+
+function serverSnapshot(watch: SeenWatch, health: ServerHealth): ServerSnapshot {
+  const { server, report } = health;
+  const views = viewsOf(watch, server);
+  const master = watch.master?.server ?? null;
+  const position = report?.position ?? null;
+  const isActive = watch.config.isActiveActive === true;
+  const reference = master === null ? null : (watch.serverHealth.get(master)?.report?.position ?? null);
+  return {
+    server,
+    role: isActive || server === master ? 'master' : master === null ? null : 'replica',
+    status: statusOf(watch, server, views),
+    localMonitor: null,
+    priority: report?.priority ?? null,
+    position,
+    lagBytes: server === master || position === null || reference === null ? null : lagBehind(reference, position),
+    isLinked: report?.upstream?.isLinked ?? false,
+    isSdown: health.isDown,
+    isOdown: isAgreedDown(watch.observations, server),
+    sdownForMs: health.downSinceMs === null ? null : watch.now - health.downSinceMs,
+    answeredAgoMs: health.answeredAtMs === null ? null : watch.now - health.answeredAtMs,
+    instance: report?.instance ?? null,
+    ...(report?.details === undefined ? {} : { details: report.details }),
+    ...(isActive ? { sinceUnixMs: watch.changedUnixMs.get(server) } : {}),
+    views,
+  };
+}
+
+function statusOf(watch: SeenWatch, server: ServerId, views: readonly SeenView[]): Status {
+  const doubtful = views.flatMap(({ view: { evidence } }) => evidence ?? []);
+  const evidence = mostFrequent(doubtful);
+  if (isAgreedDown(watch.observations, server)) return { kind: 'down', evidence };
+  const view = bestView(views);
+  if (view === null) return doubtful.length > 0 ? { kind: 'suspect', evidence } : { kind: 'unknown' };
+  if (view.fault !== null) return view.fault === 'no-way' ? { kind: 'unknown' } : { kind: 'faulty', fault: view.fault };
+  const stop = server === watch.master?.server ? writeStop(watch) : null;
+  if (stop !== null) return { kind: 'writesRefused', stop };
+  if (doubtful.length > 0) return { kind: 'suspect', evidence };
+  return concernStatus(view) ?? { kind: watch.config.isActiveActive === true ? 'ok' : roleStatus(watch, view) };
+}
+
+/** The status of a server that answers, by what it says of its role. */
+function roleStatus(
+  { master, serverHealth }: SeenWatch,
+  { server, role, follows, isSyncing, isLinked }: View,
+): PlainStatus {
+  if (server === master?.server) return role === 'master' ? 'ok' : 'notMaster';
+  if (role === 'master') return 'claimsMaster';
+  // A replica may know its master by another name than the configuration.
+  if (follows !== null && follows !== master?.server && serverHealth.has(follows)) return 'followsAnother';
+  if (isSyncing) return 'syncing';
+  return isLinked ? 'ok' : 'linkDown';
+}
+
+/** The view of the first monitor that gets an answer; null when none does. */
+function bestView(views: readonly SeenView[]): View | null {
+  const all = views.map(({ view }) => view);
+  return all.find(isReached) ?? all.find(({ fault }) => fault !== null) ?? null;
+}
+
+/** Why clients cannot write to the master, as the master reports it. */
+function writeStop(watch: SeenWatch): WriteStop | null {
+  const masters = watch.config.isActiveActive === true ? watch.config.servers : [watch.master?.server ?? []].flat();
+  const view = masters
+    .map((server) => bestView(viewsOf(watch, server)))
+    .find((each) => each?.role === 'master' && each.refusal !== null);
+  if (view === undefined || view === null || view.refusal === null) return null;
+  const master = view.server;
+  if (view.refusal !== 'few-replicas') return { cause: view.refusal };
+  const linked = [...watch.serverHealth.values()].filter(({ report }) => report?.upstream?.isLinked === true).length;
+  const told = watch.serverHealth.get(master)?.report?.shortage ?? { linked, needed: linked + 1 };
+  return { cause: 'few-replicas', ...told };
+}
+
+function monitorSnapshot(watch: SeenWatch, monitor: MonitorId): MonitorSnapshot {
+  const heardAtMs = watch.peers.get(monitor)?.heardAtMs ?? null;
+  return {
+    monitor,
+    isSelf: monitor === watch.config.self,
+    isLive: watch.observations.some((heard) => heard.monitor === monitor),
+    heardAgoMs: heardAtMs === null ? null : watch.now - heardAtMs,
+    promised: null,
+    votedFor: null,
+    muted: null,
+    speaksNative: true,
+  };
+}
+
+function notesOf(watch: SeenWatch): readonly Note[] {
+  const { config, observations } = watch;
+  const absent = config.voters.filter((voter) => observations.every(({ monitor }) => monitor !== voter)).toSorted();
+  const masters = claimants(observations);
+  const faults = config.servers.flatMap((server) => {
+    const seen = viewsOf(watch, server).find(({ view }) => view.faultDetail !== null);
+    return seen === undefined ? [] : [{ server, seenBy: seen.monitor, detail: seen.view.faultDetail ?? '' }];
+  });
+  const drained = config.voters.filter((voter) =>
+    voter === config.self ? watch.isDrained : watch.peers.get(voter)?.observation?.isDrained === true,
+  );
+  return [
+    ...drained.toSorted().map((monitor) => ({ kind: 'hostDrained', monitor }) as const),
+    ...(masters.length === 1 || config.isActiveActive === true ? [] : [{ kind: 'mastersElected', masters } as const]),
+    ...absent.map((monitor) => ({ kind: 'monitorAbsent', monitor }) as const),
+    ...faults.map((fault) => ({ kind: 'serverFaulty', ...fault }) as const),
+    ...concernNotes(observations.flatMap(({ views }) => views)),
+  ];
+}

@@ -1,0 +1,140 @@
+import {
+  completed,
+  forkOf,
+  type ActionResult,
+  type MonitorId,
+  type Position,
+  type ServerId,
+} from '../../../sentinel/index.js';
+import type { EngineServer } from '../../engines/contract/engine.js';
+import type { CopiedWrites, CopyResult } from '../../engines/contract/diverged-writes.js';
+import type { Log } from '../../platform/log.js';
+import type { DivergenceDraft } from './draft.js';
+import type { Growth } from './growth.js';
+import type { LostStore } from './lost-store.js';
+import type { Manifest, ManifestPosition } from './manifest.js';
+
+/** A server whose data must be saved, and how. */
+export interface KeepOrder {
+  readonly server: EngineServer;
+  /** The master that the server will follow afterwards, and the position of that master. */
+  readonly master: ServerId;
+  readonly reference: Position | null;
+  /** Its port is blocked: nobody can write to it, even if it cannot be made to refuse writes. */
+  readonly isBlocked: boolean;
+  readonly fenceTimeoutMs: number;
+  readonly onProgress: (percent: number | null) => void;
+}
+
+/** Everything that an attempt needs. */
+export interface KeepMeans {
+  readonly store: LostStore;
+  readonly group: string;
+  readonly monitor: MonitorId;
+  readonly keepMs: number;
+  readonly nowUnixMs: () => number;
+  readonly log: Pick<Log, 'info'>;
+  readonly growth: Growth;
+  /** Passes every write on; throws to end the copy. */
+  readonly watchWrite: (written: Promise<void>) => Promise<void>;
+}
+
+/** How far an attempt may go. */
+export interface Extent {
+  /** Whether the server is on this host. */
+  readonly isOwn: boolean;
+  readonly mayCopyAll: boolean;
+}
+
+/** One attempt to copy the data of a server. */
+interface Attempt {
+  readonly id: string;
+  readonly draft: DivergenceDraft;
+  readonly extent: Extent;
+  /** The position of the server when it was fenced, with all ancestors that are known; null when it did not tell. */
+  readonly fencedAt: Position | null;
+}
+
+/** How an attempt ended; `large` when nothing was kept because all data would have to be copied. */
+export type Kept = ActionResult | Extract<CopyResult, { kind: 'large' }>;
+
+/** Copies the data that only this server has into a draft, and commits it. Disk errors are thrown. */
+export async function saveDivergedWrites(means: KeepMeans, order: KeepOrder, attempt: Attempt): Promise<Kept> {
+  const { id, draft } = attempt;
+  const { group, log } = means;
+  const { server } = order.server;
+  const result = await copyInto(means, order, attempt);
+  if (result.kind === 'large') return result;
+  if (result.kind === 'failed') return { isDone: false, reason: result.reason };
+  if (result.kind === 'nothing') {
+    log.info({ group, server, why: result.why }, 'nothing to keep');
+    return { isDone: true, position: result.position };
+  }
+  const manifest = manifestOf(means, order, { id, draft, found: result.found });
+  await draft.commit(manifest);
+  return { isDone: true, position: result.found.position, text: `${lossText(manifest)}, kept as ${id}` };
+}
+
+async function copyInto(
+  { store, group, log, watchWrite }: KeepMeans,
+  { server, master, reference, onProgress }: KeepOrder,
+  { draft, extent, fencedAt }: Attempt,
+): Promise<CopyResult> {
+  const copied = await server.copyDivergedWrites?.({
+    master,
+    forkOf: (position) => reference && forkOf(reference, fencedAt === null ? position : completed(position, fencedAt)),
+    mayCopyAll: extent.mayCopyAll,
+    isOnThisHost: extent.isOwn,
+    // A copy is seldom larger than a tenth of the data in memory, and never much larger than these data. Further room
+    // is demanded during the copy.
+    admit: (aboutBytes) => store.makeRoom(Math.ceil(aboutBytes / 10)),
+    open: async (name) => {
+      log.info({ group, server: server.server, file: name }, 'keeping a history');
+      const sink = await draft.open(name);
+      return { close: () => sink.close(), write: (bytes) => watchWrite(sink.write(bytes)) };
+    },
+    onProgress: (percent) => {
+      log.info({ group, server: server.server, percent, bytes: draft.bytes() }, 'keeping a history');
+      onProgress(percent);
+    },
+  });
+  return copied ?? { kind: 'nothing', why: 'the engine keeps it itself', position: null };
+}
+
+function manifestOf(
+  { group, monitor, keepMs, nowUnixMs, growth }: KeepMeans,
+  { server: { server }, master, reference }: KeepOrder,
+  { id, draft, found }: { readonly id: string; readonly draft: DivergenceDraft; readonly found: CopiedWrites },
+): Manifest {
+  const now = nowUnixMs();
+  const seen = reference === null ? null : growth.pastFork(server, reference);
+  return {
+    format: 1,
+    id,
+    group,
+    server,
+    kept_by: monitor,
+    taken_at: new Date(now).toISOString(),
+    expires_at: new Date(now + keepMs).toISOString(),
+    position: positionOf(found.position),
+    master: { server: master, position: positionOf(reference) },
+    fork: found.fork === null ? null : { lineage: found.fork.lineage, offset: found.fork.offset },
+    lost: { bytes: found.fork?.bytes ?? seen?.bytes ?? null, writes: found.writes, seconds: seen?.seconds ?? null },
+    files: draft.files(),
+    remarks: found.remarks,
+    ...(found.tables === undefined ? {} : { tables: found.tables }),
+  };
+}
+
+function positionOf(position: Position | null): ManifestPosition | null {
+  if (position === null) return null;
+  const { lineage, offset, ancestors } = position;
+  const [parent] = ancestors;
+  return { lineage, offset, parent: parent ? { lineage: parent.lineage, fork_offset: parent.forkOffset } : null };
+}
+
+function lossText({ lost: { bytes, writes } }: Manifest): string {
+  if (bytes === null) return 'an unknown amount of data that the master does not have';
+  const commands = writes === null ? '' : ` (${writes} writes)`;
+  return `${bytes} bytes${commands} that the master does not have`;
+}

@@ -1,0 +1,224 @@
+import * as z from 'zod/mini';
+import {
+  MAX_CONCERNS,
+  MAX_MEMBERS,
+  type ActionResult,
+  type VirtualAddressNote,
+  type AskedAction,
+  type Evidence,
+  type Fault,
+  type SaveProgress,
+  type Message,
+  type Phase,
+  type Position,
+  type GroupState,
+  type View,
+} from '../../../sentinel/index.js';
+import {
+  ancestorsSchema as ancestors,
+  countSchema as count,
+  epochSchema as epoch,
+  listSchema as list,
+  monitorSchema as monitor,
+  nameSchema as name,
+  serverSchema as server,
+  textSchema as text,
+  timeMsSchema as timeMs,
+} from '../../store/core-values.js';
+import {
+  actRefusalSchema,
+  changeSchema as change,
+  muteCauseSchema as muteCause,
+  pauseSchema as pause,
+  outcomeSchema as outcome,
+  voteRefusalSchema as voteRefusal,
+  writeRefusalSchema as refusal,
+} from './request-schema.js';
+
+/** Longer than any lease that can be configured. Longer ones are refused, because a voter would keep such a promise. */
+const MAX_LEASE_MS = 3_600_000;
+
+const leaseMs = z.number().check(z.gte(0), z.lte(MAX_LEASE_MS));
+
+const position: z.ZodMiniType<Position> = z.object({ lineage: name, offset: count, ancestors });
+
+const phase: z.ZodMiniType<Phase> = z.enum(['stable', 'promoting', 'switchover']);
+const former = list(z.object({ monitor: z.nullable(monitor), server: z.nullable(server), atUnixMs: timeMs }));
+const groupState: z.ZodMiniType<GroupState> = z.object({
+  epoch,
+  version: count,
+  phase,
+  master: server,
+  target: z.nullable(server),
+  order: list(server),
+  voters: list(monitor),
+  former,
+  pause: z.nullable(pause),
+  next: z.nullable(z.object({ order: list(server), voters: list(monitor), former })),
+  forced: z.optional(server),
+  failed: z.optional(z.object({ server, by: monitor, atUnixMs: timeMs })),
+  shortLived: z.optional(list(server)),
+  sinceUnixMs: timeMs,
+});
+
+const evidence: z.ZodMiniType<Evidence> = z.enum([
+  'refused',
+  'silent',
+  'loading',
+  'fenced',
+  'not-opened',
+  'role-mismatch',
+  'crash-loop',
+]);
+const fault: z.ZodMiniType<Fault> = z.enum([
+  'wrong-password',
+  'no-permission',
+  'other-engine',
+  'tls-error',
+  'too-old',
+  'no-agent',
+  'not-ready',
+  'other-cluster',
+  'unhealthy',
+  'paused',
+  'maintenance',
+  'bad-script',
+  'no-way',
+]);
+const divergence: z.ZodMiniType<SaveProgress> = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('underway'), percent: z.nullable(count) }),
+  z.object({ kind: z.literal('failed'), reason: text }),
+]);
+const view: z.ZodMiniType<View> = z.object({
+  server,
+  evidence: z.nullable(evidence),
+  isDown: z.boolean(),
+  role: z.nullable(z.enum(['master', 'replica'])),
+  follows: z.nullable(server),
+  isLinked: z.boolean(),
+  isSyncing: z.boolean(),
+  refusal: z.nullable(refusal),
+  priority: z.nullable(count),
+  position: z.nullable(position),
+  fault: z.nullable(fault),
+  faultDetail: z.nullable(text),
+  answeredAgoMs: z.nullable(timeMs),
+  divergence: z.nullable(divergence),
+  concerns: z.optional(
+    z
+      .array(z.object({ word: z.nullable(name), text: z.nullable(text), stopsWrites: z.optional(z.literal(true)) }))
+      .check(z.maxLength(MAX_CONCERNS)),
+  ),
+});
+
+/** Whether the value is a valid view in a heartbeat. */
+export const isViewSchema = (value: unknown): boolean => view.safeParse(value).success;
+const addressNote: z.ZodMiniType<VirtualAddressNote> = z.object({
+  kind: z.enum(['virtualAddressProblem', 'virtualAddressDoubt', 'virtualAddressIncident']),
+  host: text,
+  reason: text,
+});
+
+/** Whether the value is a valid note in a heartbeat. */
+export const isNoteSchema = (value: unknown): boolean => addressNote.safeParse(value).success;
+
+const action: z.ZodMiniType<AskedAction> = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('promote'),
+    server,
+    opens: z.boolean(),
+    isReturn: z.boolean(),
+    witnesses: z.optional(z.int().check(z.gte(0), z.lte(MAX_MEMBERS))),
+  }),
+  z.object({ kind: z.literal('follow'), server, master: server, keepsClients: z.boolean() }),
+  z.object({ kind: z.literal('hold'), server, timeoutMs: timeMs }),
+  z.object({ kind: z.literal('resume'), server, dismissesClients: z.boolean() }),
+]);
+const actionResult: z.ZodMiniType<ActionResult> = z.union([
+  z.object({ isDone: z.literal(true), position: z.nullable(position) }),
+  z.object({ isDone: z.literal(false), reason: text }),
+]);
+
+/** The shape of a group's name on the wire. */
+export const groupSchema: z.ZodMiniType<string> = name;
+
+/** The shape of every kind of message. The code does not compile while a kind of the core is missing here. */
+export const MESSAGE_SCHEMAS: { readonly [K in Message['kind']]: z.ZodMiniType<Extract<Message, { kind: K }>> } = {
+  heartbeat: z.object({
+    kind: z.literal('heartbeat'),
+    seq: count,
+    everyMs: timeMs,
+    echoes: list(z.object({ monitor, seq: count, heldMs: timeMs, kept: epoch })),
+    diskMs: timeMs,
+    lateMs: timeMs,
+    promised: epoch,
+    kept: epoch,
+    version: z.nullable(z.object({ epoch, version: count })),
+    master: z.nullable(server),
+    leads: z.nullable(epoch),
+    views: list(view),
+    lease: z.nullable(z.object({ lengthMs: leaseMs })),
+    longestLeaseMs: leaseMs,
+    promise: z.nullable(z.object({ localMonitor: monitor, leftMs: timeMs })),
+    abstainsMs: timeMs,
+    highWaterMark: z.nullable(position),
+    heldMs: z.nullable(timeMs),
+    obstacle: z.nullable(text),
+    openFailure: z.optional(text),
+    givenUp: z.optional(evidence),
+    muted: z.nullable(muteCause),
+    virtualAddressNotes: list(addressNote),
+    pausedMs: z.optional(count),
+    isDrained: z.optional(z.literal(true)),
+    highestTimeline: z.optional(z.uint32()),
+    masterFence: z.optional(z.enum(['own', 'heard'])),
+  }),
+  groupState: z.object({ kind: z.literal('groupState'), groupState }),
+  leased: z.object({ kind: z.literal('leased'), seq: count }),
+  release: z.object({ kind: z.literal('release') }),
+  invite: z.object({ kind: z.literal('invite'), monitor }),
+  probeRequest: z.object({ kind: z.literal('probeRequest'), server }),
+  voteRequest: z.object({
+    kind: z.literal('voteRequest'),
+    epoch,
+    purpose: z.enum(['failover', 'change']),
+    isRequested: z.optional(z.literal(true)),
+    groupState: z.nullable(groupState),
+  }),
+  vote: z.object({
+    kind: z.literal('vote'),
+    epoch,
+    isGranted: z.boolean(),
+    refusal: z.nullable(voteRefusal),
+    freeInMs: leaseMs,
+    promised: epoch,
+    groupState: z.nullable(groupState),
+    highWaterMark: z.nullable(position),
+  }),
+  write: z.object({ kind: z.literal('write'), epoch, groupState }),
+  written: z.object({
+    kind: z.literal('written'),
+    epoch,
+    version: count,
+    isStored: z.boolean(),
+    promised: epoch,
+  }),
+  act: z.object({
+    kind: z.literal('act'),
+    epoch,
+    seq: count,
+    heard: z.object({ seq: count, agoMs: timeMs }),
+    withinMs: timeMs,
+    action,
+  }),
+  acted: z.object({ kind: z.literal('acted'), epoch, seq: count, result: actionResult }),
+  actRefused: z.object({ kind: z.literal('actRefused'), epoch, seq: count, refusal: actRefusalSchema }),
+  ask: z.object({ kind: z.literal('ask'), id: name, change }),
+  asked: z.object({ kind: z.literal('asked'), id: name, outcome }),
+  observation: z.object({
+    kind: z.literal('observation'),
+    views: list(view),
+    master: z.nullable(z.object({ server, version: count, sinceUnixMs: timeMs })),
+    isDrained: z.optional(z.literal(true)),
+  }),
+};

@@ -1,0 +1,161 @@
+import { expect } from 'chai';
+import { serverId, type ActionResult } from '../../../../sentinel/index.js';
+import type { EngineServer, FenceResult } from '../../../../src/engines/contract/engine.js';
+import { createEscalation } from '../../../../src/host/fence/escalation.js';
+import { done, failed, skipped, type FenceOutcome, type FenceAttempt } from '../../../../src/host/fence/method.js';
+import { systemTimers } from '../../../../src/platform/timers.js';
+import { listLog } from '../../../kit/list-log.js';
+
+const SERVER = serverId('10.0.0.5:6379');
+const OK: ActionResult = { isDone: true, position: null };
+const REFUSED: FenceResult = { isDone: true, position: { lineage: 'h', offset: 7, ancestors: [] }, doubt: null };
+
+/** The result of each fencing method of this escalation. */
+interface Site {
+  readonly fence: FenceResult;
+  readonly dismiss?: ActionResult | 'breaks';
+  readonly block?: FenceOutcome | 'never';
+  readonly stop?: FenceOutcome | 'never';
+  readonly keepsClients?: boolean;
+}
+
+describe('the escalation', () => {
+  let lines: string[];
+
+  const climb = async ({ fence, dismiss = OK, block, stop, keepsClients = false }: Site) => {
+    lines = [];
+    const reports: FenceAttempt[] = [];
+    const outcome = (given: FenceOutcome | 'never' = skipped('not here')): Promise<FenceOutcome> =>
+      given === 'never' ? new Promise(() => undefined) : Promise.resolve(given);
+    const engineServer: Pick<EngineServer, 'server' | 'fence' | 'dismiss'> = {
+      server: SERVER,
+      fence: () => Promise.resolve(fence),
+      dismiss: () => (dismiss === 'breaks' ? Promise.reject(new Error('defect')) : Promise.resolve(dismiss)),
+    };
+    const escalation = createEscalation({
+      engineServer: engineServer as EngineServer,
+      serverProcess: { learn: () => undefined, stop: () => outcome(stop) },
+      portBlock: {
+        block: () => outcome(block),
+        renew: () => outcome(),
+        unblock: () => outcome(),
+        retain: () => outcome(),
+        isBlocked: () => false,
+        mayBeBlocked: () => false,
+      },
+      timers: systemTimers,
+      log: listLog(lines),
+      onFenceAttempt: (report) => reports.push(report),
+    });
+    const result = await escalation.climb({
+      askMs: 45,
+      timeoutMs: 100,
+      keepsClients,
+      keepLimits: () => Promise.resolve(),
+    });
+    return { result, reports, methods: reports.map((report) => `${report.method} ${report.result}`) };
+  };
+  const answers: FenceResult = { isDone: false, reason: 'says BUSY', server: 'answers' };
+  const silent: FenceResult = { isDone: false, reason: 'is silent', server: 'silent' };
+
+  const cases: readonly [string, Site, readonly string[], boolean][] = [
+    ['ends when the server refuses writes', { fence: REFUSED }, ['refuse done', 'disconnect done'], true],
+    [
+      'leaves the clients connected on request',
+      { fence: REFUSED, keepsClients: true },
+      ['refuse done', 'disconnect skipped'],
+      true,
+    ],
+    [
+      'ends although clients cannot be disconnected',
+      { fence: REFUSED, dismiss: { isDone: false, reason: 'NOPERM' } },
+      ['refuse done', 'disconnect failed'],
+      true,
+    ],
+    ['ends if no process listens', { fence: { isDone: false, reason: 'gone', server: 'gone' } }, ['refuse done'], true],
+    [
+      'cuts off a server that answers but cannot be fenced',
+      { fence: answers, block: done('cut off') },
+      ['refuse failed', 'disconnect done', 'block done'],
+      true,
+    ],
+    [
+      'kills a server that cannot be cut off',
+      { fence: answers, stop: done('killed') },
+      ['refuse failed', 'disconnect done', 'block skipped', 'stop done'],
+      true,
+    ],
+    [
+      'kills a server that hangs at once',
+      { fence: silent, stop: done('killed') },
+      ['refuse failed', 'stop done'],
+      true,
+    ],
+    [
+      'cuts off a server that hangs and cannot be killed',
+      { fence: silent, block: done('cut off') },
+      ['refuse failed', 'stop skipped', 'block done'],
+      true,
+    ],
+    [
+      'continues when a fencing method does not end in time',
+      { fence: answers, block: 'never', stop: done('killed') },
+      ['refuse failed', 'disconnect done', 'block failed', 'stop done'],
+      true,
+    ],
+    [
+      'fails if all fencing methods fail',
+      { fence: answers, block: failed('no'), stop: 'never' },
+      ['refuse failed', 'disconnect done', 'block failed', 'stop failed'],
+      false,
+    ],
+    [
+      'fails for a server that hangs if no other fencing method is possible',
+      { fence: silent },
+      ['refuse failed', 'stop skipped', 'block skipped'],
+      false,
+    ],
+  ];
+  it('warns if a fencing method failed, but not if clients may stay connected', async () => {
+    await climb({ fence: REFUSED, keepsClients: true });
+    expect(lines).to.deep.equal(['info: fence', 'info: fence']);
+    await climb({ fence: REFUSED, dismiss: { isDone: false, reason: 'NOPERM' } });
+    expect(lines).to.deep.equal(['info: fence', 'warn: fence']);
+    await climb({ fence: silent });
+    expect(lines.filter((line) => line.startsWith('warn'))).to.have.length.above(1);
+  });
+
+  for (const [name, site, methods, isDone] of cases) {
+    it(name, async () => {
+      const beganAtMs = systemTimers.nowMs();
+      const climbed = await climb(site);
+      expect(climbed.methods).to.deep.equal(methods);
+      expect(climbed.result.isDone).to.equal(isDone);
+      expect(systemTimers.nowMs() - beganAtMs).to.be.below(130);
+      expect(lines).to.have.length(methods.length);
+    });
+  }
+
+  it('continues after a fencing method that throws an error', async () => {
+    const { methods } = await climb({ fence: answers, dismiss: 'breaks', stop: done('killed') });
+    expect(methods).to.deep.equal(['refuse failed', 'disconnect failed', 'block skipped', 'stop done']);
+  });
+
+  it('reports the last position of the fenced server', async () => {
+    expect((await climb({ fence: REFUSED })).result).to.deep.equal({
+      isDone: true,
+      position: { lineage: 'h', offset: 7, ancestors: [] },
+    });
+  });
+
+  it('reports for each fencing method the reason of its failure, and its duration', async () => {
+    const { result, reports } = await climb({ fence: answers, block: 'never' });
+    expect(result.isDone).to.equal(false);
+    expect('reason' in result ? result.reason : '').to.match(
+      /^says BUSY; disconnect: the clients are disconnected; block: did not end within \d+ ms; stop: not here$/,
+    );
+    const block = reports.find(({ method }) => method === 'block');
+    expect(block?.server).to.equal(SERVER);
+    expect(block?.durationMs).to.be.within(60, 100);
+  });
+});

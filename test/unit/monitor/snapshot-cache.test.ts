@@ -1,0 +1,73 @@
+import { expect } from 'chai';
+import { cacheSnapshots } from '../../../src/monitor/snapshot-cache.js';
+import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
+import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
+
+describe('the cached state of the groups for clients', () => {
+  const setUp = (groups = 1) => {
+    const timers = createManualTimers();
+    let made = 0;
+    const fake = createFakeSupervisor(
+      Array.from({ length: groups }, (_, n) => sampleSnapshot({ group: n === 0 ? 'telemetry' : `group ${n}` })),
+    );
+    fake.snapshot = (group) => {
+      made += 1;
+      return fake.snapshots.find((snapshot) => snapshot.group === group);
+    };
+    const { supervisor, close } = cacheSnapshots(fake, timers);
+    const lookAgain = (maxAgeMs = 0) => {
+      supervisor.snapshot('telemetry', maxAgeMs);
+      return made;
+    };
+    return { timers, fake, close, lookAgain };
+  };
+
+  it('is made once in some ms, however often clients ask', () => {
+    const { timers, lookAgain } = setUp();
+    for (let n = 0; n < 1000; n += 1) expect(lookAgain()).to.equal(1);
+    timers.advance(9);
+    expect(lookAgain()).to.equal(1);
+    timers.advance(1);
+    expect(lookAgain()).to.equal(2);
+  });
+
+  it('is made again after an event', () => {
+    const { fake, close, lookAgain } = setUp();
+    lookAgain();
+    fake.announce('another', { kind: 'groupReset' });
+    expect(lookAgain()).to.equal(1);
+    fake.announce('telemetry', { kind: 'groupReset' });
+    expect(lookAgain()).to.equal(2);
+    close();
+    expect(fake.listeners.size).to.equal(0);
+  });
+
+  it('may be older for a client that allows it, but never older than an event', () => {
+    const { timers, fake, lookAgain } = setUp();
+    lookAgain();
+    timers.advance(99);
+    expect(lookAgain(100)).to.equal(1);
+    expect(lookAgain()).to.equal(2);
+    fake.announce('telemetry', { kind: 'groupReset' });
+    expect(lookAgain(100)).to.equal(3);
+  });
+
+  it('is kept for longer when there are many groups', () => {
+    const { timers, lookAgain } = setUp(500);
+    lookAgain();
+    timers.advance(499);
+    expect(lookAgain()).to.equal(1);
+    timers.advance(1);
+    expect(lookAgain()).to.equal(2);
+  });
+
+  it('is not kept while a group does not run', () => {
+    const { fake, lookAgain } = setUp();
+    const { snapshots } = fake;
+    fake.snapshots = [];
+    expect(lookAgain()).to.equal(1);
+    fake.snapshots = snapshots;
+    expect(lookAgain()).to.equal(2);
+  });
+});

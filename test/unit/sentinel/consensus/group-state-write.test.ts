@@ -1,0 +1,214 @@
+import { expect } from 'chai';
+import { onWritten } from '../../../../sentinel/consensus/group-state-write.js';
+import type { Written } from '../../../../sentinel/model/message.js';
+import { compareGroupStates, isSound, type GroupState } from '../../../../sentinel/model/group-state.js';
+import { E, Lab, M, S, at, beatOf, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
+
+function write(groupState: GroupState, epoch = groupState.epoch) {
+  return { kind: 'write', epoch, groupState } as const;
+}
+
+describe('a write of the group state', () => {
+  const rows: readonly [string, number, Partial<GroupState>, boolean, number][] = [
+    ['of the promised epoch is stored', 5, { epoch: E(5), version: 2 }, true, 2],
+    ['of a higher epoch is stored, and that epoch is promised', 5, { epoch: E(6), version: 2 }, true, 2],
+    ['of a lower epoch is refused', 5, { epoch: E(4), version: 2 }, false, 1],
+    ['that is known already is acknowledged again', 5, { epoch: E(5), version: 1 }, true, 1],
+  ];
+  for (const [what, promised, change, isStored, version] of rows) {
+    it(what, () => {
+      const record = recordOf({ promised: E(promised), votedFor: M(7), groupState: groupStateOf({ epoch: E(5) }) });
+      const lab = new Lab({ record });
+      lab.hear(7, write(groupStateOf(change)));
+      const [answer] = lab.sent('written');
+      expect(answer?.isStored).to.equal(isStored);
+      expect(answer?.version).to.equal(change.version);
+      expect(lab.state.record.groupState?.version).to.equal(version);
+      expect(answer?.promised).to.equal(Math.max(promised, change.epoch ?? 0));
+    });
+  }
+
+  it('of a higher epoch leaves the monitor no vote in that epoch', () => {
+    const lab = new Lab();
+    lab.hear(7, write(groupStateOf({ epoch: E(6), version: 2 })));
+    expect(lab.state.record).to.include({ promised: 6, votedFor: null });
+  });
+
+  it('is acknowledged only when the record is on disk', () => {
+    const lab = new Lab();
+    lab.hear(7, write(groupStateOf({ epoch: E(6), version: 2 })));
+    const kinds = lab.take().map((effect) => (effect.kind === 'send' ? effect.message.kind : effect.kind));
+    expect(kinds.indexOf('persist')).to.be.within(0, kinds.indexOf('written') - 1);
+  });
+
+  const unsound: readonly [string, Partial<GroupState>][] = [
+    ['a target in a stable group state', { target: S(6) }],
+    ['no target in a change', { phase: 'promoting' }],
+    ['a server twice', { order: [S(5), S(5), S(6)] }],
+    ['a master that is not in the order', { master: S(9) }],
+    ['a target that is not in the order', { phase: 'promoting', target: S(9) }],
+    ['no voters', { voters: [] }],
+  ];
+  for (const [what, change] of unsound) {
+    it(`with ${what} is ignored in every kind of message`, () => {
+      const groupState = groupStateOf({ epoch: E(3), version: 9, ...change });
+      expect(isSound(groupState)).to.equal(false);
+      const lab = new Lab();
+      lab.hear(7, write(groupState)).hear(7, { kind: 'groupState', groupState });
+      lab.hear(7, { kind: 'voteRequest', epoch: E(4), purpose: 'change', groupState });
+      expect(lab.state.record.groupState).to.deep.equal(groupStateOf());
+      expect(lab.sent('written')).to.have.length(0);
+    });
+  }
+
+  it('is ignored when its group state has another epoch than the message', () => {
+    const lab = new Lab();
+    lab.hear(7, write(groupStateOf({ epoch: E(9), version: 2 }), E(5)));
+    expect(lab.state.record).to.deep.equal(recordOf());
+  });
+
+  it('of an impossible epoch is ignored', () => {
+    const lab = new Lab();
+    lab
+      .hear(7, write(groupStateOf({ epoch: E(5_000_000), version: 2 })))
+      .hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(5_000_000) }) });
+    expect(lab.state.record).to.deep.equal(recordOf());
+  });
+});
+
+describe('the answers to a write', () => {
+  const groupState = groupStateOf({ epoch: E(5), version: 3 });
+  const rows: readonly [string, Partial<Written>, boolean, boolean][] = [
+    ['stored', {}, true, false],
+    ['stored, but an earlier version', { version: 2 }, false, false],
+    ['refused because of a higher epoch: the leader must stop', { isStored: false, promised: E(6) }, false, true],
+    ['refused without a higher epoch', { isStored: false, promised: E(5) }, false, false],
+    ['of another epoch', { epoch: E(4) }, false, false],
+  ];
+  for (const [what, change, counts, isOver] of rows) {
+    it(what, () => {
+      const stored = new Set([M(6)]);
+      const answer: Written = { kind: 'written', epoch: E(5), version: 3, isStored: true, promised: E(5), ...change };
+      expect(onWritten(M(7), answer, { groupState, stored, refused: new Set(), sentAtMs: 0 })).to.equal(isOver);
+      expect(stored.has(M(7))).to.equal(counts);
+    });
+  }
+
+  it('are ignored when nothing is being written', () => {
+    const answer = { kind: 'written', epoch: E(5), version: 3, isStored: false, promised: E(6) } as const;
+    expect(onWritten(M(7), answer, null)).to.equal(false);
+  });
+});
+
+describe('a group state that a peer sends without a write', () => {
+  it('is taken over when it is newer, and the record has its epoch from then on', () => {
+    const lab = new Lab();
+    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(4), version: 2 }) });
+    expect(lab.state.record).to.include({ promised: 4, votedFor: null });
+  });
+
+  it('does not change the vote in an epoch that was already promised', () => {
+    const lab = new Lab({ record: recordOf({ promised: E(4), votedFor: M(7) }) });
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ epoch: E(4), version: 2 }) });
+    expect(lab.state.record).to.include({ promised: 4, votedFor: M(7) });
+  });
+
+  it('is not taken over when it is older', () => {
+    const lab = new Lab({ record: recordOf({ groupState: groupStateOf({ version: 5 }) }) });
+    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 4, master: S(6) }) });
+    expect(lab.state.record.groupState?.version).to.equal(5);
+  });
+
+  it('with a change in progress keeps this monitor from standing for election at once', () => {
+    const lab = Lab.well();
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 2, phase: 'switchover', target: S(6) }) });
+    lab.pass(300);
+    expect(lab.leadership).to.equal('idle');
+  });
+
+  it('with another master is announced, and that master is probed at once', () => {
+    const lab = Lab.well();
+    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 3, master: S(7) }) });
+    expect(lab.announced()).to.include.members(['groupStateReceived', 'masterChanged']);
+    expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(7));
+  });
+
+  it('with another master is announced under its own version, even if a later version has arrived since', () => {
+    const lab = Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 0 } } });
+    const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
+    lab.hear(7, { kind: 'groupState', groupState });
+    lab.hear(7, { kind: 'groupState', groupState: { ...groupState, version: 4, order: [S(7), S(6), S(5)] } });
+    lab.pass(1000);
+    const versions = lab.wanted('announce').map(({ announcement: { kind, version } }) => [kind, version?.version]);
+    expect(versions).to.deep.include.members([
+      ['orderChanged', 4],
+      ['masterChanged', 3],
+    ]);
+  });
+
+  it('with another order is announced', () => {
+    const lab = Lab.well();
+    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2, order: [S(5), S(7), S(6)] }) });
+    expect(lab.announced()).to.include('orderChanged');
+  });
+
+  it('is sent to a peer that has an older version, once on each link', () => {
+    const lab = Lab.well();
+    lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });
+    lab.take();
+    lab.hear(5, beatOf()).hear(5, beatOf());
+    expect(lab.sent('groupState')).to.have.length(1);
+    lab
+      .feed({ kind: 'unlinked', peer: M(5), isClosed: true })
+      .feed({ kind: 'linked', peer: M(5) })
+      .hear(5, beatOf());
+    expect(lab.sent('groupState')).to.have.length(2);
+  });
+});
+
+describe('the highest known position of the master', () => {
+  const highWaterMark = at(700);
+  const rows: readonly [string, Partial<GroupState>, Partial<GroupState>, boolean][] = [
+    ['is kept with the next version if the master is the same', {}, { version: 2 }, true],
+    ['is kept while its successor is being promoted', {}, { version: 2, phase: 'promoting', target: S(6) }, true],
+    ['is forgotten with another master', {}, { version: 2, master: S(6) }, false],
+    [
+      'is forgotten when a switchover went back to the same master',
+      { phase: 'switchover', target: S(6) },
+      { version: 2 },
+      false,
+    ],
+    ['is forgotten when the monitor has missed a version', {}, { version: 3 }, false],
+    ['is kept when the monitor has missed only versions of the same leader', {}, { epoch: E(1), version: 3 }, true],
+  ];
+  it('is read again at once when a switchover went back', () => {
+    const lab = Lab.well({
+      record: recordOf({ groupState: groupStateOf({ phase: 'switchover', target: S(6) }), highWaterMark }),
+    });
+    lab.hear(5, { kind: 'groupState', groupState: groupStateOf({ version: 2 }) });
+    expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(5));
+  });
+
+  for (const [what, before, after, isKept] of rows) {
+    it(what, () => {
+      const lab = new Lab({ record: recordOf({ groupState: groupStateOf(before), highWaterMark }) });
+      lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), ...after }) });
+      expect(lab.state.record.highWaterMark).to.equal(isKept ? highWaterMark : null);
+    });
+  }
+});
+
+describe('groupStates', () => {
+  it('are ordered by epoch, then by version; no group state counts as the oldest', () => {
+    const [a, b, c] = [
+      groupStateOf({ version: 9 }),
+      groupStateOf({ epoch: E(2), version: 1 }),
+      groupStateOf({ epoch: E(2), version: 2 }),
+    ];
+    expect(compareGroupStates(a, b)).to.be.lessThan(0);
+    expect(compareGroupStates(c, b)).to.be.greaterThan(0);
+    expect(compareGroupStates(b, b)).to.equal(0);
+    expect(compareGroupStates(null, a)).to.be.lessThan(0);
+    expect(compareGroupStates(null, null)).to.equal(0);
+  });
+});

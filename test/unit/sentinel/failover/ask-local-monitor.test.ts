@@ -1,0 +1,200 @@
+import { expect } from 'chai';
+import type { ActionResult, AskedAction } from '../../../../sentinel/model/action.js';
+import type { Act, Heartbeat } from '../../../../sentinel/model/message.js';
+import { actRefusalText } from '../../../../src/texts/refusals.js';
+import { E, Lab, M, S, at, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
+import { inMove, vote } from '../../../kit/worlds/leadership-lab.js';
+
+const OWN_HOST = { actsFrom: 'own-host' } as const;
+const PROMOTE: AskedAction = { kind: 'promote', server: S(6), opens: true, isReturn: false };
+/** Server 6 is to take the place of 5, and the leader of that move is lost. */
+const MOVING = groupStateOf({ phase: 'switchover', target: S(6) });
+const DONE: ActionResult = { isDone: true, position: at(1000) };
+
+describe('a leader where servers can be changed only on their own hosts', () => {
+  it('acts on its own server, and asks the local monitor of another one', () => {
+    expect(inMove('holding', OWN_HOST).wanted('hold')).to.have.length(1);
+    const lab = inMove('promoting', OWN_HOST);
+    expect(lab.wanted('promote')).to.deep.equal([]);
+    expect(lab.sent('act').map(({ action }) => action)).to.deep.equal([PROMOTE]);
+  });
+
+  it('continues when the local monitor has succeeded', () => {
+    const lab = inMove('promoting', OWN_HOST);
+    expect(answer(lab, DONE).leadership).to.equal('settling');
+  });
+
+  it('undoes the move when the local monitor has failed', () => {
+    const lab = inMove('promoting', OWN_HOST);
+    expect(answer(lab, { isDone: false, reason: 'no' }).leadership).to.equal('returning');
+  });
+
+  it('ignores answers of other monitors, of an earlier epoch, and to other questions', () => {
+    const lab = inMove('promoting', OWN_HOST);
+    const { epoch, seq } = question(lab);
+    lab.hear(7, { kind: 'acted', epoch, seq, result: DONE });
+    lab.hear(6, { kind: 'acted', epoch: E(1), seq, result: DONE });
+    lab.hear(6, { kind: 'acted', epoch, seq: seq + 1, result: DONE });
+    expect(lab.leadership).to.equal('promoting');
+  });
+
+  it('gives up after twice the time in which the local monitor may begin', () => {
+    const lab = inMove('promoting', OWN_HOST);
+    const { withinMs } = question(lab);
+    lab.passWell(2 * withinMs - 10);
+    expect(lab.leadership).to.equal('promoting');
+    expect(lab.passWell(20).leadership).to.not.equal('promoting');
+  });
+
+  it('repeats its question while the local monitor may still begin, with the time that is left', () => {
+    const lab = inMove('promoting', { ...OWN_HOST, actionTimeoutMs: 5000 });
+    const { seq, withinMs } = question(lab);
+    lab.take();
+    const repeated = lab.passWell(withinMs).sent('act');
+    expect(repeated.length).to.be.above(1);
+    for (const each of repeated) expect([each.seq, each.action]).to.deep.equal([seq, PROMOTE]);
+    expect(repeated.at(-1)?.withinMs).to.be.within(1, withinMs / 2);
+    lab.take();
+    expect(lab.passWell(withinMs - 10).sent('act')).to.deep.equal([]);
+  });
+
+  it('gives up at once when the local monitor has ended', () => {
+    const lab = inMove('promoting', OWN_HOST).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    expect(lab.leadership).to.not.equal('promoting');
+  });
+
+  it('asks the local monitor of a replica that follows a stranger to point it at the master', () => {
+    const lab = inMove('leading', OWN_HOST);
+    lab.take();
+    const upstream = { master: S(9), isLinked: true, downMs: 0, isSyncing: false };
+    lab.hear(6, sameAs(lab)).hear(7, sameAs(lab)).see(7, reportOf('replica', { upstream }));
+    expect(lab.sent('act').map(({ action }) => action)).to.deep.equal([
+      { kind: 'follow', server: S(7), master: S(6), keepsClients: false },
+    ]);
+  });
+
+  it('leaves a master in its role when it never lost that role and its local monitor is gone', () => {
+    const lab = new Lab({ self: 7, record: recordOf({ groupState: MOVING }), settings: OWN_HOST });
+    lab.meet(sameAs(lab), sameAs(lab)).feed({ kind: 'unlinked', peer: M(5), isClosed: true });
+    for (let n = 0; n < 60 && lab.leadership !== 'campaigning'; n++) lab.hear(6, sameAs(lab)).seeAll().pass(20);
+    vote(lab, true);
+    expect(lab.leadership).to.equal('returning');
+    expect(lab.seeAll().pass(5).seeAll().leadership).to.equal('settling');
+    expect(lab.state.record.groupState).to.deep.include({ phase: 'stable', master: S(5) });
+  });
+
+  it('chooses no server whose monitor is gone', () => {
+    const lab = Lab.well({ self: 5, settings: OWN_HOST }).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
+    expect(lab.answer()).to.deep.include({ isDone: false, code: 'E_NOT_ELIGIBLE' });
+    expect(lab.answer()?.text).to.include('only the monitor on its host could promote it');
+  });
+
+  it('adds no server without a monitor on its host', () => {
+    const lab = Lab.well({ self: 5, settings: OWN_HOST });
+    lab.ask({ kind: 'add', monitor: null, server: S(8), before: null });
+    lab.see(8, reportOf('replica'));
+    expect(lab.passWell(100).answer()?.text).to.include('10.0.0.8:6379 would have no monitor on its host');
+  });
+});
+
+describe('a local monitor that a leader asks for an action', () => {
+  it('performs it, and reports the result', () => {
+    const lab = localMonitor();
+    const asker = { monitor: M(5), epoch: E(1), seq: 3 };
+    expect(ask(lab).wanted('performFor')).to.deep.equal([{ kind: 'performFor', asker, action: PROMOTE }]);
+    lab.feed({ kind: 'performedFor', asker, server: S(6), result: DONE });
+    expect(lab.sent('acted')).to.deep.equal([{ kind: 'acted', epoch: E(1), seq: 3, result: DONE }]);
+  });
+
+  it('performs a repeated request once, and repeats its reply', () => {
+    const lab = ask(ask(localMonitor()));
+    lab.feed({ kind: 'performedFor', asker: { monitor: M(5), epoch: E(1), seq: 3 }, server: S(6), result: DONE });
+    lab.take();
+    expect(ask(lab).wanted('performFor')).to.deep.equal([]);
+    expect(lab.sent('acted')).to.deep.equal([{ kind: 'acted', epoch: E(1), seq: 3, result: DONE }]);
+  });
+
+  it('keeps to its refusal when a repetition comes in time: the leader may have gone on', () => {
+    const lab = localMonitor();
+    expect(refusal(ask(lab, tooLate(lab)))).to.include('came too late');
+    expect(ask(lab.passWell(100)).wanted('performFor')).to.deep.equal([]);
+  });
+
+  it('has promised the epoch of that leader from then on', () => {
+    const lab = ask(localMonitor(), { epoch: E(4) });
+    expect(lab.state.record.promised).to.equal(4);
+    expect(refusal(ask(lab, { epoch: E(3) }))).to.equal('promised epoch 4');
+  });
+
+  const refused: readonly (readonly [string, (lab: Lab) => Partial<Act>, string])[] = [
+    ['server of another host', () => ({ action: { ...PROMOTE, server: S(7) } }), 'is not the monitor on its host'],
+    ['leader of an impossible epoch', () => ({ epoch: E(900_000_000) }), 'cannot be'],
+    ['leader that has heard it only before its restart', () => ({ heard: { seq: 4711, agoMs: 0 } }), 'came too late'],
+    ['leader that has given up', tooLate, 'came too late'],
+  ];
+  for (const [what, change, reason] of refused) {
+    it(`does nothing for a ${what}`, () => {
+      const lab = localMonitor();
+      expect(refusal(ask(lab, change(lab)))).to.include(reason);
+      expect(lab.wanted('performFor')).to.deep.equal([]);
+    });
+  }
+
+  it('allows for the time between its heartbeat and the question of the leader', () => {
+    const lab = localMonitor();
+    const { heard } = tooLate(lab);
+    expect(ask(lab, { heard: { ...heard, agoMs: 100 } }).wanted('performFor')).to.have.length(1);
+  });
+
+  it('does nothing that was asked before a pause of its process', () => {
+    const lab = localMonitor();
+    const heard = latest(lab);
+    lab.feed({ kind: 'connectionLost', server: S(7) }, 5000);
+    expect(refusal(ask(lab, { heard, withinMs: 60_000 }))).to.include('came too late');
+  });
+});
+
+/** The heartbeat of a monitor that has the same group state. */
+function sameAs({ state: { record } }: Lab): Heartbeat {
+  const { groupState, promised } = record;
+  return beatOf({ version: groupState, master: groupState?.master ?? null, promised });
+}
+
+/** The leader's only question. */
+function question(lab: Lab): Act {
+  const [act] = lab.sent('act');
+  if (act === undefined) throw new Error('nobody was asked');
+  return act;
+}
+
+function answer(lab: Lab, result: ActionResult): Lab {
+  const { epoch, seq } = question(lab);
+  return lab.hear(6, { kind: 'acted', epoch, seq, result });
+}
+
+function localMonitor(): Lab {
+  const lab = new Lab({ self: 6, record: recordOf({ groupState: groupStateOf() }), settings: OWN_HOST });
+  return lab.meet(beatOf(), beatOf()).seeAll();
+}
+
+function latest(lab: Lab): Act['heard'] {
+  return { seq: lab.sent('heartbeat').at(-1)?.seq ?? 0, agoMs: 0 };
+}
+
+/** The local monitor's last heartbeat is older than the leader allows. */
+function tooLate(lab: Lab): Pick<Act, 'heard'> {
+  const heard = latest(lab);
+  lab.pass(110);
+  return { heard };
+}
+
+function ask(lab: Lab, change: Partial<Act> = {}): Lab {
+  const plain = { kind: 'act', epoch: E(1), seq: 3, heard: latest(lab), withinMs: 100, action: PROMOTE } as const;
+  return lab.hear(5, { ...plain, ...change });
+}
+
+function refusal(lab: Lab): string {
+  const refused = lab.sent('actRefused').at(-1);
+  return refused === undefined ? '' : actRefusalText(refused.refusal);
+}

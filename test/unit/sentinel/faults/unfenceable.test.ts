@@ -1,0 +1,141 @@
+import { expect } from 'chai';
+import { minReplicas } from '../../../../sentinel/members/members.js';
+import { watchWriters } from '../../../../src/simulator/checkers/one-writer.js';
+import { hasOneMaster, isWell } from '../../../../src/simulator/model/group-health.js';
+import { World, type WorldOptions } from '../../../../src/simulator/world/world.js';
+import { WATCH } from '../../../kit/worlds/random-faults.js';
+import { Lab, S } from '../../../kit/worlds/lab.js';
+
+/** A master without replicas stops taking writes after this time. `UNFENCEABLE_MS` is a little longer. */
+const REPLICA_TIMEOUT_MS = 1000;
+const UNFENCEABLE_MS = 1500;
+const lease = { lengthMs: 500, marginMs: 100, unfenceableMs: UNFENCEABLE_MS };
+
+/** After this time the other monitors know for certain that a local monitor is dead. */
+const KNOWN_MS = 3000;
+
+describe('a master whose local monitor is dead', () => {
+  it('is replaced only after its own limit has stopped its writes', () => {
+    const world = wellWorld();
+    world.kill(5);
+    world.run(KNOWN_MS);
+    world.network.cut(5);
+    const tookMs = world.runUntil('a new master', () => world.server(6).role === 'master', 5000);
+    expect(tookMs).to.be.at.least(UNFENCEABLE_MS);
+  });
+
+  it('is replaced no earlier by voters that were restarted and have never heard its local monitor', () => {
+    const world = wellWorld();
+    world.kill(5);
+    world.run(KNOWN_MS);
+    world.network.cut(5);
+    for (const n of [6, 7]) world.kill(n);
+    for (const n of [6, 7]) world.start(n);
+    const tookMs = world.runUntil('a new master', () => world.server(6).role === 'master', 8000);
+    expect(tookMs).to.be.at.least(UNFENCEABLE_MS);
+  });
+
+  it('is replaced no earlier when its local monitor restarts without memory and is cut off', () => {
+    const world = wellWorld();
+    world.processes.loseDisk(world.host(5));
+    world.network.cut(5);
+    world.start(5);
+    world.server(5).slowMs = 1000;
+    const tookMs = world.runUntil('a new master', () => world.server(6).role === 'master', 5000);
+    expect(tookMs).to.be.at.least(UNFENCEABLE_MS);
+    world.run(2000);
+  });
+
+  it('stops taking writes by itself, even when it is cut off together with a replica', () => {
+    const world = wellWorld(() => true, 5);
+    const replicaRule = { least: minReplicas(world.state(5)), withinMs: REPLICA_TIMEOUT_MS };
+    for (const server of world.servers.values()) server.replicaRule = replicaRule;
+    world.kill(5);
+    world.run(KNOWN_MS);
+    world.network.part([5, 6]);
+    world.runUntil('a new master', () => [7, 8, 9].some((n) => world.server(n).isWritable), 8000);
+    expect(world.server(5).isWritable).to.equal(false);
+    world.run(5000);
+  });
+
+  it('is stopped by its restarted local monitor when it hangs, and cannot wake up as a second master', () => {
+    const world = wellWorld();
+    world.kill(5);
+    world.server(5).isHung = true;
+    world.run(100);
+    world.start(5);
+    world.runUntil('a new master', () => hasOneMaster(world), 8000);
+    world.run(1000);
+    expect(world.server(5).isUp).to.equal(false);
+  });
+});
+
+describe('a successor whose local monitor is dead', () => {
+  it('is promoted fenced, and opened by the leader when a majority has the new group state on disk', () => {
+    const opened: string[] = [];
+    const world = wellWorld((_, effect) => {
+      if (effect.kind === 'promote') opened.push(`promote, opens: ${effect.opens}`);
+      if (effect.kind === 'unfence' && effect.server === S(6)) {
+        const holders = [5, 7].filter((n) => world.host(n).disk?.groupState?.master === S(6));
+        opened.push(`unfence, known to ${holders.length}`);
+      }
+      return true;
+    });
+    world.server(7).priority = 0;
+    world.kill(6);
+    world.run(KNOWN_MS);
+    world.killServer(5);
+    world.runUntil('the successor takes writes', () => world.server(6).isWritable, 2000);
+    expect(opened).to.deep.equal(['promote, opens: false', 'unfence, known to 2']);
+    world.runUntil('a leader at rest', () => world.log.some((line) => line.includes('failover-ended')), 100);
+  });
+
+  it('refuses writes when it is promoted late, after another server', () => {
+    const world = wellWorld((_, effect) => {
+      if (effect.kind !== 'promote' || effect.server !== S(6)) return true;
+      world.server(6).isHung = true;
+      world.agenda.later(5, () => {
+        world.kill(6);
+        world.network.cut(6);
+      });
+      return true;
+    });
+    world.server(6).priority = 1;
+    world.killServer(5);
+    const other = world.server(7);
+    world.runUntil('another successor', () => other.role === 'master' && !other.isFenced, 10_000);
+    world.server(6).wake();
+    const { role, isFenced } = world.server(6);
+    expect({ role, isFenced }).to.deep.equal({ role: 'master', isFenced: true });
+    world.heal();
+    world.runUntil('it follows', () => world.server(6).master === other.id, 1000);
+  });
+});
+
+describe('a request that was accepted before the disk failed', () => {
+  it('is refused, and the monitor asks for no votes', () => {
+    const lab = Lab.well({ self: 5 });
+    lab.feed({ kind: 'requested', id: 'r', change: { kind: 'order', order: [S(6), S(5), S(7)] } }, 5);
+    lab.feed({ kind: 'persistFailed', reason: 'ENOSPC' }).answerLooks();
+    expect(lab.answer()).to.include({ isDone: false, code: 'E_NO_QUORUM' });
+    expect(lab.sent('voteRequest')).to.deep.equal([]);
+  });
+});
+
+/** A healthy group. The world throws as soon as two servers take writes. */
+function wellWorld(onEffect: NonNullable<WorldOptions['onEffect']> = () => true, hosts = 3): World {
+  const world: World = new World({
+    monitors: hosts,
+    servers: hosts,
+    onEffect,
+    settings: { lease, downAfterMs: 500, minHealthyReplicas: null },
+    watch: [...WATCH, watchWriters],
+    prepare: (made) => {
+      for (const server of made.servers.values())
+        Object.assign(server, { startsFenced: true, replicaRule: { least: 1, withinMs: REPLICA_TIMEOUT_MS } });
+    },
+  });
+  world.runUntil('everything is well', () => isWell(world));
+  world.run(1000);
+  return world;
+}

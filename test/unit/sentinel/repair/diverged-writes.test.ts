@@ -1,0 +1,231 @@
+import { expect } from 'chai';
+import type { Input } from '../../../../sentinel/model/input.js';
+import type { Position, ServerReport } from '../../../../sentinel/model/report.js';
+import { Lab, M, S, at, reportOf, viewOf } from '../../../kit/worlds/lab.js';
+
+const LEASE = { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 3000 } };
+/** Server 5 is the master in the group state. It replaced server 6 at offset 1000. */
+const MASTER = reportOf('master', { position: at(2000, 'h1', { lineage: 'h0', forkOffset: 1000 }) });
+const returned = (position: Position | null, change: Partial<ServerReport> = {}): ServerReport =>
+  reportOf('master', { position, isFenced: true, ...change });
+
+/** Monitor `self` sees server 6 come back. If it is the local monitor of that server, it has fenced it. */
+function comeback(report: ServerReport, self = 6): Lab {
+  const lab = Lab.well({ self, settings: LEASE });
+  lab.see(5, MASTER).passWell(600);
+  if (self === 6)
+    lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
+  lab.take();
+  lab.passWell(10).see(6, report);
+  return lab.passWell(1200);
+}
+
+const ended = (result: Extract<Input, { kind: 'performed' }>['result']): Input => ({
+  kind: 'performed',
+  action: 'saveDivergedWrites',
+  server: S(6),
+  result,
+});
+const DONE = { isDone: true, position: null, text: '17 bytes' } as const;
+const FULL = { isDone: false, reason: 'the disk is full' } as const;
+
+describe('keeping the history of a returning server', () => {
+  it('the local monitor keeps the writes that only this server has, and then makes it follow the master', () => {
+    const lab = comeback(returned(at(1017)));
+    const [wanted] = lab.wanted('saveDivergedWrites');
+    expect(wanted).to.deep.equal({
+      kind: 'saveDivergedWrites',
+      server: S(6),
+      master: S(5),
+      reference: MASTER.position,
+    });
+    expect(lab.wanted('saveDivergedWrites')).to.have.length(1);
+    expect(lab.wanted('follow')).to.deep.equal([]);
+    lab.feed(ended(DONE)).passWell(60);
+    expect(lab.announced()).to.include('divergedWritesSaved');
+    expect(lab.wanted('follow')).to.deep.equal([
+      { kind: 'follow', server: S(6), master: S(5), keepsClients: false, mayDiscard: true },
+    ]);
+    expect(lab.wanted('saveDivergedWrites')).to.have.length(1);
+  });
+
+  const positions: readonly (readonly [string, ServerReport, boolean])[] = [
+    ['that stopped at the fork', returned(at(1000)), false],
+    ['that stopped before the fork', returned(at(900)), false],
+    ['one byte after the fork', returned(at(1001)), true],
+    ['with an unknown history', returned(at(0, 'fresh')), true],
+    ['that reports no position', returned(null), true],
+    ['that follows a stranger, and is not ahead', strayed(at(1000)), false],
+    ['that follows a stranger, and is ahead', strayed(at(1001)), true],
+    ['that follows a stranger and has its history', strayed(at(5000, 'other')), false],
+  ];
+  for (const [what, report, isKept] of positions) {
+    it(`a server ${what} ${isKept ? 'follows only when its history is kept' : 'follows at once'}`, () => {
+      const lab = comeback(report);
+      expect(lab.wanted('saveDivergedWrites')).to.have.length(isKept ? 1 : 0);
+      expect(lab.wanted('follow')).to.have.length(isKept ? 0 : 1);
+    });
+  }
+
+  for (const [what, offset, isKept] of [
+    ['has no more writes', 900, false],
+    ['has more writes', 1001, true],
+  ] as const) {
+    it(`a server that missed two promotions and ${what} is compared at the first fork, which the peers know`, () => {
+      const [latest, first] = [
+        { lineage: 'h1', forkOffset: 2000 },
+        { lineage: 'h0', forkOffset: 1000 },
+      ];
+      const views = [viewOf(S(5), { role: 'master', follows: null, position: at(3000, 'h2', latest, first) })];
+      const lab = Lab.well({ self: 6, settings: LEASE }).meet({ views });
+      lab.see(5, reportOf('master', { position: at(3000, 'h2', latest) })).passWell(600);
+      lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
+      lab
+        .passWell(10)
+        .see(6, returned(at(offset)))
+        .passWell(1200);
+      expect(lab.wanted('saveDivergedWrites')).to.have.length(isKept ? 1 : 0);
+      expect(lab.wanted('follow')).to.have.length(isKept ? 0 : 1);
+    });
+  }
+
+  it('histories are compared only when the server is fenced', () => {
+    const lab = Lab.well({ self: 6, settings: LEASE }).see(5, MASTER).passWell(100);
+    lab.see(6, returned(at(900), { isFenced: false }));
+    lab.passWell(1000);
+    expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
+    lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
+    lab.passWell(200);
+    expect(lab.wanted('follow')).to.have.length(1);
+  });
+
+  it('the other monitors leave a returned master to its local monitor while the local monitor is present', () => {
+    const lab = comeback(returned(at(900)), 5);
+    expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
+  });
+
+  it('the local monitor of the master keeps the history of a fenced server only when its local monitor stays absent', () => {
+    const lab = comeback(returned(at(1017)), 5);
+    lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+    const passWithoutLocalMonitor = (ms: number, seen: Parameters<Lab['see']>[1] = returned(at(1017))): void => {
+      for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+        lab.state.peers.set(M(6), { ...peerOf(lab, 6), isLinked: false });
+        lab
+          .hear(7, { ...beatOf(lab) })
+          .see(5, MASTER)
+          .see(6, seen)
+          .pass(50);
+      }
+    };
+    passWithoutLocalMonitor(200);
+    passWithoutLocalMonitor(4000, { kind: 'silent' });
+    passWithoutLocalMonitor(2500);
+    expect([...lab.wanted('saveDivergedWrites'), ...lab.wanted('follow')]).to.deep.equal([]);
+    passWithoutLocalMonitor(1000);
+    expect(lab.wanted('saveDivergedWrites')).to.have.length(1);
+  });
+
+  for (const isFenced of [true, false]) {
+    it(`without its local monitor ${isFenced ? 'a fenced server follows' : 'an open server has its history kept'}, if it seems to have no writes of its own`, () => {
+      const lab = comeback(returned(at(900)), 5);
+      lab.feed({ kind: 'unlinked', peer: M(6), isClosed: true });
+      for (let n = 0; n < 20; n++) {
+        lab
+          .hear(7, beatOf(lab))
+          .see(5, MASTER)
+          .see(6, returned(at(900), { isFenced }))
+          .pass(50);
+      }
+      expect(lab.wanted('follow')).to.have.length(isFenced ? 1 : 0);
+      expect(lab.wanted('saveDivergedWrites')).to.have.length(isFenced ? 0 : 1);
+    });
+  }
+
+  it('the server follows at once when leases are off', () => {
+    const lab = Lab.well({ self: 6, settings: { lease: null } }).see(5, MASTER);
+    lab.see(6, returned(at(1017))).passWell(1200);
+    expect(lab.wanted('follow')).to.have.length(1);
+    expect(lab.wanted('saveDivergedWrites')).to.deep.equal([]);
+  });
+
+  it('a failure is announced once and shown in the status, and the copy is repeated after ten seconds', () => {
+    const lab = comeback(returned(at(1017)))
+      .feed(ended(FULL))
+      .passWell(9000);
+    expect(lab.status(6)).to.equal('history not kept');
+    expect(lab.notes().join()).to.contain('the disk is full').and.contain('ts lost give-up');
+    expect(lab.wanted('follow')).to.deep.equal([]);
+    lab.passWell(1100);
+    expect(lab.wanted('saveDivergedWrites')).to.have.length(2);
+    lab.feed(ended(FULL));
+    expect(lab.announced().filter((name) => name === 'divergedWritesNotSaved')).to.have.length(1);
+    lab.passWell(10_100).feed(ended(DONE)).passWell(100);
+    expect(lab.wanted('follow')).to.have.length(1);
+  });
+
+  it('the server follows when its history is given up, which is possible only after a failure', () => {
+    const lab = comeback(returned(at(1017)))
+      .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
+      .passWell(500);
+    expect(lab.wanted('follow')).to.deep.equal([]);
+    lab
+      .feed(ended(FULL))
+      .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
+      .passWell(100);
+    expect(lab.announced()).to.include('divergedWritesDiscarded');
+    expect(lab.wanted('follow')).to.have.length(1);
+  });
+
+  it('the history is kept again when the server has been restarted', () => {
+    const lab = comeback(returned(at(1017)))
+      .feed(ended(FULL))
+      .feed({ kind: 'divergedWritesDiscarded', server: S(6) });
+    lab.see(6, returned(at(1018), { instance: 'i2' })).passWell(100);
+    lab.feed({ kind: 'performed', action: 'fence', server: S(6), result: { isDone: true, position: null } });
+    lab.passWell(5300);
+    expect(lab.wanted('saveDivergedWrites')).to.have.length(2);
+  });
+
+  it('the status shows the progress, and the peers hear of it', () => {
+    const lab = comeback(returned(at(1017)));
+    expect(lab.status(6)).to.equal('keeping history');
+    lab.take();
+    lab.feed({ kind: 'saveProgress', server: S(6), percent: 43 });
+    expect(lab.status(6)).to.equal('keeping history 43 %');
+    const [beat] = lab.sent('heartbeat');
+    expect(beat?.views[1]?.divergence).to.deep.equal({ kind: 'underway', percent: 43 });
+  });
+
+  it('a failure is forgotten when the server follows the master', () => {
+    const lab = comeback(returned(at(1017))).feed(ended(FULL));
+    lab.see(6, reportOf('replica')).passWell(50);
+    expect(lab.state.divergences.size).to.equal(0);
+    expect(lab.status(6)).to.equal('ok');
+  });
+
+  it('a failure is forgotten when another monitor made the server follow during a pause of this one', () => {
+    const lab = comeback(returned(at(1017))).feed(ended(FULL));
+    lab.feed({ kind: 'probed', server: S(6), result: reportOf('replica') }, 5000);
+    lab.meet().see(5, MASTER).see(6, reportOf('replica')).passWell(600);
+    expect(lab.state.corrections.size).to.equal(0);
+    expect(lab.state.divergences.size).to.equal(0);
+    expect(lab.status(6)).to.equal('ok');
+  });
+});
+
+function strayed(position: Position): ServerReport {
+  const upstream = { master: S(9), isLinked: true, downMs: 0, isSyncing: false };
+  return reportOf('replica', { position, upstream });
+}
+
+function beatOf(lab: Lab) {
+  const { heartbeat } = peerOf(lab, 7);
+  if (heartbeat === null) throw new Error('nothing heard of 7');
+  return { ...heartbeat, views: [] };
+}
+
+function peerOf(lab: Lab, n: number) {
+  const peer = lab.state.peers.get(M(n));
+  if (peer === undefined) throw new Error(`no peer ${n}`);
+  return peer;
+}
