@@ -1,5 +1,5 @@
 import { CommanderError } from 'commander';
-import { AppError, EXIT } from '../platform/errors.js';
+import { AppError, EXIT, errorStack } from '../platform/errors.js';
 import { exitCodeOfError } from './terminal/exit-code.js';
 import type { Io } from './terminal/io.js';
 import { printableLines } from '../platform/values/printable.js';
@@ -34,8 +34,6 @@ function report(error: unknown, io: Io): number {
     if (error.hint !== '') io.stderr.write(`${printableLines(error.hint)}\n`);
     return exitCodeOfError(error.code);
   }
-  io.stderr.write(
-    `ts: a defect of Quorate: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`,
-  );
+  io.stderr.write(`ts: a defect of Quorate: ${errorStack(error)}\n`);
   return EXIT.bug;
 }

@@ -1,6 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { AppError } from '../platform/errors.js';
+import { AppError, errorMessage } from '../platform/errors.js';
 import { isOwnAddress, ownInterfaces } from '../platform/endpoint/own-address.js';
 import type { MonitorConfig } from './config.js';
 import { loadConfig } from './load.js';
@@ -39,7 +39,7 @@ function readMainFile(file: string): SideFile {
   try {
     return readWhole(file);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     const hint = 'Name a readable file with --config; conf/quorate.yaml shows every key.';
     throw new AppError('E_CONFIG_FILE', `cannot read the configuration ${file}: ${reason}`, { cause, hint });
   }

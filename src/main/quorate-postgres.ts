@@ -9,8 +9,7 @@ import { agentSocket } from '../engines/postgres/agent-link/messages.js';
 import { asUser, ownerOf, type Owner } from '../engines/postgres/host/owner.js';
 import { siteOf, type Site } from '../engines/postgres/host/site.js';
 import { isPostgresGroup } from '../engines/postgres/settings/keys.js';
-import { reasonOf } from '../engines/postgres/sql/session.js';
-import { AppError, EXIT } from '../platform/errors.js';
+import { AppError, EXIT, errorMessage } from '../platform/errors.js';
 import { createLog } from '../platform/log.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
@@ -39,7 +38,9 @@ export async function runAgents(args: readonly string[]): Promise<void> {
   } catch (error) {
     const known = error instanceof AppError ? error : null;
     const hint = known === null || known.hint === '' ? '' : `quorate-postgres: ${known.hint}\n`;
-    process.stderr.write(`quorate-postgres: ${reasonOf(error)}${known === null ? '' : ` [${known.code}]`}\n${hint}`);
+    process.stderr.write(
+      `quorate-postgres: ${errorMessage(error)}${known === null ? '' : ` [${known.code}]`}\n${hint}`,
+    );
     process.exit(['E_CONFIG', 'E_CONFIG_FILE', 'E_USAGE'].includes(known?.code ?? '') ? EXIT.usage : EXIT.failed);
   }
 }
@@ -55,7 +56,7 @@ function configFileIn(args: readonly string[]): string | null {
     if (values.help === true || values.config !== undefined)
       return values.help === true ? null : (values.config ?? null);
   } catch (cause) {
-    throw new AppError('E_USAGE', reasonOf(cause), { cause, hint });
+    throw new AppError('E_USAGE', errorMessage(cause), { cause, hint });
   }
   throw new AppError('E_USAGE', 'no configuration is named', { hint });
 }

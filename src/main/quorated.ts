@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import type { DurableRecord } from '../../sentinel/index.js';
 import { createKnownMonitors, type KnownMonitors } from '../monitor/known-monitors.js';
 import { QUORATED_HELP, parseDaemonArguments } from '../monitor/arguments.js';
+import { errorStack, AppError, EXIT } from '../platform/errors.js';
 import { readVersion } from '../platform/files/package-file.js';
 import type { MonitorConfig } from '../config/config.js';
 import { driftIssues, requireKnownPort, type Records } from '../config/drift.js';
@@ -15,7 +16,6 @@ import { createDaemon, type Daemon } from '../monitor/daemon.js';
 import { createMonitorPorts } from '../monitor/open-ports.js';
 import type { DropIn, DropInOptions } from '../monitor/drop-in/drop-in.js';
 import { QUORATE_SENTINEL_HELP } from '../monitor/drop-in/help.js';
-import { AppError, EXIT } from '../platform/errors.js';
 import { localAddressTowards } from '../platform/endpoint/local-address.js';
 import { createLog, type OwnedLog } from '../platform/log.js';
 import { resolveHost } from '../platform/endpoint/resolve-host.js';
@@ -255,9 +255,7 @@ function endInOrder(stop: (signal: string) => Promise<void>): void {
 function endOnDefect(log: OwnedLog['log'], close: OwnedLog['close']): void {
   const end = (error: unknown): void => {
     log.error({ err: error }, 'defect: please report this');
-    process.stderr.write(
-      `quorate: a defect: ${withoutArguments(error instanceof Error ? (error.stack ?? error.message) : String(error))}\n`,
-    );
+    process.stderr.write(`quorate: a defect: ${withoutArguments(errorStack(error))}\n`);
     systemTimers.after(STOP_TIMEOUT_MS, () => process.exit(EXIT.bug));
     void close().then(() => process.exit(EXIT.bug));
   };

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util';
-import { AppError } from '../platform/errors.js';
+import { AppError, errorMessage } from '../platform/errors.js';
 
 export type DaemonArguments =
   | { readonly kind: 'run'; readonly configFile: string; readonly allowsSimulatedFailures: boolean }
@@ -44,7 +44,7 @@ function parse(args: readonly string[]) {
   try {
     return parseArgs({ args: [...args], options }).values;
   } catch (cause) {
-    const message = cause instanceof Error ? cause.message : String(cause);
+    const message = errorMessage(cause);
     throw new AppError('E_USAGE', message, { cause, hint: 'Run: quorated --help' });
   }
 }

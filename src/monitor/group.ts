@@ -42,6 +42,7 @@ import type { Fencer } from '../host/fence/fencer.js';
 import type { PowerFence } from '../host/fence/power-fence.js';
 import type { Watchdog } from '../host/fence/watchdog.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
+import { errorMessage } from '../platform/errors.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 import { actOnServer } from './actions/server-action.js';
 import { groupTeller } from './actions/group-teller.js';
@@ -214,7 +215,7 @@ class RunningGroup implements Group {
     };
     this.#writing = this.#options.persist(record).then(
       () => end(null),
-      (error: unknown) => end(error instanceof Error ? error.message : String(error)),
+      (error: unknown) => end(errorMessage(error)),
     );
   }
 

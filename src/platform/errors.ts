@@ -65,3 +65,20 @@ export class AppError extends Error {
     this.hint = options.hint ?? '';
   }
 }
+
+export function toError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}
+
+export function errorMessage(thrown: unknown): string {
+  return toError(thrown).message;
+}
+
+export function errorStack(thrown: unknown): string {
+  return thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown);
+}
+
+/** An errno name such as `ENOENT`, a SQLSTATE or a library's own code; empty if the error has none. */
+export function errorCode(thrown: unknown): string {
+  return thrown instanceof Error && 'code' in thrown && typeof thrown.code === 'string' ? thrown.code : '';
+}

@@ -1,6 +1,6 @@
 import { openSync } from 'node:fs';
 import { destination as openDestination, pino, stdTimeFunctions } from 'pino';
-import { AppError } from './errors.js';
+import { AppError, errorMessage } from './errors.js';
 import { createLastLines } from './last-lines.js';
 import { loggedError } from './logged-error.js';
 
@@ -83,7 +83,7 @@ function openFile(file: string): number {
   try {
     return openSync(file, 'a', 0o640);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new AppError('E_CONFIG_FILE', `cannot open the log file: ${reason}`, { cause });
   }
 }

@@ -1,4 +1,5 @@
 import { Worker } from 'node:worker_threads';
+import { toError } from '../platform/errors.js';
 import type { SeedResult } from './run-seed.js';
 import { playBatch, type SeedBatch } from './seed-batch.js';
 
@@ -36,7 +37,7 @@ function answerOf(worker: Worker, batch: SeedBatch): Promise<readonly SeedResult
     };
     const onError = (error: unknown): void => {
       end();
-      reject(error instanceof Error ? error : new Error(String(error)));
+      reject(toError(error));
     };
     const onExit = (code: number): void => onError(new Error(`a thread of the simulator ended with ${code}`));
     worker.on('message', onMessage).on('error', onError).on('exit', onExit);

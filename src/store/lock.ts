@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { dirname } from 'node:path';
+import { errorCode } from '../platform/errors.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import { identify, isAlive, type ProcessIdentity } from '../platform/processes/process-identity.js';
 import { writeError } from '../platform/files/write-error.js';
@@ -28,7 +29,7 @@ export async function acquireLock(
   } catch (error) {
     // A full disk leaves an empty file behind.
     await fs.remove(candidate).catch((cause: unknown) => ({ cause }));
-    if (isLastTry || !UNWRITABLE.has(fs.codeOf(error))) throw writeError(fs, lockFile, error);
+    if (isLastTry || !UNWRITABLE.has(errorCode(error))) throw writeError(lockFile, error);
     return null;
   }
   try {
@@ -52,7 +53,7 @@ async function claim(fs: FileSystem, lockFile: string, candidate: string): Promi
       await fs.link(candidate, lockFile);
       return;
     } catch (error) {
-      if (fs.codeOf(error) !== 'EEXIST') throw writeError(fs, lockFile, error);
+      if (errorCode(error) !== 'EEXIST') throw writeError(lockFile, error);
     }
     const content = await readLock(fs, lockFile);
     if (content === null) continue;
@@ -75,7 +76,7 @@ async function takeOver(
   try {
     await fs.link(candidate, marker);
   } catch (error) {
-    if (fs.codeOf(error) !== 'EEXIST') throw writeError(fs, marker, error);
+    if (errorCode(error) !== 'EEXIST') throw writeError(marker, error);
     await removeDeadMarker(fs, lockFile, marker);
     return false;
   }
@@ -84,7 +85,7 @@ async function takeOver(
     await fs.rename(candidate, lockFile);
     return true;
   } catch (error) {
-    throw writeError(fs, lockFile, error);
+    throw writeError(lockFile, error);
   } finally {
     await fs.remove(marker);
   }
@@ -111,8 +112,8 @@ async function readLock(fs: FileSystem, file: string): Promise<string | null> {
   try {
     return await fs.readText(file, 4096);
   } catch (error) {
-    if (fs.codeOf(error) === 'ENOENT') return null;
-    throw writeError(fs, file, error);
+    if (errorCode(error) === 'ENOENT') return null;
+    throw writeError(file, error);
   }
 }
 

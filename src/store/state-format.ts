@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod/mini';
 import type { DurableRecord } from '../../sentinel/index.js';
+import { parseJson } from '../platform/json.js';
 import { stateSchema } from './state-schema.js';
 import { foreignError, newerError, unreadableError } from './state-errors.js';
 
@@ -42,7 +43,10 @@ export function parseState(text: string, file: string): StoredState {
 }
 
 function parseEnvelope(text: string, file: string): Readonly<Record<string, unknown>> {
-  const envelope = envelopeSchema.safeParse(parseJson(text, file));
+  const json = parseJson(text);
+  if (json === undefined)
+    throw unreadableError(file, text.trim() === '' ? 'it is empty' : 'it is not whole JSON, so it was cut or changed');
+  const envelope = envelopeSchema.safeParse(json);
   if (!envelope.success || envelope.data.format !== FORMAT) {
     throw foreignError(file, `it does not say "format": "${FORMAT}"`);
   }
@@ -52,15 +56,6 @@ function parseEnvelope(text: string, file: string): Readonly<Record<string, unkn
 }
 
 const envelopeSchema = z.looseObject({ format: z.string(), version: z.int() });
-
-function parseJson(text: string, file: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    const reason = text.trim() === '' ? 'it is empty' : 'it is not whole JSON, so it was cut or changed';
-    throw unreadableError(file, reason, error);
-  }
-}
 
 function checksumOf(content: unknown): string {
   return createHash('sha256')

@@ -1,3 +1,4 @@
+import { errorCode, errorMessage } from '../platform/errors.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import { parseJournal } from './journal-format.js';
 import { unreadableError } from './state-errors.js';
@@ -39,7 +40,7 @@ async function read(fs: FileSystem, file: string): Promise<string | null> {
   try {
     return await fs.readText(file, LIMIT_BYTES);
   } catch (error) {
-    if (fs.codeOf(error) === 'ENOENT') return null;
-    throw unreadableError(file, error instanceof Error ? error.message : String(error), error);
+    if (errorCode(error) === 'ENOENT') return null;
+    throw unreadableError(file, errorMessage(error), error);
   }
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini';
+import { parseJson } from '../platform/json.js';
 import { sizeText } from '../platform/values/measure-text.js';
 
 /**
@@ -55,9 +56,5 @@ function lossText(bytes: number): string {
 
 /** Empty for anything but a JSON object. A long body is not complete. */
 function readBody(given: string): Body {
-  try {
-    return bodySchema.safeParse(JSON.parse(given)).data ?? {};
-  } catch {
-    return {};
-  }
+  return bodySchema.safeParse(parseJson(given)).data ?? {};
 }

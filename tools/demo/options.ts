@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util';
 import { join } from 'node:path';
 import { isIP } from 'node:net';
-import { AppError } from '../../src/platform/errors.js';
+import { AppError, errorMessage } from '../../src/platform/errors.js';
 
 export interface DemoOptions {
   readonly wantsHelp: boolean;
@@ -60,7 +60,7 @@ function parsed(args: readonly string[]) {
       },
     }).values;
   } catch (cause) {
-    throw usageError(cause instanceof Error ? cause.message : String(cause));
+    throw usageError(errorMessage(cause));
   }
 }
 

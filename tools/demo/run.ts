@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import { AppError, EXIT } from '../../src/platform/errors.js';
+import { AppError, EXIT, errorStack } from '../../src/platform/errors.js';
 import type { Timers } from '../../src/platform/timers.js';
 import { stepText } from './console-text.js';
 import { listenForCommands } from './keyboard.js';
@@ -117,7 +117,7 @@ function whenAborted(signal: AbortSignal): Promise<void> {
 }
 
 function explained(error: unknown): string {
-  if (!(error instanceof AppError)) return error instanceof Error ? (error.stack ?? error.message) : String(error);
+  if (!(error instanceof AppError)) return errorStack(error);
   const because = error.cause instanceof Error ? error.cause.message : '';
   const cause = error.message.includes(because) ? '' : ` (${because})`;
   return `${error.message}${cause}${error.hint === '' ? '' : `\n${error.hint}`}`;

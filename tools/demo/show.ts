@@ -1,4 +1,4 @@
-import { AppError } from '../../src/platform/errors.js';
+import { AppError, errorMessage } from '../../src/platform/errors.js';
 import type { Timers } from '../../src/platform/timers.js';
 import { agreedGroupState } from '../local-hosts/agreement.js';
 import type { Cluster, Host, ServerHandle } from '../local-hosts/cluster.js';
@@ -59,7 +59,7 @@ export function newShow(parts: ShowParts): Show {
       try {
         await commands[command]();
       } catch (error) {
-        say(error instanceof Error ? error.message : String(error));
+        say(errorMessage(error));
       }
     },
   };

@@ -1,4 +1,4 @@
-import { AppError } from '../../src/platform/errors.js';
+import { AppError, errorMessage } from '../../src/platform/errors.js';
 import { pause, type Timers } from '../../src/platform/timers.js';
 import type { Cluster } from '../local-hosts/cluster.js';
 import {
@@ -61,7 +61,7 @@ async function limited(act: TourAct, tour: Tour): Promise<TourStep> {
   try {
     return await Promise.race([perform(act, tour), limit]);
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new AppError('E_TIMEOUT', `step "${act.name}" failed: ${reason}`, { cause });
   } finally {
     cancel();

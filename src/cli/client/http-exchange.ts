@@ -1,6 +1,6 @@
 import { Agent, request as startRequest, type ClientRequest, type IncomingMessage } from 'node:http';
 import { joinAddress, type Address } from '../../platform/endpoint/host-port.js';
-import { AppError } from '../../platform/errors.js';
+import { AppError, errorCode } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 
 /** One question to one monitor. */
@@ -95,7 +95,7 @@ async function collect(response: IncomingMessage): Promise<Answer> {
 }
 
 function failure(cause: Error, isUncertain: boolean): AppError {
-  const reason = REASONS[codeOf(cause)] ?? cause.message;
+  const reason = REASONS[errorCode(cause)] ?? cause.message;
   if (!isUncertain) return new AppError('E_UNREACHABLE', reason, { cause });
   return new AppError('E_TIMEOUT', `the request was sent, but its result is not known: ${reason}`, {
     hint: 'Look with ts show server whether it was carried out before you try again.',
@@ -112,7 +112,3 @@ const REASONS: Readonly<Record<string, string>> = {
   ENOTFOUND: 'there is no host of that name',
   EAI_AGAIN: 'the name cannot be resolved now',
 };
-
-function codeOf(error: Error): string {
-  return 'code' in error && typeof error.code === 'string' ? error.code : '';
-}

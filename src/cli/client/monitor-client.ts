@@ -1,5 +1,6 @@
 import type { Address } from '../../platform/endpoint/host-port.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
+import { parseJson } from '../../platform/json.js';
 import type { Timers } from '../../platform/timers.js';
 import { digestOf, signRequest } from '../../api/signature.js';
 import { USER_HEADER } from '../../api/signed-request.js';
@@ -76,19 +77,11 @@ export function createMonitorClient({ monitor, operator, timers }: MonitorClient
 }
 
 function understand<T>({ status, text }: Answer, read: Read<T>): T {
-  const content = parseJson(text, status);
+  const content = parseJson(text);
+  if (content === undefined)
+    throw new AppError('E_BAD_ANSWER', `answered with status ${status} and no JSON; it is no Quorate monitor`);
   if (status >= 200 && status < 300) return read(content, 'answer');
   const { error } = errorAnswer(content, 'answer');
   const code = ERROR_CODES.find((known) => known === error.code) ?? 'E_BAD_ANSWER';
   throw new AppError(code, error.message, { hint: error.hint });
-}
-
-function parseJson(text: string, status: number): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (cause) {
-    throw new AppError('E_BAD_ANSWER', `answered with status ${status} and no JSON; it is no Quorate monitor`, {
-      cause,
-    });
-  }
 }

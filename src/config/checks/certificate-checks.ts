@@ -1,4 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { errorMessage } from '../../platform/errors.js';
 import { hostAddress } from '../../platform/values/address.js';
 import type { Issue } from '../file/problem.js';
 import { pathText, valueAt } from '../file/path.js';
@@ -29,7 +30,7 @@ export function certificateFindings(data: unknown, texts: SideFiles['texts'], no
       warnings: certificateWarnings(cert, nowUnixMs),
     };
   } catch (error) {
-    const problem = `or its key cannot be read: ${error instanceof Error ? error.message : String(error)}`;
+    const problem = `or its key cannot be read: ${errorMessage(error)}`;
     return { issues: [{ path, problem, hint: 'PEM files, the key without a passphrase' }], warnings: [] };
   }
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../platform/errors.js';
 import { secretsIn, SHORTEST_SECRET, whyNotSecrets } from '../../platform/secrets.js';
 import type { Issue } from './problem.js';
 import { pathText, valueAt, type Path } from './path.js';
@@ -34,7 +35,7 @@ export function readSideFiles(data: unknown, readSideFile: (path: string) => Sid
       if (isOpenToOthers && wanted.isSecret) warnings.push(openText(wanted));
     } catch (error) {
       fault ??= error;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       issues.push({
         path: wanted.path,
         problem: `cannot be read: ${reason}`,

@@ -1,4 +1,5 @@
 import { LineCounter, isMap, isNode, isScalar, parseDocument, type Document } from 'yaml';
+import { errorMessage } from '../../platform/errors.js';
 import type { Path } from './path.js';
 
 /** A problem at a place in the text. */
@@ -52,7 +53,7 @@ function plainData(document: Document.Parsed, problems: readonly Problem[]): Pic
   try {
     return { data: document.toJS({ maxAliasCount: 100 }), problems };
   } catch (error) {
-    const text = error instanceof Error ? error.message : String(error);
+    const text = errorMessage(error);
     return { data: undefined, problems: [{ line: 1, column: 1, text }] };
   }
 }

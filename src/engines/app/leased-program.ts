@@ -1,5 +1,6 @@
 import * as z from 'zod/mini';
 import type { ActionResult, ServerId } from '../../../sentinel/index.js';
+import { errorCode } from '../../platform/errors.js';
 import type { Cancel } from '../../platform/timers.js';
 import type { GroupNote, LeaseNote, PromoteOptions, UnfenceOptions } from '../contract/engine.js';
 import { doneAt, type Actions, type MemberPlace, type OwnMember } from '../member/member-engine.js';
@@ -205,6 +206,6 @@ function exists(processGroup: number): boolean {
   try {
     return process.kill(-processGroup, 0);
   } catch (error) {
-    return !(error instanceof Error && 'code' in error && error.code === 'ESRCH');
+    return errorCode(error) !== 'ESRCH';
   }
 }

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { Connection, Refusal } from 'quorate-client';
 import type * as z from 'zod/mini';
+import { parseJson } from '../../platform/json.js';
 import { oneByOne } from '../../platform/one-by-one.js';
 import { whyNotRun } from '../../platform/processes/executable.js';
 import { runToEnd } from '../../platform/processes/run-command.js';
 import { pause, type Timers } from '../../platform/timers.js';
-import { parseJson } from '../http/read-text.js';
 import type { CommandSettings } from './keys.js';
 import {
   agentAnswerSchema,

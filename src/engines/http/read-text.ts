@@ -9,12 +9,3 @@ export async function readText(body: AsyncIterable<Buffer>, maxBytes: number): P
   }
   return Buffer.concat(parts).toString('utf8', 0, maxBytes);
 }
-
-/** Null for a text that is no JSON. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-}

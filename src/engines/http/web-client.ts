@@ -2,6 +2,7 @@ import { Agent as PlainAgent, request as requestPlain, type IncomingMessage } fr
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
 import type { ProbeResult } from '../../../sentinel/index.js';
 import type { Address } from '../../platform/endpoint/host-port.js';
+import { errorCode, toError } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faulty.js';
@@ -57,7 +58,7 @@ export function createWebClient({ address, auth, tls, clientName, timers, maxByt
       });
       return { kind: 'page', status: response.statusCode ?? 0, text: await readText(response, maxBytes) };
     } catch (error) {
-      return error instanceof Error ? error : new Error(String(error));
+      return toError(error);
     } finally {
       cancel();
     }
@@ -67,7 +68,7 @@ export function createWebClient({ address, auth, tls, clientName, timers, maxByt
       const untilMs = timers.nowMs() + timeoutMs;
       let answer = await askOnce(path, timeoutMs, method);
       // The server may have closed an idle connection just now.
-      if (answer instanceof Error && codeOf(answer) === 'ECONNRESET' && timers.nowMs() < untilMs)
+      if (answer instanceof Error && errorCode(answer) === 'ECONNRESET' && timers.nowMs() < untilMs)
         answer = await askOnce(path, untilMs - timers.nowMs(), method);
       return answer instanceof Error ? failureOf(answer) : answer;
     },
@@ -76,14 +77,10 @@ export function createWebClient({ address, auth, tls, clientName, timers, maxByt
 }
 
 function failureOf(error: Error): NoReport {
-  const code = codeOf(error);
+  const code = errorCode(error);
   if (code === 'ECONNREFUSED') return { kind: 'refused' };
   const ofTls = tlsFault(error);
   if (ofTls !== null) return ofTls;
   const isSilence = code === '' || code === 'ECONNRESET' || 'syscall' in error;
   return isSilence ? { kind: 'silent' } : faulty('other-engine', `it cannot be asked by HTTP (${code})`);
-}
-
-function codeOf(error: Error): string {
-  return 'code' in error ? String(error.code) : '';
 }

@@ -6,8 +6,9 @@ import type { Socket } from 'node:net';
 import { dirname, join } from 'node:path';
 import type * as z from 'zod/mini';
 import { AppError } from '../../platform/errors.js';
+import { parseJson } from '../../platform/json.js';
 import { pause, type Cancel, type Timers } from '../../platform/timers.js';
-import { parseJson, readText } from '../http/read-text.js';
+import { readText } from '../http/read-text.js';
 
 /** Where root makes a directory for each group; it is also named in conf/systemd/quorated.service. */
 const MEMBERS = '/run/quorate-members';

@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { errorCode, errorMessage } from '../../platform/errors.js';
 import { within } from '../../platform/limit.js';
 import { pause } from '../../platform/timers.js';
 import type { ServerAccess, VerifyOrder, VerifyStep } from '../contract/engine-kind.js';
 import { using } from './host/local-session.js';
-import { codeOf, firstValue, loginOf, openSession, reasonOf, type Session } from './sql/session.js';
+import { firstValue, loginOf, openSession, type Session } from './sql/session.js';
 
 /** How long one step may take, in ms. */
 const TIMEOUT_MS = 10_000;
@@ -24,7 +25,7 @@ export async function verify(
     late = 'no answer in time',
   ): Promise<VerifyStep> => {
     const session = openSession({ ...splitAddress(server), ...loginOf(access), name: 'quorate-verify' });
-    const work = run(session).catch(reasonOf);
+    const work = run(session).catch(errorMessage);
     return {
       server,
       claim,
@@ -58,5 +59,5 @@ async function refuses(session: Session, table: string): Promise<string | null> 
     (cause: unknown) => cause,
   );
   if (error === null) return 'it takes writes: it is no standby';
-  return codeOf(error) === READ_ONLY ? null : reasonOf(error);
+  return errorCode(error) === READ_ONLY ? null : errorMessage(error);
 }

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { ChannelModel } from 'amqplib';
 import type { Address } from '../../platform/endpoint/host-port.js';
+import { errorMessage } from '../../platform/errors.js';
 import { within } from '../../platform/limit.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
@@ -37,7 +38,7 @@ export class Canary {
   }
 
   async #send(timeoutMs: number): Promise<string | null> {
-    const work = this.#travel().catch((error: unknown) => (error instanceof Error ? error.message : String(error)));
+    const work = this.#travel().catch(errorMessage);
     const problem = await within({ timers: this.#options.timers, timeoutMs, work, onLimit: () => LATE });
     this.close();
     return problem?.slice(0, 200) ?? null;

@@ -1,6 +1,8 @@
 import { appendFile } from 'node:fs/promises';
+import { errorCode } from '../../platform/errors.js';
 import { createDurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
+import { parseJson } from '../../platform/json.js';
 import type { Log } from '../../platform/log.js';
 import { oneByOne } from '../../platform/one-by-one.js';
 import { createQuietLog } from '../../platform/quiet-log.js';
@@ -82,7 +84,7 @@ async function readEntries(fs: FileSystem, file: string, log: Pick<Log, 'warn'>)
   try {
     text = await fs.readText(file, READ_LIMIT_BYTES);
   } catch (err) {
-    const isMissing = fs.codeOf(err) === 'ENOENT';
+    const isMissing = errorCode(err) === 'ENOENT';
     if (!isMissing) await putAside(fs, file, log, err);
     return { entries: [], isWhole: false };
   }
@@ -105,10 +107,5 @@ async function putAside(fs: FileSystem, file: string, log: Pick<Log, 'warn'>, er
 }
 
 function parseEntry(line: string): Entry | null {
-  try {
-    const parsed = entrySchema.safeParse(JSON.parse(line));
-    return parsed.success ? parsed.data : null;
-  } catch {
-    return null;
-  }
+  return entrySchema.safeParse(parseJson(line)).data ?? null;
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini';
+import { errorCode } from '../../platform/errors.js';
 import { createDurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
 import { createLatestWriter } from '../../platform/files/latest-writer.js';
@@ -78,7 +79,7 @@ async function readDone(fs: FileSystem, file: string, log: Pick<Log, 'warn'>): P
   try {
     return fileSchema.parse(JSON.parse(await fs.readText(file, READ_LIMIT_BYTES)));
   } catch (err) {
-    if (fs.codeOf(err) !== 'ENOENT') log.warn({ file, err }, 'the progress of notifications cannot be read');
+    if (errorCode(err) !== 'ENOENT') log.warn({ file, err }, 'the progress of notifications cannot be read');
     return {};
   }
 }

@@ -1,4 +1,5 @@
 import type { ActionResult } from '../../../sentinel/index.js';
+import { errorMessage } from '../../platform/errors.js';
 
 /** An action that a caller wants for one server. */
 export interface ActionRequest {
@@ -49,7 +50,7 @@ export function createActionQueue(): ActionQueue {
     entry.request
       .begin(() => entry.isWanted)
       .then(end, (error: unknown) => {
-        end({ isDone: false, reason: error instanceof Error ? error.message : String(error) });
+        end({ isDone: false, reason: errorMessage(error) });
       });
   };
   const dropWaiting = (reason: string): void => {

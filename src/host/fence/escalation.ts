@@ -1,5 +1,6 @@
 import type { ActionResult } from '../../../sentinel/index.js';
 import type { EngineServer, FenceResult, KeepLimits } from '../../engines/contract/engine.js';
+import { errorMessage } from '../../platform/errors.js';
 import { within } from '../../platform/limit.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
@@ -107,7 +108,7 @@ function brokenFence(error: unknown): FenceResult {
 }
 
 function broken(error: unknown): FenceOutcome {
-  return failed(`broke: ${error instanceof Error ? error.message : String(error)}`);
+  return failed(`broke: ${errorMessage(error)}`);
 }
 
 function outcomeOf(result: FenceResult): FenceOutcome {

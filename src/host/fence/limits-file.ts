@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ServerId } from '../../../sentinel/index.js';
 import type { WriteLimits } from '../../engines/contract/engine.js';
+import { errorCode } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import { createDurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
@@ -68,7 +69,7 @@ async function readLimits(fs: FileSystem, file: string, log: Log): Promise<AllLi
   try {
     return parseLimits(await fs.readText(file, READ_LIMIT_BYTES));
   } catch (error) {
-    if (fs.codeOf(error) !== 'ENOENT') log.warn({ file, err: error }, 'the limits of the operator cannot be read');
+    if (errorCode(error) !== 'ENOENT') log.warn({ file, err: error }, 'the limits of the operator cannot be read');
     return { own: new Map(), given: new Map() };
   }
 }

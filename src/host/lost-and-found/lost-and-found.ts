@@ -1,7 +1,7 @@
 import { hostOf, type ActionResult, type MonitorId, type Position, type ServerId } from '../../../sentinel/index.js';
+import { errorCode, errorMessage } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import { oneByOne } from '../../platform/one-by-one.js';
-import { nodeFileSystem } from '../../platform/files/file-system.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import { createGrowth } from './growth.js';
 import { saveDivergedWrites, type Extent, type KeepMeans, type KeepOrder, type Kept } from './diverged-writes.js';
@@ -109,7 +109,7 @@ class GroupLostAndFound implements LostAndFound {
     try {
       return await this.#inTurn(keep);
     } catch (error) {
-      return { isDone: false, reason: error instanceof Error ? error.message : String(error) };
+      return { isDone: false, reason: errorMessage(error) };
     } finally {
       this.#waiting -= 1;
     }
@@ -161,5 +161,5 @@ class GroupLostAndFound implements LostAndFound {
 const STOPPING = 'the monitor is stopping';
 
 function isLackOfRoom(error: unknown): boolean {
-  return error instanceof NoRoom || nodeFileSystem.codeOf(error) === 'ENOSPC';
+  return error instanceof NoRoom || errorCode(error) === 'ENOSPC';
 }

@@ -1,5 +1,6 @@
 import { mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { errorCode } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import { createDurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
@@ -147,7 +148,7 @@ async function readManifest(place: string, name: string): Promise<Manifest | nul
     const found = parseManifest(await nodeFileSystem.readText(join(place, name, 'manifest.json'), MAX_MANIFEST_BYTES));
     return found?.id === name ? found : null;
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes(nodeFileSystem.codeOf(error))) return null;
+    if (['ENOENT', 'ENOTDIR'].includes(errorCode(error))) return null;
     throw error;
   }
 }
@@ -156,7 +157,7 @@ async function namesIn(directory: string): Promise<readonly string[]> {
   try {
     return await readdir(directory);
   } catch (error) {
-    if (nodeFileSystem.codeOf(error) === 'ENOENT') return [];
+    if (errorCode(error) === 'ENOENT') return [];
     throw error;
   }
 }

@@ -1,5 +1,6 @@
 import * as z from 'zod/mini';
 import type { LostTable } from '../../engines/contract/diverged-writes.js';
+import { parseJson } from '../../platform/json.js';
 
 /** Everything that is known of a kept history; the file `manifest.json` beside it. */
 export interface Manifest {
@@ -88,12 +89,4 @@ export function parseManifest(text: string): Manifest | null {
 /** Bytes of all its files. */
 export function sizeOf({ files }: Manifest): number {
   return files.reduce((sum, { bytes }) => sum + bytes, 0);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }

@@ -11,6 +11,7 @@ import type { DrainClaim, HostControl } from '../../api/supervisor.js';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import type { Steering } from '../../engines/contract/engine.js';
 import { engineOf } from '../../engines/registry.js';
+import { errorMessage } from '../../platform/errors.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
 import { isServing } from '../../api/documents/group-status.js';
 import { DrainRecord } from './drain-record.js';
@@ -144,7 +145,7 @@ export class HostSteering implements HostControl {
       return {
         isDone: false,
         code: 'E_NOT_STEERED',
-        text: `${name}: ${error instanceof Error ? error.message : String(error)}`,
+        text: `${name}: ${errorMessage(error)}`,
       };
     } finally {
       this.#busy.delete(name);

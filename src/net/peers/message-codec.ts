@@ -1,5 +1,6 @@
 import type * as z from 'zod/mini';
 import { MAX_MEMBERS, type Message } from '../../../sentinel/index.js';
+import { parseJson } from '../../platform/json.js';
 import { groupSchema, isNoteSchema, isViewSchema, MESSAGE_SCHEMAS } from './message-schema.js';
 
 /** A message of one group, as it was read from a peer. */
@@ -46,17 +47,9 @@ export function encodeBatch(encoded: readonly string[]): string {
 
 /** Never throws, whatever the bytes are. */
 export function decodeBatch(body: Buffer): DecodedBatch {
-  const parsed = parseJson(body);
+  const parsed = parseJson(body.toString('utf8'));
   if (!Array.isArray(parsed)) return { isValid: false, reason: 'not a JSON list' };
   return { isValid: true, entries: parsed.map(decodeEntry) };
-}
-
-function parseJson(body: Buffer): unknown {
-  try {
-    return JSON.parse(body.toString('utf8'));
-  } catch {
-    return undefined;
-  }
 }
 
 function decodeEntry(entry: unknown): DecodedMessage {

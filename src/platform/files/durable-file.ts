@@ -18,7 +18,7 @@ export function createDurableFile({ fs, file }: { fs: FileSystem; file: string }
   return {
     prepare: async () => {
       await fs.makeDirectory(directory).catch((error: unknown) => {
-        throw writeError(fs, directory, error);
+        throw writeError(directory, error);
       });
     },
     replace: async (text) => {
@@ -31,7 +31,7 @@ export function createDurableFile({ fs, file }: { fs: FileSystem; file: string }
           () => null,
           (cause: unknown) => cause,
         );
-        throw writeError(fs, file, error, leftover === null ? '' : `; ${temporary} could not be removed`);
+        throw writeError(file, error, leftover === null ? '' : `; ${temporary} could not be removed`);
       }
     },
   };

@@ -22,8 +22,6 @@ export interface FileSystem {
   makeDirectory(directory: string): Promise<void>;
   /** Waits until the names in a directory are on disk. */
   syncDirectory(directory: string): Promise<void>;
-  /** The name of an operating system's error, such as ENOSPC; empty for any other error. */
-  codeOf(error: unknown): string;
 }
 
 /** A file that stays open. */
@@ -53,8 +51,6 @@ export const nodeFileSystem: FileSystem = {
       await handle.close();
     }
   },
-  codeOf: (error) =>
-    error instanceof Error && 'code' in error && typeof error.code === 'string' && 'syscall' in error ? error.code : '',
 };
 
 async function readText(file: string, limitBytes: number): Promise<string> {

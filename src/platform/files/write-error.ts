@@ -1,10 +1,9 @@
-import { AppError } from '../errors.js';
-import type { FileSystem } from './file-system.js';
+import { AppError, errorCode, errorMessage } from '../errors.js';
 
 /** The state cannot be put on disk; the hint fits the system's reason. */
-export function writeError(fs: FileSystem, file: string, cause: unknown, addition = ''): AppError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
-  const hint = WRITE_HINTS.get(fs.codeOf(cause)) ?? 'Until it can be written this monitor does not vote.';
+export function writeError(file: string, cause: unknown, addition = ''): AppError {
+  const reason = errorMessage(cause);
+  const hint = WRITE_HINTS.get(errorCode(cause)) ?? 'Until it can be written this monitor does not vote.';
   return new AppError('E_STATE_WRITE', `cannot write ${file}: ${reason}${addition}`, { cause, hint });
 }
 

@@ -1,3 +1,5 @@
+import type { Writable } from 'node:stream';
+import { lineSplitter } from '../lines.js';
 import { within } from '../limit.js';
 import type { Timers } from '../timers.js';
 import { HeldProgram } from './held-program.js';
@@ -22,13 +24,11 @@ export interface AskedProgramOptions {
   readonly onEnd?: (reason: string) => void;
 }
 
-const MAX_LINE_CHARS = 65_536;
-
 /** Starts the program at once: when it is needed, there may be no time and no memory for that. */
 export function openAskedProgram({ way, timers, onEnd }: AskedProgramOptions): AskedProgram {
   const { name } = way;
   let waiting: ((answer: ProgramAnswer) => void)[] = [];
-  let unread = '';
+  let lines: Writable;
   let problem = `${name} does not run`;
   let isClosed = false;
   const refuseAll = (reason: string): void => {
@@ -36,16 +36,15 @@ export function openAskedProgram({ way, timers, onEnd }: AskedProgramOptions): A
     waiting = [];
     for (const resolve of all) resolve({ isAnswered: false, reason });
   };
-  const program = new HeldProgram({
+  const program: HeldProgram = new HeldProgram({
     way,
     timers,
-    onStart: () => void (unread = ''),
-    onOutput: (piece) => {
-      const lines = `${unread}${piece.toString('latin1')}`.split('\n');
-      unread = lines.pop() ?? '';
-      for (const line of lines) waiting.shift()?.({ isAnswered: true, line });
-      if (unread.length > MAX_LINE_CHARS) program.kill();
+    onStart: () => {
+      lines = lineSplitter(() => program.kill()).on('data', (line: string) =>
+        waiting.shift()?.({ isAnswered: true, line }),
+      );
     },
+    onOutput: (chunk) => void lines.write(chunk),
     onEnd: (reason) => {
       problem = `${name}: ${reason}`;
       refuseAll(problem);

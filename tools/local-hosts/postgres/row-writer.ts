@@ -1,5 +1,6 @@
-import { codeOf, firstValue, openSession, type Session } from '../../../src/engines/postgres/sql/session.js';
+import { firstValue, openSession, type Session } from '../../../src/engines/postgres/sql/session.js';
 import type { Address } from '../../../src/platform/endpoint/host-port.js';
+import { errorCode } from '../../../src/platform/errors.js';
 import { within } from '../../../src/platform/limit.js';
 import { pause, type Timers } from '../../../src/platform/timers.js';
 import { APP } from './postgres-host.js';
@@ -115,7 +116,7 @@ function writeRow(
         return true;
       },
       (error: unknown) => {
-        const code = codeOf(error);
+        const code = errorCode(error);
         onRow({
           value,
           sentMs,

@@ -1,4 +1,5 @@
 import { AppError, EXIT } from '../../../platform/errors.js';
+import { parseJson } from '../../../platform/json.js';
 import type { Io } from '../../terminal/io.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import type { RequestOptions } from '../../client/options.js';
@@ -30,17 +31,9 @@ function questionOf(
 }
 
 function readData(data: string): object {
-  const body = parseOrNull(data);
+  const body = parseJson(data);
   if (typeof body === 'object' && body !== null) return body;
   throw usage('--data needs a JSON object', `For example --data '{"order": ["10.0.0.6", "10.0.0.5"]}'.`);
-}
-
-function parseOrNull(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }
 
 function usage(message: string, hint: string): AppError {

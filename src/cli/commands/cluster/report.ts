@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
-import { AppError, EXIT } from '../../../platform/errors.js';
+import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
 import { askEveryMonitor, type MonitorAnswer } from '../../client/every-monitor.js';
 import type { GroupOptions } from '../../client/options.js';
 import { renderTextTable } from '../../tables/text-table.js';
@@ -48,7 +48,7 @@ async function save(file: string, content: Buffer): Promise<void> {
   try {
     await writeFile(file, content, { mode: 0o600, flag: 'wx' });
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     throw new AppError('E_USAGE', `cannot write the report: ${reason}`, {
       cause,
       hint: 'Run the command in a directory where you may write.',

@@ -3,8 +3,7 @@ import { hasExpired } from '../../../config/checks/certificate-checks.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { readDrift } from '../../../config/read-drift.js';
 import { readConfig } from '../../../config/read.js';
-import { AppError, EXIT } from '../../../platform/errors.js';
-import { nodeFileSystem } from '../../../platform/files/file-system.js';
+import { AppError, EXIT, errorCode } from '../../../platform/errors.js';
 import { checkHost } from './host-check.js';
 import type { Io } from '../../terminal/io.js';
 import type { CheckOptions } from '../../client/options.js';
@@ -34,7 +33,7 @@ function readGiven(file: string): MonitorConfig {
 }
 
 function hintFor({ code, cause }: AppError): string {
-  const isForbidden = nodeFileSystem.codeOf(cause) === 'EACCES';
+  const isForbidden = errorCode(cause) === 'EACCES';
   if (code === 'E_CONFIG_FILE') {
     return isForbidden
       ? 'Run this command as root.'

@@ -1,6 +1,6 @@
 import { open, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { AppError } from '../../../platform/errors.js';
+import { AppError, errorCode, errorMessage } from '../../../platform/errors.js';
 import { nodeFileSystem } from '../../../platform/files/file-system.js';
 
 /** The present content of a file; null when there is none. Throws AppError E_KEEPALIVED_FILE when it cannot be read. */
@@ -8,7 +8,7 @@ export async function readPresent(file: string): Promise<string | null> {
   try {
     return await readFile(file, 'utf8');
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return null;
+    if (errorCode(error) === 'ENOENT') return null;
     throw fileError('read', file, error);
   }
 }
@@ -53,14 +53,10 @@ async function writeDurably(file: string, text: string, { mode, owner }: Rights)
 }
 
 function fileError(what: 'read' | 'write', file: string, cause: unknown): AppError {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = errorMessage(cause);
   const hint =
-    codeOf(cause) === 'ENOENT'
+    errorCode(cause) === 'ENOENT'
       ? 'Install keepalived, or make the directory.'
       : 'Run this as root: ts print keepalived --write.';
   return new AppError('E_KEEPALIVED_FILE', `cannot ${what} ${file}: ${reason}`, { cause, hint });
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
 }

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runningKeepalived } from '../../../host/virtual-address/keepalived/keepalived-process.js';
-import { AppError } from '../../../platform/errors.js';
+import { AppError, errorMessage } from '../../../platform/errors.js';
 
 /** Whether keepalived itself accepts a file. */
 export type KeepalivedVerdict =
@@ -53,7 +53,7 @@ export async function reloadKeepalived(pidFile: string): Promise<number> {
   try {
     process.kill(pid, 'SIGHUP');
   } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     const hint = 'Run this as root, or systemctl reload keepalived.';
     throw new AppError('E_KEEPALIVED', `keepalived (process ${pid}) cannot be told to reload: ${reason}`, {
       cause,

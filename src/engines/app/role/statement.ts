@@ -8,7 +8,7 @@ import {
   type ServerReport,
 } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../platform/endpoint/host-port.js';
-import { parseJson } from '../../http/read-text.js';
+import { parseJson } from '../../../platform/json.js';
 
 /** An order to a process. A missing field changes nothing. */
 export interface Order {

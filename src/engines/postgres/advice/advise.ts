@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { statSync } from 'node:fs';
 import type { ServerId } from '../../../../sentinel/index.js';
-import { AppError } from '../../../platform/errors.js';
+import { AppError, errorMessage } from '../../../platform/errors.js';
 import { within } from '../../../platform/limit.js';
 import { isExecutable } from '../../../platform/processes/executable.js';
 import type { Timers } from '../../../platform/timers.js';
@@ -12,7 +12,6 @@ import { systemIdsOf } from '../host/other-server.js';
 import { asUser, ownerOf } from '../host/owner.js';
 import { programOf, siteOf, type Site } from '../host/site.js';
 import type { PostgresGroup } from '../settings/keys.js';
-import { reasonOf } from '../sql/session.js';
 import { planOf } from './plan.js';
 import { risksOf } from './risks.js';
 
@@ -52,7 +51,7 @@ export async function adviseOn({
   } catch (error) {
     return [
       {
-        problem: `cannot be checked: ${reasonOf(error)}`,
+        problem: `cannot be checked: ${errorMessage(error)}`,
         hint:
           error instanceof AppError
             ? error.hint

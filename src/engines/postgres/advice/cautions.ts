@@ -1,9 +1,10 @@
 import type { ServerId } from '../../../../sentinel/index.js';
+import { errorMessage } from '../../../platform/errors.js';
 import type { Caution, MasterChange } from '../../contract/engine.js';
 import { askAgent, type AgentPlace } from '../agent-link/ask-agent.js';
 import { FOREIGN_SLOTS } from '../host/hazards.js';
 import { askServer } from '../host/other-server.js';
-import { listOf, reasonOf, type Login } from '../sql/session.js';
+import { listOf, type Login } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';
 
 /** How a monitor reaches the agent of its host, and the servers. */
@@ -50,6 +51,6 @@ async function ofServers(access: Access, from: ServerId, to: ServerId): Promise<
       names.length === 0 ? [] : { isLoss: false, text: `${text}: ${namesText(names)}.` },
     );
   } catch (error) {
-    return [{ isLoss: false, text: `Replication slots and settings could not be checked: ${reasonOf(error)}.` }];
+    return [{ isLoss: false, text: `Replication slots and settings could not be checked: ${errorMessage(error)}.` }];
   }
 }

@@ -1,8 +1,8 @@
 import { connect, type Socket } from 'node:net';
+import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 import type { CopyOrder, CopyResult, CopySink } from '../../contract/diverged-writes.js';
-import { codeOf, reasonOf } from '../sql/session.js';
-import { linesOf, onEachLine } from './lines.js';
+import { linesOf, onEachLine } from '../../../platform/lines.js';
 import { answerSchema, hostNowMs, type Answer, type Order } from './messages.js';
 
 /** Where the agent is. */
@@ -83,7 +83,7 @@ function answerIn(line: string): Answer | NoAnswer {
 
 function noAnswer(error: unknown): NoAnswer {
   if (error instanceof Late) return { kind: 'late', reason: error.message };
-  const reason = `has no agent (${codeOf(error) || reasonOf(error)}): start quorate-postgres on its host`;
+  const reason = `has no agent (${errorCode(error) || errorMessage(error)}): start quorate-postgres on its host`;
   return { kind: 'absent', reason };
 }
 

@@ -1,11 +1,11 @@
 import type { CoreConfig } from '../../../../sentinel/index.js';
+import { errorMessage } from '../../../platform/errors.js';
 import type { GroupNote } from '../../contract/engine.js';
 import type { AgentStatus, Answer, Order, Problem, Request } from '../agent-link/messages.js';
 import { contentOf } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/local-session.js';
 import { otherCluster } from '../host/strangers.js';
-import { reasonOf } from '../sql/session.js';
 import { oneByOne } from '../../../platform/one-by-one.js';
 import { pause } from '../../../platform/timers.js';
 import { OtherCluster, copy, detach, follow, promote, type Call } from './orders.js';
@@ -102,8 +102,8 @@ export class Agent {
       return (await this.#carryOut(order, call)) ?? { kind: 'done' };
     } catch (error) {
       if (error instanceof OtherCluster) this.#stranger = error.master;
-      this.#parts.log.warn({ order: order.kind, reason: reasonOf(error) }, 'an order has failed');
-      return { kind: 'failed', reason: reasonOf(error).slice(0, 500) };
+      this.#parts.log.warn({ order: order.kind, reason: errorMessage(error) }, 'an order has failed');
+      return { kind: 'failed', reason: errorMessage(error).slice(0, 500) };
     }
   }
 
@@ -182,7 +182,7 @@ export class Agent {
       const session = sessions.quick();
       await detach(this.#parts, detachment.master);
       await this.#watch.tellDetached(session, detachment.epoch);
-    }).catch((error: unknown) => log.warn({ reason: reasonOf(error) }, 'the server cannot be detached'));
+    }).catch((error: unknown) => log.warn({ reason: errorMessage(error) }, 'the server cannot be detached'));
     this.#isDetaching = false;
   }
 
@@ -229,7 +229,7 @@ export class Agent {
     const { site, log, postmaster, rejoin } = this.#parts;
     let told = '';
     while (!this.#isClosed) {
-      const reason = await work().then(() => '', reasonOf);
+      const reason = await work().then(() => '', errorMessage);
       if (reason !== told && reason !== '')
         log.warn({ server: site.server, reason }, 'the server cannot be looked after');
       told = reason;

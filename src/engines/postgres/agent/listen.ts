@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { onEachLine } from '../agent-link/lines.js';
+import { onEachLine } from '../../../platform/lines.js';
 import { hostNowMs, requestSchema, type Answer } from '../agent-link/messages.js';
 import type { Agent } from './agent.js';
 

@@ -1,9 +1,10 @@
 import * as z from 'zod/mini';
 import type { Concern, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { errorCode, errorMessage } from '../../../platform/errors.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
-import { codeOf, openSession, reasonOf, type Login } from './session.js';
+import { openSession, type Login } from './session.js';
 
 export interface ClientCheckOptions {
   readonly server: ServerId;
@@ -110,10 +111,10 @@ export function writeConcern(server: ServerId, facts: ClientFacts, before: Clien
 
 function loginConcern(server: ServerId, error: unknown): Concern {
   const advice =
-    codeOf(error) === TOO_MANY_CONNECTIONS
+    errorCode(error) === TOO_MANY_CONNECTIONS
       ? 'all connections are in use. End idle sessions, or raise max_connections.'
-      : `${reasonOf(error).slice(0, 300)}. See the log of the server.`;
+      : `${errorMessage(error).slice(0, 300)}. See the log of the server.`;
   const text = `A new client cannot log in to ${server}: ${advice}`;
   // Other clients have other passwords.
-  return { word: 'no new connections', text, ...(codeOf(error) === WRONG_PASSWORD ? {} : { stopsWrites: true }) };
+  return { word: 'no new connections', text, ...(errorCode(error) === WRONG_PASSWORD ? {} : { stopsWrites: true }) };
 }

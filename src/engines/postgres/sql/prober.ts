@@ -1,5 +1,6 @@
 import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { errorCode, errorMessage } from '../../../platform/errors.js';
 import { within } from '../../../platform/limit.js';
 import type { Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';
@@ -8,7 +9,7 @@ import { replayConcern } from './concerns.js';
 import { agentSays, followedBy, hasReadOwnWal, isStreaming, placeSince, readerOf, type Reader } from './facts.js';
 import { knock, noDataReport, type Knock } from './knock.js';
 import { reportOf } from './report.js';
-import { codeOf, openSession, reasonOf, type Login, type Session } from './session.js';
+import { openSession, type Login, type Session } from './session.js';
 import type { WalPlace } from './timeline.js';
 
 export interface ProberOptions {
@@ -158,20 +159,20 @@ interface Attempt {
 
 /** Null when the connection has ended: another try shows why. */
 function resultOf(error: unknown): ProbeResult | null {
-  const code = codeOf(error);
+  const code = errorCode(error);
   if (code === 'ECONNREFUSED') return { kind: 'refused' };
   const ofTls = tlsFault(error);
   if (ofTls !== null) return ofTls;
   if (code === '57P03') return { kind: 'loading' };
-  if (code === '28P01') return faulty('wrong-password', reasonOf(error));
+  if (code === '28P01') return faulty('wrong-password', errorMessage(error));
   if (['', 'ECONNRESET', 'EPIPE', '57P01', '57P02'].includes(code)) return isWrongTls(error);
   if (error instanceof Error && 'syscall' in error) return { kind: 'silent' };
-  return faulty(['28000', '42501'].includes(code) ? 'no-permission' : 'not-ready', reasonOf(error));
+  return faulty(['28000', '42501'].includes(code) ? 'no-permission' : 'not-ready', errorMessage(error));
 }
 
 /** The driver gives no code to this error. */
 function isWrongTls(error: unknown): ProbeResult | null {
-  return reasonOf(error).includes('SSL')
-    ? faulty('tls-error', `${reasonOf(error)}: set ssl = on there, or remove groups[].tls`)
+  return errorMessage(error).includes('SSL')
+    ? faulty('tls-error', `${errorMessage(error)}: set ssl = on there, or remove groups[].tls`)
     : null;
 }

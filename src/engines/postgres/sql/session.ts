@@ -151,16 +151,6 @@ export function firstValue(rows: readonly Row[]): string | null {
   return Object.values(rows[0] ?? {})[0] ?? null;
 }
 
-/** The SQLSTATE of an error of the server, or the name of an error of the system; empty for other errors. */
-export function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
-}
-
-/** The text of any error. */
-export function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 /** A text as a constant of SQL, whatever `standard_conforming_strings` is. */
 export function literal(value: string): string {
   return `E'${value.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;

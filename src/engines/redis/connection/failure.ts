@@ -1,5 +1,6 @@
 import type { Fault, ProbeResult, ServerReport } from '../../../../sentinel/index.js';
 import { isTlsError } from '../../../net/tls/tls-error.js';
+import { errorCode } from '../../../platform/errors.js';
 import { tlsFault } from '../../contract/tls-fault.js';
 import type { ErrorReply } from './reply.js';
 
@@ -28,12 +29,12 @@ const RESET = 'ECONNRESET';
 
 /** Whether the other side accepted the connection and closed it again before it was of use. */
 export function isCutOff(error: Error): boolean {
-  return codeOf(error) === RESET && !('syscall' in error && error.syscall === 'connect');
+  return errorCode(error) === RESET && !('syscall' in error && error.syscall === 'connect');
 }
 
 /** Explains any other error of a socket that did not connect. */
 export function failureOfConnect(error: Error): Failure {
-  const code = codeOf(error);
+  const code = errorCode(error);
   if (code === 'ECONNREFUSED' || code === RESET) {
     return { kind: 'failure', result: { kind: 'refused' }, why: `does not listen (${code})` };
   }
@@ -67,8 +68,4 @@ export function failureOfReply(command: string, reply: ErrorReply): Failure {
     default:
       return { ...silence(answered), isAnswer: true };
   }
-}
-
-function codeOf(error: Error): string {
-  return 'code' in error && typeof error.code === 'string' ? error.code : '';
 }

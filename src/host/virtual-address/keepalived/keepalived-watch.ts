@@ -1,3 +1,4 @@
+import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 
 export interface KeepalivedWatchOptions {
@@ -74,9 +75,9 @@ function editedText(file: string): string {
 }
 
 function unreadText(file: string, error: unknown): string {
-  if (error instanceof Error && 'code' in error && error.code === 'ENOENT') {
+  if (errorCode(error) === 'ENOENT') {
     return `${file} is missing: run ts print keepalived --write`;
   }
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = errorMessage(error);
   return `${file} cannot be compared with what Quorate makes (${reason}): let the user of the monitor read it`;
 }

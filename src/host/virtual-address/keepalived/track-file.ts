@@ -1,4 +1,5 @@
 import { HOLD, RELEASE } from 'keepalived-conf';
+import { errorCode, errorMessage } from '../../../platform/errors.js';
 import type { FileSystem } from '../../../platform/files/file-system.js';
 
 /** The file that tells keepalived, by one number, whether it may hold the addresses of a group on this host. */
@@ -30,15 +31,15 @@ export function createTrackFile({ fs, file }: { fs: FileSystem; file: string }):
         await fs.rename(temporary, file);
         return null;
       } catch (error) {
-        return reasonOf(fs, file, error);
+        return reasonOf(file, error);
       }
     },
   };
 }
 
-function reasonOf(fs: FileSystem, file: string, error: unknown): string {
-  const code = fs.codeOf(error);
-  const advice = ADVICE.get(code) ?? (error instanceof Error ? error.message : String(error));
+function reasonOf(file: string, error: unknown): string {
+  const code = errorCode(error);
+  const advice = ADVICE.get(code) ?? errorMessage(error);
   return `the track file ${file} cannot be written: ${advice}`;
 }
 

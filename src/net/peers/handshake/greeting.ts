@@ -1,5 +1,6 @@
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../../sentinel/index.js';
+import { parseJson } from '../../../platform/json.js';
 import { countSchema as count, monitorSchema as monitor } from '../../../store/core-values.js';
 import { MAX_SECRETS } from '../../../platform/secrets.js';
 
@@ -90,19 +91,11 @@ export function readChallenge(text: string): Read<Challenge> {
 
 /** The version is read first, to distinguish a greeting of another version from garbage. */
 function read<T extends Greeting>(text: string, shape: z.ZodMiniType<T>): Read<T> {
-  const json = jsonOf(text);
+  const json = parseJson(text);
   const head = headSchema.safeParse(json);
   if (!head.success) return { kind: 'malformed' };
   if (head.data.isProbe === true) return { kind: 'probe' };
   if (head.data.protocol !== LINK_PROTOCOL) return { kind: 'otherProtocol', protocol: head.data.protocol };
   const words = shape.safeParse(json);
   return words.success ? { kind: 'greeting', greeting: words.data } : { kind: 'malformed' };
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini';
+import { parseJson } from '../../../platform/json.js';
 import { LINK_PROTOCOL } from './greeting.js';
 
 /** Why a connection does not become a link, as the monitor that reports it sees it. */
@@ -80,12 +81,7 @@ export function encodeRefusal(reason: RefusalReason): string {
 
 /** Null when the text is no refusal. */
 export function decodeRefusal(text: string): { reason: RefusalReason; protocol: number } | null {
-  try {
-    const refusal = shape.safeParse(JSON.parse(text));
-    return refusal.success ? refusal.data : null;
-  } catch {
-    return null;
-  }
+  return shape.safeParse(parseJson(text)).data ?? null;
 }
 
 function mirrored(reason: RefusalReason): RefusalReason {

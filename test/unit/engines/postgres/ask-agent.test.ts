@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { AgentLink } from '../../../../src/engines/postgres/agent-link/ask-agent.js';
-import { onEachLine } from '../../../../src/engines/postgres/agent-link/lines.js';
+import { onEachLine } from '../../../../src/platform/lines.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 
 const ORDER = { kind: 'status', group: null } as const;

@@ -2,11 +2,12 @@ import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import type { ServerId } from '../../../../../sentinel/index.js';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
+import { errorCode, errorMessage } from '../../../../platform/errors.js';
 import { contentOf } from '../../host/data-directory.js';
 import { using } from '../../host/local-session.js';
 import { askServer } from '../../host/other-server.js';
 import { slotOf, type Site } from '../../host/site.js';
-import { codeOf, openSession, reasonOf } from '../../sql/session.js';
+import { openSession } from '../../sql/session.js';
 import type { Log } from '../../../../platform/log.js';
 import { conninfoTo } from '../server/files.js';
 import { runProgram } from '../server/run-program.js';
@@ -46,7 +47,7 @@ export async function fetchClone(transfer: Transfer): Promise<void> {
     const hasFiles = existsSync(cloneDir(site)) || contentOf(site) !== 'nothing';
     if (!hasFiles || !(await tryDifferences(transfer))) await fetchAll(transfer);
   } catch (error) {
-    if (!/no space left on device|quota exceeded/i.test(reasonOf(error))) throw error;
+    if (!/no space left on device|quota exceeded/i.test(errorMessage(error))) throw error;
     await discardClone(site);
     // With this directory the next attempt counts the room first, and does not fill the disk again.
     await mkdir(cloneDir(site));
@@ -63,8 +64,8 @@ async function tryDifferences(transfer: Transfer): Promise<boolean> {
       return true;
     } catch (error) {
       if (error instanceof WalRemoved && tries < MAX_TRIES) continue;
-      if (!(error instanceof WalRemoved || LASTING_ERROR.test(codeOf(error)))) throw error;
-      log.warn({ master, reason: reasonOf(error) }, 'the clone cannot use the data on this host');
+      if (!(error instanceof WalRemoved || LASTING_ERROR.test(errorCode(error)))) throw error;
+      log.warn({ master, reason: errorMessage(error) }, 'the clone cannot use the data on this host');
       await discardClone(site);
       return false;
     }

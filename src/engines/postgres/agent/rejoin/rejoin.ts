@@ -1,10 +1,11 @@
 import type { CopyProgress, ServerId } from '../../../../../sentinel/index.js';
+import { errorMessage } from '../../../../platform/errors.js';
 import { contentOf } from '../../host/data-directory.js';
 import { askServer } from '../../host/other-server.js';
 import type { Site } from '../../host/site.js';
 import { readerOf } from '../../sql/facts.js';
 import type { Copy } from '../../sql/knock.js';
-import { firstValue, reasonOf } from '../../sql/session.js';
+import { firstValue } from '../../sql/session.js';
 import type { Log } from '../../../../platform/log.js';
 import { oneByOne } from '../../../../platform/one-by-one.js';
 import { pause } from '../../../../platform/timers.js';
@@ -74,7 +75,7 @@ export class Rejoin {
     this.#job = job;
     void this.#inTurn(async () => {
       await this.#run(job, timeline).catch((error: unknown) =>
-        log.warn({ master, reason: reasonOf(error) }, 'the copy is given up'),
+        log.warn({ master, reason: errorMessage(error) }, 'the copy is given up'),
       );
       // If this fails, the start does, too, and tells why.
       if (this.#job === job && isAdopted(site)) await fitSettings(site).catch(() => undefined);
@@ -113,7 +114,7 @@ export class Rejoin {
       await giveUpData(site);
       const failure =
         job.copy.way === 'rewinding'
-          ? await rewindIfSafe(transfer, timeline).then(() => null, reasonOf)
+          ? await rewindIfSafe(transfer, timeline).then(() => null, errorMessage)
           : 'both have the same timeline';
       if (failure === null) return log.info({ master }, 'the server is rewound');
       log.warn({ master, reason: failure }, 'the server cannot be rewound, so it is cloned');
@@ -123,7 +124,7 @@ export class Rejoin {
       job.control.signal.throwIfAborted();
       demandReplaceable(site, hadData);
       job.copy = { master, way: 'cloning', percent: 0 };
-      const failure = await clone(cloning, hadData).then(() => null, reasonOf);
+      const failure = await clone(cloning, hadData).then(() => null, errorMessage);
       if (failure === null) return log.info({ master }, 'the server is cloned');
       log.warn({ master, reason: failure }, 'the clone has failed');
       // The first failures are normal: the master may not have made the slot yet.

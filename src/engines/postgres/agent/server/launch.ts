@@ -1,11 +1,11 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
+import { errorMessage } from '../../../../platform/errors.js';
 import { isBeingRestored, readOrEmpty, readPidFile, standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { listensWell } from '../../host/wanted-settings.js';
 import { NO_RECOVERY_TARGET } from '../../sql/recovery-targets.js';
-import { reasonOf } from '../../sql/session.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
 import { removeUnfinishedSwitch } from './own-wal.js';
 import { isInState } from './processes.js';
@@ -96,6 +96,6 @@ export async function startByPgCtl(site: Site): Promise<void> {
       .slice(-4000)
       .match(/(?:FATAL|PANIC): .*/g)
       ?.findLast((line) => !line.includes('the database system is'));
-    throw new Error(`${fatal ?? reasonOf(cause)}; see ${logFile}`, { cause });
+    throw new Error(`${fatal ?? errorMessage(cause)}; see ${logFile}`, { cause });
   }
 }

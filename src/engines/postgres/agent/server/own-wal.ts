@@ -1,9 +1,9 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { mkdtemp, open, rm, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { errorMessage } from '../../../../platform/errors.js';
 import { readOrEmpty } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
-import { reasonOf } from '../../sql/session.js';
 import { lineOf, lsnOf, offsetOf } from '../../sql/timeline.js';
 import { flush, historyFile, removeSegments, segmentsOf, timelinesIn } from './files.js';
 import { runProgram } from './run-program.js';
@@ -39,7 +39,7 @@ export async function isInOwnWal(site: Site, timeline: number, range: readonly s
     await runProgram(site, ['pg_waldump', '--quiet', '-p', directory, '-t', String(timeline), ...range]);
     return true;
   } catch (error) {
-    if (END_OF_WAL.test(reasonOf(error))) return false;
+    if (END_OF_WAL.test(errorMessage(error))) return false;
     throw error;
   } finally {
     await rm(directory, { recursive: true });

@@ -1,9 +1,10 @@
 import { joinAddress } from '../../../../platform/endpoint/host-port.js';
 import { isOwnAddress, ownInterfaces } from '../../../../platform/endpoint/own-address.js';
+import { errorMessage } from '../../../../platform/errors.js';
 import { using } from '../../host/local-session.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
-import { openSession, reasonOf } from '../../sql/session.js';
+import { openSession } from '../../sql/session.js';
 import { within } from '../../../../platform/limit.js';
 import type { Log } from '../../../../platform/log.js';
 import { pause } from '../../../../platform/timers.js';
@@ -38,7 +39,7 @@ async function tellAll({ site, log }: Means, command: 'PAUSE' | 'RESUME', timeou
   const told = settings.pgbouncer.map(async ({ host, port: given }) => {
     const port = given ?? 6432;
     const session = openSession({ host, port, ...login, name: AGENT_NAME, database: 'pgbouncer', settings: null });
-    const work = session.query(command).then(() => 'done', reasonOf);
+    const work = session.query(command).then(() => 'done', errorMessage);
     const result = await using(session, () => within({ timers, timeoutMs, work, onLimit: () => 'no answer in time' }));
     log.info({ pgbouncer: joinAddress(host, port), command, result }, 'pgbouncer');
   });

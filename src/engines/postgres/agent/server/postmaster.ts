@@ -1,6 +1,6 @@
+import { errorMessage } from '../../../../platform/errors.js';
 import { readPidFile, type PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
-import { reasonOf } from '../../sql/session.js';
 import type { Log } from '../../../../platform/log.js';
 import { pause } from '../../../../platform/timers.js';
 import { clearTheWay, fitSettings, startByPgCtl } from './launch.js';
@@ -119,7 +119,7 @@ export class Postmaster {
     this.#launches += 1;
     log.info({ server: site.server }, 'starting the server');
     void this.#launch()
-      .catch((error: unknown) => (this.#state === state ? this.#fail(reasonOf(error)) : undefined))
+      .catch((error: unknown) => (this.#state === state ? this.#fail(errorMessage(error)) : undefined))
       .finally(() => void (this.#launches -= 1));
   }
 
@@ -178,7 +178,7 @@ export class Postmaster {
     let hasEnded = false;
     this.#stopping = stopCommand()
       .catch((error: unknown) =>
-        log.warn({ server: site.server, reason: reasonOf(error) }, 'the stop command has failed'),
+        log.warn({ server: site.server, reason: errorMessage(error) }, 'the stop command has failed'),
       )
       .finally(() => void (hasEnded = true));
     return () => hasEnded;

@@ -1,9 +1,10 @@
 import { existsSync } from 'node:fs';
 import type { ServerId } from '../../../../../sentinel/index.js';
+import { errorMessage } from '../../../../platform/errors.js';
 import type { PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { followedBy, type AgentWord, type Facts } from '../../sql/facts.js';
-import { firstValue, literal, reasonOf } from '../../sql/session.js';
+import { firstValue, literal } from '../../sql/session.js';
 import { within } from '../../../../platform/limit.js';
 import type { Log } from '../../../../platform/log.js';
 import type { Cancel } from '../../../../platform/timers.js';
@@ -149,7 +150,10 @@ export class Writes {
     };
     await gate.close(ending).catch((error: unknown) => {
       if (!isWanted()) return undefined;
-      log.warn({ reason: reasonOf(error) }, 'the fence cannot be made again, so the server is restarted as a standby');
+      log.warn(
+        { reason: errorMessage(error) },
+        'the fence cannot be made again, so the server is restarted as a standby',
+      );
       return this.demote(null, { isUrgent: true });
     });
   }

@@ -1,10 +1,10 @@
 import { existsSync, rmSync } from 'node:fs';
+import { errorMessage } from '../../../../platform/errors.js';
 import type { Problem } from '../../agent-link/messages.js';
 import { contentOf, standbySignal, systemIdOf } from '../../host/data-directory.js';
 import { systemIdsOf } from '../../host/other-server.js';
 import type { Site } from '../../host/site.js';
 import { notEmpty, otherCluster } from '../../host/strangers.js';
-import { reasonOf } from '../../sql/session.js';
 import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
 import { asFoundMarker, replaceFile } from '../server/files.js';
 import type { Parts } from './parts.js';
@@ -35,7 +35,7 @@ async function whyNotFirst({ site, postmaster, sessions, group }: Parts): Promis
   const orClone = `stop it and empty ${site.dataDir}: then it is cloned`;
   if (postmaster.running() === null)
     return `it does not run. If it has the data of the group, start it. Otherwise empty ${site.dataDir}: then it is cloned`;
-  const facts = await sessions.facts().catch(reasonOf);
+  const facts = await sessions.facts().catch(errorMessage);
   if (typeof facts === 'string') return loginAdvice(site, facts);
   if (facts.is_standby)
     return `it is a standby, but of no server that Quorate has prepared. Start Quorate beside its primary, or ${orClone}`;

@@ -1,11 +1,12 @@
 import type { Concern } from '../../../../../sentinel/index.js';
+import { errorMessage } from '../../../../platform/errors.js';
 import type { Problem } from '../../agent-link/messages.js';
 import { askServer } from '../../host/other-server.js';
 import { missingRole } from '../../host/role.js';
 import { leftRecoveryTargets, missingSettings } from '../../host/wanted-settings.js';
 import { STANDBY_SILENCE_MS } from '../../settings/keys.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
-import { firstValue, literal, reasonOf } from '../../sql/session.js';
+import { firstValue, literal } from '../../sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { setOffline } from '../server/files.js';
 import { noteOwnTimeline } from '../server/own-wal.js';
@@ -76,8 +77,8 @@ export class Chores {
     await this.#verify(facts);
     const own = facts.is_standby ? null : facts.wal_end;
     // The first fails on a full disk, the second until the settings are right. The other chores go on then.
-    const noteFailure = own === null ? null : await noteOwnTimeline(site, own.timeline).then(() => null, reasonOf);
-    const failure = (await keepSlots(this.#options, facts).then(() => null, reasonOf)) ?? noteFailure;
+    const noteFailure = own === null ? null : await noteOwnTimeline(site, own.timeline).then(() => null, errorMessage);
+    const failure = (await keepSlots(this.#options, facts).then(() => null, errorMessage)) ?? noteFailure;
     await this.#prepare(facts, change);
     if (postmaster.isRestarting) return;
     // After a crash a master must come back as a standby of nobody.
@@ -165,7 +166,7 @@ export class Chores {
 
   async #whyUnreachable(pending: string): Promise<Problem | null> {
     const { site } = this.#options;
-    const reason = await askServer(site, site.server, (session) => session.ready).then(() => null, reasonOf);
+    const reason = await askServer(site, site.server, (session) => session.ready).then(() => null, errorMessage);
     if (reason === null) return null;
     const advice =
       pending === ''

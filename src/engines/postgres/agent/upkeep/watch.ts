@@ -1,7 +1,8 @@
+import { errorCode, errorMessage } from '../../../../platform/errors.js';
 import { isDiskFull } from '../../host/data-directory.js';
 import { STANDBY_SILENCE_MS } from '../../settings/keys.js';
 import { agentName, followedBy, hasReadOwnWal, type AgentWord, type Facts } from '../../sql/facts.js';
-import { codeOf, literal, reasonOf, type Session } from '../../sql/session.js';
+import { literal, type Session } from '../../sql/session.js';
 import { within } from '../../../../platform/limit.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { hasWalAfter } from '../server/own-wal.js';
@@ -109,8 +110,8 @@ export class Watch {
       await this.#noteReplay(facts);
       await this.tell();
     } catch (error) {
-      const code = codeOf(error);
-      this.loginFailure = code.startsWith('28') || code === '3D000' ? reasonOf(error) : null;
+      const code = errorCode(error);
+      this.loginFailure = code.startsWith('28') || code === '3D000' ? errorMessage(error) : null;
     } finally {
       this.#isAsking = false;
     }
