@@ -41,7 +41,7 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
   const coordinator = from === null ? coordinatorOf(state) : state.config.self;
   const deadlineMs = state.now + requestTimeoutMs(state);
   if (coordinator !== state.config.self)
-    return switchOver(state, id, {
+    return forwardRequest(state, id, {
       change,
       from,
       to: coordinator,
@@ -56,7 +56,7 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
   probeNow(state);
 }
 
-function switchOver(state: State, id: string, request: PendingRequest & { readonly to: MonitorId }): void {
+function forwardRequest(state: State, id: string, request: PendingRequest & { readonly to: MonitorId }): void {
   state.requests.set(id, request);
   send(state, request.to, { kind: 'ask', id, change: request.change });
 }
@@ -86,7 +86,7 @@ export function weighRequests(state: State): void {
     // The local monitor was out of reach when the operator asked. Now it renews its lease, and no other monitor is elected.
     const localMonitor = state.reignSinceMs > request.sinceMs ? null : usableLocalMonitor(state);
     if (request.from === null && localMonitor !== null && localMonitor !== state.config.self) {
-      switchOver(state, id, { ...request, to: localMonitor, weighedSinceMs: null });
+      forwardRequest(state, id, { ...request, to: localMonitor, weighedSinceMs: null });
       continue;
     }
     if (isTooEarlyToStand(state) || isBeingFenced(state)) continue;

@@ -74,7 +74,7 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     hosts: hostsOf(config),
     port: config.respPort,
     rights: { password: config.password, isSentinel: config.groups.some((group) => group.discovers) },
-    switchOver: (socket, args, rest) => daemon.links.accept(socket, args, rest),
+    acceptPeer: (socket, args, rest) => daemon.links.accept(socket, args, rest),
   });
   let http: HttpPorts = { servers: [], sources: [] };
   const stopLogging = logEvents({ supervisor: daemon.supervisor, log, timers });

@@ -10,7 +10,7 @@ const MAX_WAITING = 64;
 /** Requests that were handed to the core and are not answered yet. */
 export interface Requests {
   /** Hands a request over under a new id; never rejects. */
-  ask(switchOver: (id: string) => void): Promise<Outcome>;
+  ask(submit: (id: string) => void): Promise<Outcome>;
   settle(id: string, outcome: Outcome): void;
 }
 
@@ -26,14 +26,14 @@ export function createRequests({ timers }: { readonly timers: Timers }): Request
     found.resolve(outcome);
   };
 
-  const ask = (switchOver: (id: string) => void): Promise<Outcome> => {
+  const ask = (submit: (id: string) => void): Promise<Outcome> => {
     if (waiting.size >= MAX_WAITING) {
       return Promise.resolve({ kind: 'tooManyRequests' });
     }
     const id = randomBytes(8).toString('hex');
     return new Promise((resolve) => {
       waiting.set(id, { resolve, cancel: timers.after(TIMEOUT_MS, () => settle(id, { kind: 'unanswered' })) });
-      switchOver(id);
+      submit(id);
     });
   };
 

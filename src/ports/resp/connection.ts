@@ -16,12 +16,12 @@ import { createRequestDecoder, type RequestDecoder } from '../../net/resp-codec/
 import { isTrustedAtOnce } from './context/rights.js';
 
 /** Passes a socket on, with the request that asked for it and the bytes after that request. */
-export type SwitchOver = (socket: Socket, args: string[], rest: Buffer) => void;
+export type AcceptPeer = (socket: Socket, args: string[], rest: Buffer) => void;
 
 export interface ConnectionOptions {
   readonly socket: Socket;
   readonly context: Context;
-  readonly switchOver: SwitchOver;
+  readonly acceptPeer: AcceptPeer;
   readonly turns: Turns;
   readonly places: Places;
   readonly timers: Timers;
@@ -233,7 +233,7 @@ export class Connection implements Client, Guest {
 
   #handle(args: string[]): void {
     const first = args[0]?.toLowerCase();
-    if (first === 'quorate' && args[1]?.toLowerCase() === 'link') return this.#switchOver(args);
+    if (first === 'quorate' && args[1]?.toLowerCase() === 'link') return this.#acceptPeer(args);
     if (first === 'post' || first === 'host:') return this.#drop('protocol');
     const result = dispatch({ client: this, args, context: this.#options.context });
     if (result instanceof Promise) this.#awaitAnswer(result);
@@ -254,8 +254,8 @@ export class Connection implements Client, Guest {
     });
   }
 
-  #switchOver(args: string[]): void {
-    const { socket, switchOver } = this.#options;
+  #acceptPeer(args: string[]): void {
+    const { socket, acceptPeer } = this.#options;
     this.#state = 'ended';
     this.#release();
     socket.allowHalfOpen = false;
@@ -265,7 +265,7 @@ export class Connection implements Client, Guest {
       .off('drain', this.#onDrain)
       .off('close', this.#onClose)
       .off('error', this.#onError);
-    switchOver(socket, args, this.#decoder.rest());
+    acceptPeer(socket, args, this.#decoder.rest());
     if (this.#hasEnded) socket.end();
   }
 

@@ -16,7 +16,7 @@ import { error } from '../../net/resp-codec/answers.js';
 import { createSubscriptions } from './context/subscriptions.js';
 import { createClientList } from './context/client-list.js';
 import { createCommandTable } from './command-table.js';
-import { Connection, type SwitchOver } from './connection.js';
+import { Connection, type AcceptPeer } from './connection.js';
 import type { Context, ScriptCounts } from './context/context.js';
 import { eventChannel, eventChannels } from './views/event-channel.js';
 import { eventPayload } from './views/event-payload.js';
@@ -34,7 +34,7 @@ export interface RespServerOptions {
   readonly allowsSimulatedFailures: boolean;
   readonly scriptCounts: () => ScriptCounts;
   /** Takes over the connection of another monitor (`QUORATE LINK ...`); adds its own listeners at once. */
-  readonly switchOver: SwitchOver;
+  readonly acceptPeer: AcceptPeer;
   /** Plain without it. */
   readonly tls?: Pick<ServedTls, 'accept'>;
   readonly turns: Turns;

@@ -90,7 +90,7 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
   });
   server.on('connection', (socket) => {
     accepted.push(socket);
-    tls.accept(socket, (inside) => switchOver(inside, links));
+    tls.accept(socket, (inside) => acceptPeer(inside, links));
   });
   const close = async () => {
     server.close();
@@ -101,7 +101,7 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
   return { id, listensAt, links, ...bed, accepted, close };
 }
 
-function switchOver(socket: Socket, links: PeerLinks): void {
+function acceptPeer(socket: Socket, links: PeerLinks): void {
   const decoder = createRequestDecoder(UNAUTHENTICATED_LIMITS);
   const onData = (chunk: Buffer) => {
     decoder.append(chunk);

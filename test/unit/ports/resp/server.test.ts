@@ -198,7 +198,7 @@ describe('resp/server', () => {
     const taken: { socket: Socket; args: string[]; rest: string }[] = [];
     await start({
       rights: { password: 'secret', isSentinel: true },
-      switchOver: (socket, args, rest) => void taken.push({ socket, args, rest: rest.toString() }),
+      acceptPeer: (socket, args, rest) => void taken.push({ socket, args, rest: rest.toString() }),
     });
     const client = await bed.client();
     client.write('quorate link 1 proof\r\nnot RESP\r\n');
@@ -255,7 +255,7 @@ async function listenError(host: string, port: number): Promise<unknown> {
     rights: { password: null, isSentinel: false },
     allowsSimulatedFailures: false,
     scriptCounts: () => ({ running: 0, queued: 0 }),
-    switchOver: (socket) => socket.destroy(),
+    acceptPeer: (socket) => socket.destroy(),
     log: pino({ level: 'silent' }),
   });
   const failure = await server.listen().catch((cause: unknown) => cause);

@@ -221,7 +221,7 @@ describe('an unknown client on the RESP port', () => {
 
   it('cannot take a connection from the links of monitors', async () => {
     let links = 0;
-    bed = await startTestServer({ rights: QUORATED, maxClients: 2, switchOver: () => void (links += 1) });
+    bed = await startTestServer({ rights: QUORATED, maxClients: 2, acceptPeer: () => void (links += 1) });
     for (let n = 0; n < 5; n += 1) {
       (await bed.client()).write('QUORATE LINK HELLO {}\r\n');
       await waitFor('a link', () => links > n);

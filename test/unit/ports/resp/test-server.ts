@@ -28,7 +28,7 @@ export async function startTestServer(changes: Partial<RespServerOptions> = {}):
     rights: { password: null, isSentinel: true },
     allowsSimulatedFailures: true,
     scriptCounts: () => ({ running: 0, queued: 0 }),
-    switchOver: (socket) => socket.destroy(),
+    acceptPeer: (socket) => socket.destroy(),
     log: pino({ level: 'silent' }),
     ...changes,
   });
