@@ -158,34 +158,70 @@ function passTime(state: State, now: number): void {
   maybeTilt(state, before);
 }
 
-/** Does everything that is due after an input or after some time. */
+/**
+ * Does everything that is due after an input or a tick. Each phase reads what the earlier ones concluded, so a single
+ * step can go from a failed probe to a vote request. Effects start in the order in which they are emitted, so this is
+ * also the order in which the outside world sees them.
+ */
 function advance(state: State): void {
   const before = state.record;
+  maintain(state);
+  detectFailures(state);
+  // Before deciding: a monitor cannot vote against its own master until it has fenced it and given up the lease.
+  enforceLease(state);
+  decide(state);
+  // And again, because a transition may have changed the master or the epoch, and with it the right to accept writes.
+  enforceLease(state);
+  applyDecisions(state);
+  communicate(state);
+  checkInvariants(state, before);
+}
+
+/** Comes first, because it settles whether this monitor may vote, and which peers and servers count. */
+function maintain(state: State): void {
   maybeRemember(state);
   noteSpentGroupStates(state);
   maybeRetryPersist(state);
   maybeSavePause(state);
   tendConnections(state);
+}
+
+/** Each verdict builds on the one before: a crash loop, each server (sdown), the quorum (odown), who can fence. */
+function detectFailures(state: State): void {
   judgeReign(state);
   judgeAll(state);
   judgeMaster(state);
   judgeLocalMonitor(state);
+}
+
+/** Fences or unfences the local server. The virtual address follows the result. */
+function enforceLease(state: State): void {
   tendGuard(state);
   tendVirtualAddress(state);
+}
+
+/** Timeouts, operator requests and deferred votes all affect which transition is due, so the state machine runs last. */
+function decide(state: State): void {
   giveUpActions(state);
   weighRequests(state);
   answerWaiting(state);
   drive(state);
-  tendGuard(state);
-  tendVirtualAddress(state);
+}
+
+/** Brings clients and servers in line with the group state. */
+function applyDecisions(state: State): void {
   maybeTellSwitch(state);
   correctServers(state);
+  // Rewrites the actions emitted so far, so no later phase may act on a server.
   askLocalMonitors(state);
+}
+
+/** Comes last: a request that succeeded in this step does not expire, and one heartbeat carries all changes. */
+function communicate(state: State): void {
   expireRequests(state);
   announceLasting(state);
   probeDue(state);
   maybeBeat(state);
-  checkInvariants(state, before);
 }
 
 function onInput(state: State, input: Input): void {
