@@ -3,6 +3,8 @@ import { pause, systemTimers as timers } from '../../src/platform/timers.js';
 import { Fleet, HOSTS } from '../../test/kit/fleet/fleet.js';
 import { MONGOD_BIN, startMongods } from '../../test/kit/fleet/mongo-set.js';
 import { RABBIT_LOGIN, RabbitCluster } from '../../test/kit/fleet/rabbit-cluster.js';
+import { Volumes } from '../../test/kit/fleet/volumes.js';
+import { waitFor } from '../../test/kit/wait-for.js';
 import { startWebMembers } from '../../test/kit/fleet/web-members.js';
 import { Work } from '../../test/kit/fleet/work.js';
 import { labObstacle } from '../../test/kit/lab/hosts/permission.js';
@@ -10,6 +12,7 @@ import { median } from './statistics.js';
 import { cpuMs } from './process-usage.js';
 
 const KILLS = 9;
+const SWITCHOVERS = 5;
 const REST_MS = 30_000;
 
 /** All with the default times. Each returns what it measures, and its values. */
@@ -32,6 +35,25 @@ const SCENARIOS: Readonly<Record<string, (fleet: Fleet) => Promise<readonly [str
       await Promise.all(wrappers.map((each) => each.restart()));
     }
     return ['ms from kill -9 until another program works', times];
+  },
+  command: async (fleet) => {
+    const volumes = new Volumes(fleet);
+    await fleet.startMonitors([{ ...volumes.group, virtual_addresses: [] }]);
+    for (const n of [1, 2]) await fleet.run(n, 'volume');
+    const times: number[] = [];
+    while (times.length < SWITCHOVERS) {
+      const master = await fleet.settle('volume');
+      await pause(timers, 1500);
+      const exportedOn = (hosts: string) =>
+        waitFor(`exports on [${hosts}]`, () => volumes.exported().join() === hosts).then(Date.now);
+      const [fromMs, untilMs] = await Promise.all([
+        exportedOn(''),
+        exportedOn(String(3 - master)),
+        fleet.order(3, 'switchover'),
+      ]);
+      times.push(untilMs - fromMs);
+    }
+    return ['ms without an export in a switchover', times];
   },
   http: async (fleet) => (await startWebMembers(fleet, 80), atRest(fleet, { engine: 'http' })),
   mongodb: async (fleet) => (await startMongods(fleet, MONGOD_BIN ?? 'mongod'), atRest(fleet, { engine: 'mongodb' })),
@@ -56,7 +78,7 @@ for (const name of wanted) {
   await fleet.close();
   rows.push([name, what, ...[median(values), Math.min(...values), Math.max(...values), values.length].map(String)]);
 }
-process.stdout.write(renderTextTable(['Scenario', 'What', 'Median', 'Least', 'Most', 'Values'], rows));
+process.stdout.write(renderTextTable(['Scenario', 'What', 'Median', 'Min', 'Max', 'Values'], rows));
 
 /** The whole process of each monitor, which has only this group. */
 async function atRest(fleet: Fleet, keys: object): Promise<readonly [string, number[]]> {
