@@ -1,5 +1,5 @@
 import { createHash, createHmac } from 'node:crypto';
-import { isSameText } from '../platform/secrets.js';
+import { constantTimeEqual } from '../platform/secrets.js';
 import { authorization, signedText, type SignedRequest } from './signed-request.js';
 
 /** The content of the header `Authorization`; the other signed parts are in the request itself. */
@@ -29,7 +29,7 @@ const HEADER =
 /** Whether one of the signatures was made with one of the secrets. Compares in constant time. */
 export function isSigned(request: SignedRequest, { signatures }: Claim, secrets: readonly string[]): boolean {
   const expected = secrets.map((secret) => signatureOf(request, secret));
-  return expected.some((own) => signatures.some((given) => isSameText(given, own)));
+  return expected.some((own) => signatures.some((given) => constantTimeEqual(given, own)));
 }
 
 /** SHA-256 of a body, in hex. */

@@ -3,7 +3,7 @@ import { monitorId, serverId, type LeaseLength, type MonitorId } from '../../sen
 import { joinAddress, type GivenAddress } from '../platform/endpoint/host-port.js';
 import type { Auth, Tls } from '../engines/contract/engine-kind.js';
 import { engineOf } from '../engines/registry.js';
-import { secretsIn } from '../platform/secrets.js';
+import { parseSecrets } from '../platform/secrets.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
 import type { ConfigTree } from './file/schema.js';
 import { settleKeepalived, settleKeepalivedFile } from './keepalived-settle.js';
@@ -46,7 +46,7 @@ export function settle(tree: ConfigTree, outside: OutsideValues): MonitorConfig 
     keepalived: settleKeepalivedFile(tree),
     notifications: settleNotifications(tree, outside.texts),
     peers,
-    secrets: secretsIn(outside.texts.get('monitor.secret_file') ?? ''),
+    secrets: parseSecrets(outside.texts.get('monitor.secret_file') ?? ''),
     tls: settleMonitorTls(tree, outside.texts),
     password: monitor.password ?? outside.texts.get('monitor.password_file') ?? null,
     logLevel: monitor.log_level,

@@ -16,7 +16,7 @@ import { createDaemon, type Daemon } from '../monitor/daemon.js';
 import { createMonitorPorts } from '../monitor/open-ports.js';
 import type { DropIn, DropInOptions } from '../monitor/drop-in/drop-in.js';
 import { QUORATE_SENTINEL_HELP } from '../monitor/drop-in/help.js';
-import { localAddressTowards } from '../platform/endpoint/local-address.js';
+import { localAddressTowards } from '../platform/endpoint/own-address.js';
 import { createLog, type OwnedLog } from '../platform/log.js';
 import { resolveHost } from '../platform/endpoint/resolve-host.js';
 import { withoutArguments } from '../platform/logged-error.js';

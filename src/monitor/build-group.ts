@@ -16,7 +16,7 @@ import { prepareWatchdogs, Watchdog, type WatchdogOptions } from '../host/fence/
 import type { Log } from '../platform/log.js';
 import { createLostStore, type LostStore } from '../host/lost-and-found/lost-store.js';
 import { createLostAndFound, type LostAndFound } from '../host/lost-and-found/lost-and-found.js';
-import { createAskedPrograms, type AskedPrograms } from '../platform/processes/asked-programs.js';
+import { createCoprocessPool, type CoprocessPool } from '../platform/processes/coprocess.js';
 import type { Timers } from '../platform/timers.js';
 import type { Caller, Identity, Relay } from '../engines/contract/engine-kind.js';
 import type { ServerId } from '../../sentinel/index.js';
@@ -60,7 +60,7 @@ export async function buildGroupParts(
   options: GroupPartsOptions,
 ): Promise<ReadonlyMap<string, GroupParts | WatchedParts>> {
   const { config, log, timers } = options;
-  const programs = createAskedPrograms(options);
+  const programs = createCoprocessPool(options);
   const portBlock = createPortBlock(() => programs('quorate-block'));
   const guarded = config.groups.filter(({ lease }) => lease !== null);
   const preparing = watchdogOptionsOf(options, guarded);
@@ -109,7 +109,7 @@ async function watchdogOptionsOf(
 ): Promise<WatchdogOptions | null> {
   const { config, log, timers } = options;
   if (guarded.length === 0 || isLoopback(config.address)) return null;
-  const found = { program: createAskedPrograms(options)('quorate-block'), timers, log };
+  const found = { program: createCoprocessPool(options)('quorate-block'), timers, log };
   const own = guarded
     .flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []))
     .filter((server) => splitAddress(server).host === config.address);
@@ -171,7 +171,7 @@ async function moverOf(options: GroupPartsOptions, group: GroupConfig): Promise<
 interface FenceMeans {
   readonly engine: Engine;
   readonly portBlock: PortBlock;
-  readonly programs: AskedPrograms;
+  readonly programs: CoprocessPool;
   readonly watchdogs: readonly Watchdog[];
 }
 

@@ -1,7 +1,7 @@
 import type { MonitorConfig } from '../config/config.js';
 import type { NotificationConfig } from '../config/notifications.js';
 import type { Log } from '../platform/log.js';
-import { createMonitorTls, type MonitorTls } from '../net/tls/monitor-tls.js';
+import { MonitorTls } from '../net/tls/monitor-tls.js';
 
 /** The secrets and certificates of the monitors, and those for notifications. They can change while the monitor runs. */
 export interface Credentials {
@@ -20,7 +20,7 @@ export type CredentialConfig = Pick<MonitorConfig, 'secrets' | 'tls' | 'notifica
 /** Begins with the secrets and the certificate of the configuration. */
 export function createCredentials(config: CredentialConfig): Credentials {
   let { secrets, notifications } = config;
-  const tls = createMonitorTls(config.tls);
+  const tls = new MonitorTls(config.tls);
   return {
     secrets: () => secrets,
     tls,

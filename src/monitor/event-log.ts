@@ -1,5 +1,5 @@
 import type { ToldEvent } from '../api/documents/events/told-event.js';
-import { createCountedLog } from '../net/client-limits/counted-log.js';
+import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import type { Log } from '../platform/log.js';
 import type { Supervisor } from '../api/supervisor.js';
 import type { Timers } from '../platform/timers.js';
@@ -17,10 +17,10 @@ export interface EventLogOptions {
  * a process for each connection seems to restart all the time. Returns a function that ends the log.
  */
 export function logEvents({ supervisor, log, timers }: EventLogOptions): () => void {
-  const restarts = createCountedLog({ log: { warn: (fields, text) => log.info(fields, text) }, timers });
+  const restarts = new RateLimitedLog({ log: { warn: (fields, text) => log.info(fields, text) }, timers });
   const stopListening = supervisor.listen((group, event) => {
     const fields = { group, ...fieldsOf(event) };
-    if (event.kind === 'serverRestarted') restarts.warn(`${group} ${event.server}`, fields, 'event');
+    if (event.kind === 'serverRestarted') restarts.warnCounted(`${group} ${event.server}`, fields, 'event');
     else log.info(fields, 'event');
   });
   return () => {

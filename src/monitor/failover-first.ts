@@ -1,5 +1,5 @@
 import type { Supervisor } from '../api/supervisor.js';
-import type { Turns, Work } from '../net/client-limits/turns.js';
+import type { Scheduler, Work } from '../net/client-limits/scheduler.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 
 /** The longest wait, in ms. A failover that takes longer waits for disks or leases, not for this thread. */
@@ -13,11 +13,11 @@ const EVERY_MS = 1000;
 
 /** Turns for pages, scrapes and probes: they wait for a moment while a lost master is replaced. */
 export function putFailoverFirst(options: {
-  turns: Turns;
+  scheduler: Scheduler;
   supervisor: Pick<Supervisor, 'listen'>;
   timers: Timers;
-}): Turns {
-  const { turns, supervisor, timers } = options;
+}): Scheduler {
+  const { scheduler, supervisor, timers } = options;
   let waiting: (readonly [sender: string, work: Work])[] | null = null;
   let beganAtMs = Number.NEGATIVE_INFINITY;
   let cancel: Cancel = () => undefined;
@@ -26,7 +26,7 @@ export function putFailoverFirst(options: {
     cancel = timers.after(ms, () => {
       const due = waiting ?? [];
       waiting = null;
-      for (const [sender, work] of due) turns.take(sender, work);
+      for (const [sender, work] of due) scheduler.schedule(sender, work);
     });
   };
   const stopListening = supervisor.listen((_group, { kind }) => {
@@ -38,7 +38,8 @@ export function putFailoverFirst(options: {
     goOnAfter(LONGEST_MS);
   });
   return {
-    take: (sender, work) => (waiting === null ? turns.take(sender, work) : void waiting.push([sender, work])),
+    schedule: (sender, work) =>
+      waiting === null ? scheduler.schedule(sender, work) : void waiting.push([sender, work]),
     close: () => {
       stopListening();
       cancel();

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { createAudit } from '../net/client-limits/audit.js';
-import { createCountedLog } from '../net/client-limits/counted-log.js';
+import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import { createClientLimits } from '../net/client-limits/limits.js';
-import { createTurns } from '../net/client-limits/turns.js';
+import { FairScheduler } from '../net/client-limits/scheduler.js';
 import type { Diagnosis } from '../api/diagnosis/diagnosis.js';
 import type { MonitorConfig } from '../config/config.js';
 import type { Credentials } from './credentials.js';
@@ -15,7 +15,7 @@ import { cacheSnapshots } from './snapshot-cache.js';
 import type { Log } from '../platform/log.js';
 import { createRespServer, type RespServerOptions } from '../ports/resp/server.js';
 import { processorMs, type Timers } from '../platform/timers.js';
-import { createServedTls } from '../net/tls/served-tls.js';
+import { TlsAcceptor } from '../net/tls/acceptor.js';
 
 /** The file with the search domains of a host. */
 const RESOLV_CONF = '/etc/resolv.conf';
@@ -47,23 +47,23 @@ export interface MonitorPorts {
 /** Makes the ports; they open with `listen`. */
 export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
   const { config, credentials, daemon, log, timers } = options;
-  const countedLog = createCountedLog({ log, timers });
-  const limits = createClientLimits(countedLog);
-  const turns = createTurns({ timers, processorMs, onGreedy: (sender) => limits.reach('time', sender) });
-  const tls = createServedTls({
+  const limitedLog = new RateLimitedLog({ log, timers });
+  const limits = createClientLimits(limitedLog);
+  const scheduler = new FairScheduler({ timers, processorMs, onThrottled: (sender) => limits.reach('time', sender) });
+  const tls = new TlsAcceptor({
     tls: credentials.tls,
     timers,
     processorMs,
     limits,
-    turns,
+    scheduler,
     isPeerHost: (host) => daemon.links.isPeerHost(host),
   });
   const snapshots = cacheSnapshots(daemon.supervisor, timers);
   const shared = {
     supervisor: snapshots.supervisor,
-    turns,
+    scheduler,
     limits,
-    audit: createAudit({ log, countedLog, onRequest: (entry) => daemon.supervisor.recordRequest(entry) }),
+    audit: createAudit({ log, limitedLog, onRequest: (entry) => daemon.supervisor.recordRequest(entry) }),
     tls,
     log,
     timers,
@@ -88,11 +88,11 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
     close: async () => {
       stopLogging();
       snapshots.close();
-      countedLog.close();
+      limitedLog.close();
       for (const source of http.sources) source.close();
       tls.close();
       await Promise.all([resp, ...http.servers].map((server) => server.close()));
-      turns.close();
+      scheduler.close();
     },
   };
 }
@@ -104,7 +104,7 @@ interface HttpPorts {
 }
 
 /** What both ports have in common. */
-type Shared = Pick<HttpServerOptions, 'tls' | 'supervisor' | 'turns' | 'limits' | 'audit' | 'log' | 'timers'>;
+type Shared = Pick<HttpServerOptions, 'tls' | 'supervisor' | 'scheduler' | 'limits' | 'audit' | 'log' | 'timers'>;
 
 /** Loaded after the RESP port is open: clients that look for their master do not wait for it. */
 async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Promise<HttpPorts> {
@@ -118,12 +118,22 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   const diagnosis = await openDiagnosis(options, shared);
   const metrics = createMetrics(shared);
   const lag = recordLag(shared);
-  const turns = putFailoverFirst(shared);
+  const scheduler = putFailoverFirst(shared);
   const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfThere(RESOLV_CONF))];
   const servers = hostsOf(config).map((host) =>
-    createHttpServer({ ...shared, turns, diagnosis, host, port, ownNames, secrets: credentials.secrets, metrics, lag }),
+    createHttpServer({
+      ...shared,
+      scheduler,
+      diagnosis,
+      host,
+      port,
+      ownNames,
+      secrets: credentials.secrets,
+      metrics,
+      lag,
+    }),
   );
-  return { servers, sources: [metrics, lag, turns] };
+  return { servers, sources: [metrics, lag, scheduler] };
 }
 
 /** The monitor looks at its host as `ts check config` does. */

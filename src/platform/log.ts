@@ -1,20 +1,19 @@
 import { openSync } from 'node:fs';
 import { destination as openDestination, pino, stdTimeFunctions } from 'pino';
 import { AppError, errorMessage } from './errors.js';
-import { createLastLines } from './last-lines.js';
 import { loggedError } from './logged-error.js';
 
 /** Lines of JSON: a constant message, and the data in fields. */
 export interface Log {
-  debug<T extends object>(fields: T & Unlike<LineKey>, message: string): void;
-  info<T extends object>(fields: T & Unlike<LineKey>, message: string): void;
-  warn<T extends object>(fields: T & Unlike<LineKey>, message: string): void;
-  error<T extends object>(fields: T & Unlike<LineKey>, message: string): void;
+  debug<T extends object>(fields: T & Without<LineKey>, message: string): void;
+  info<T extends object>(fields: T & Without<LineKey>, message: string): void;
+  warn<T extends object>(fields: T & Without<LineKey>, message: string): void;
+  error<T extends object>(fields: T & Without<LineKey>, message: string): void;
 }
 
 /** The keys of every line. A field with the same name would repeat the key, and strict readers refuse such JSON. */
 type LineKey = 'level' | 'time' | 'pid' | 'monitor' | 'msg';
-type Unlike<K extends string> = { readonly [Each in K]?: never };
+type Without<K extends string> = { readonly [Each in K]?: never };
 
 /** A log, and what only its owner may do with it. */
 export interface OwnedLog {
@@ -36,7 +35,7 @@ export interface LogOptions {
 }
 
 /** Most bytes that wait for a slow reader. Beyond this new lines are dropped, so that the monitor is not delayed. */
-const BACKLOG_LIMIT_BYTES = 4 * 1024 * 1024;
+const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
 
 /**
  * Opens the log. Writing never delays the monitor.
@@ -44,17 +43,17 @@ const BACKLOG_LIMIT_BYTES = 4 * 1024 * 1024;
  */
 export function createLog({ level, destination, name, onFault }: LogOptions): OwnedLog {
   const descriptor = destination === 'stdout' ? STDOUT : openFile(destination.file);
-  const stream = openDestination({ dest: descriptor, sync: false, maxLength: BACKLOG_LIMIT_BYTES });
+  const stream = openDestination({ dest: descriptor, sync: false, maxLength: MAX_BACKLOG_BYTES });
   stream.on('error', onFault);
   const base = { pid: process.pid, monitor: name };
   const serializers = { err: (error: unknown) => loggedError(error) };
-  const lastLines = createLastLines();
+  const lastLines = new LogTail();
   const write = (line: string): void => {
     lastLines.add(line);
     stream.write(line);
   };
   const log = pino({ level, base, serializers, timestamp: stdTimeFunctions.isoTime }, { write });
-  tellDroppedLines(stream, log);
+  reportDroppedLines(stream, log);
   const close = () =>
     new Promise<void>((resolve) => {
       stream.once('close', resolve);
@@ -64,7 +63,7 @@ export function createLog({ level, destination, name, onFault }: LogOptions): Ow
 }
 
 /** Says how many lines are missing, as soon as the waiting ones are written. */
-function tellDroppedLines(stream: ReturnType<typeof openDestination>, log: Pick<Log, 'warn'>): void {
+function reportDroppedLines(stream: ReturnType<typeof openDestination>, log: Pick<Log, 'warn'>): void {
   let lines = 0;
   stream.on('drop', () => {
     lines += 1;
@@ -85,5 +84,29 @@ function openFile(file: string): number {
   } catch (cause) {
     const reason = errorMessage(cause);
     throw new AppError('E_CONFIG_FILE', `cannot open the log file: ${reason}`, { cause });
+  }
+}
+
+/** Hours of output from an idle monitor, or minutes from a busy one. */
+const MAX_TAIL_CHARS = 1024 * 1024;
+
+/** Keeps the most recent lines in memory, for users without access to the log itself. */
+export class LogTail {
+  readonly #maxChars: number;
+  readonly #lines: string[] = [];
+  #chars = 0;
+
+  constructor(maxChars = MAX_TAIL_CHARS) {
+    this.#maxChars = maxChars;
+  }
+
+  add(line: string): void {
+    this.#lines.push(line);
+    this.#chars += line.length;
+    while (this.#chars > this.#maxChars) this.#chars -= this.#lines.shift()?.length ?? this.#chars;
+  }
+
+  read(): readonly string[] {
+    return this.#lines.map((line) => line.trimEnd());
   }
 }

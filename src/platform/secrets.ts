@@ -1,13 +1,13 @@
 import { timingSafeEqual } from 'node:crypto';
 
 /** Shortest secret that is accepted, in characters. */
-export const SHORTEST_SECRET = 16;
+export const MIN_SECRET_LENGTH = 16;
 
 /** Secrets that may be valid at the same time. */
 export const MAX_SECRETS = 16;
 
 /** The secrets in a file, one a line, without the white space around them. The first one is preferred. */
-export function secretsIn(text: string): readonly string[] {
+export function parseSecrets(text: string): readonly string[] {
   return text
     .split('\n')
     .map((line) => line.trim())
@@ -18,12 +18,12 @@ export function secretsIn(text: string): readonly string[] {
 export function whyNotSecrets(secrets: readonly string[]): string | null {
   if (secrets.length === 0) return 'holds no secret';
   if (secrets.length > MAX_SECRETS) return `holds more than ${MAX_SECRETS} secrets`;
-  const short = secrets.findIndex((secret) => secret.length < SHORTEST_SECRET);
-  return short < 0 ? null : `holds a secret of less than ${SHORTEST_SECRET} characters (number ${short + 1})`;
+  const short = secrets.findIndex((secret) => secret.length < MIN_SECRET_LENGTH);
+  return short < 0 ? null : `holds a secret of less than ${MIN_SECRET_LENGTH} characters (number ${short + 1})`;
 }
 
 /** Takes the same time wherever the first difference is, so that nobody can find out a secret letter by letter. */
-export function isSameText(a: string, b: string): boolean {
+export function constantTimeEqual(a: string, b: string): boolean {
   const [one, other] = [Buffer.from(a), Buffer.from(b)];
   return one.length === other.length && timingSafeEqual(one, other);
 }

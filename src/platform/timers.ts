@@ -27,7 +27,7 @@ export interface Clocks {
 }
 
 /** Smaller leaps of the wall clock are no suspension, in ms. */
-const LEAP_MS = 100;
+const JUMP_MS = 100;
 
 /**
  * The monotonic clock plus the time for which the host was suspended, because leases end meanwhile. A leap of the wall
@@ -41,9 +41,9 @@ export function createNow({ monotonicMs, uptimeMs, wallMs }: Clocks): () => numb
     const now = monotonicMs();
     const before = ahead;
     ahead = wallMs() - now;
-    if (ahead - before > LEAP_MS) {
+    if (ahead - before > JUMP_MS) {
       const measuredMs = uptimeMs() - now - bootedMs;
-      if (measuredMs - suspendedMs > LEAP_MS / 2) suspendedMs = measuredMs;
+      if (measuredMs - suspendedMs > JUMP_MS / 2) suspendedMs = measuredMs;
     }
     return now + suspendedMs;
   };
@@ -70,12 +70,12 @@ const READING_MS = 0.5;
  */
 export function createProcessorClock(readMs: () => number, monotonicMs: () => number): () => number {
   let reading = { ms: 0, atMs: Number.NEGATIVE_INFINITY };
-  let toldMs = 0;
+  let latestMs = 0;
   return () => {
     const now = monotonicMs();
     if (now - reading.atMs > READING_MS) reading = { ms: readMs(), atMs: now };
-    toldMs = Math.max(toldMs, reading.ms + now - reading.atMs);
-    return toldMs;
+    latestMs = Math.max(latestMs, reading.ms + now - reading.atMs);
+    return latestMs;
   };
 }
 
@@ -85,4 +85,21 @@ export const processorMs = createProcessorClock(readProcessorMs, () => performan
 function readProcessorMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
+}
+
+/** Work that must not take for ever. */
+export interface TimeoutOptions<T> {
+  readonly timers: Timers;
+  readonly timeoutMs: number;
+  readonly work: Promise<T>;
+  /** Gives the outcome when the time is over; `work` goes on, but its result is ignored. */
+  readonly onTimeout: () => T | Promise<T>;
+}
+
+/** The outcome of `work`, or of `onLimit` when the work takes longer than its limit. */
+export function within<T>({ timers, timeoutMs, work, onTimeout }: TimeoutOptions<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const cancel = timers.after(timeoutMs, () => resolve(onTimeout()));
+    work.then(resolve, reject).finally(cancel);
+  });
 }

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { errorCode } from '../platform/errors.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import { identify, isAlive, type ProcessIdentity } from '../platform/processes/process-identity.js';
-import { writeError } from '../platform/files/write-error.js';
+import { writeError } from '../platform/files/durable-file.js';
 import { lockedError } from './state-errors.js';
 
 /** The right to write a state file. */

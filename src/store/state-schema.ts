@@ -8,7 +8,7 @@ import {
   serverSchema as SERVER,
   textSchema as TEXT,
   timeMsSchema as TIME_MS,
-} from './core-values.js';
+} from '../platform/values/schemas.js';
 
 /** Before version 4 a position had one ancestor at most. */
 const oldPosition = z.pipe(

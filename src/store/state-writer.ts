@@ -1,5 +1,5 @@
 import type { DurableRecord } from '../../sentinel/index.js';
-import { createDurableFile } from '../platform/files/durable-file.js';
+import { DurableFile } from '../platform/files/durable-file.js';
 import type { FileSystem } from '../platform/files/file-system.js';
 import { createJournal } from './journal.js';
 import { formatEntry } from './journal-format.js';
@@ -28,7 +28,7 @@ export interface StateWriter {
  * version and includes the journal of an earlier run.
  */
 export function createStateWriter({ fs, file, runId, read }: StateWriterOptions): StateWriter {
-  const stateFile = createDurableFile({ fs, file });
+  const stateFile = new DurableFile({ fs, file });
   const journal = createJournal({ fs, file: journalOf(file) });
   let written: ReadonlyMap<string, DurableRecord> | null = null;
   let sequence = read?.sequence ?? 0;

@@ -1,5 +1,5 @@
 import { nodeFileSystem, type FileSystem } from '../platform/files/file-system.js';
-import { createLatestWriter } from '../platform/files/latest-writer.js';
+import { CoalescingWriter } from '../platform/files/coalescing-writer.js';
 import { acquireLock } from './lock.js';
 import { unreadableError } from './state-errors.js';
 import type { DurableRecords } from './state-format.js';
@@ -43,7 +43,7 @@ export async function openStore({ file, lockFile, newRunId, fs = nodeFileSystem 
   });
   const runId = read?.runId ?? newRunId();
   const writer = createStateWriter({ fs, file, runId, read });
-  const latest = createLatestWriter(async (records: DurableRecords) => {
+  const latest = new CoalescingWriter(async (records: DurableRecords) => {
     if (lock === null) {
       await writer.prepare();
       lock = await acquireLock(fs, lockFile, { isLastTry: true });

@@ -8,7 +8,7 @@ const UNTOLD = new Set<string>([REFUSAL_TEXTS.probe]);
 
 /** The messages of all calls that write a warning or an error. The first argument is a key or the fields. */
 function messagesIn(source: string): string[] {
-  const calls = [...source.matchAll(/[lL]og\.(?:warn|error|warnOnce\w*)\(([^;]*?)\)(?:;|\)|,\n)/g)];
+  const calls = [...source.matchAll(/[lL]og\.(?:warn\w*|error)\(([^;]*?)\)(?:;|\)|,\n)/g)];
   return calls.flatMap(([, given = '']) => {
     const quoted = [...given.matchAll(/'([^']+)'/g)].filter(({ index }) => index > 0);
     return quoted.map((match) => match[1] ?? '');

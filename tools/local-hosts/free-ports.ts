@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { HTTP_PORT, RESP_PORT } from '../../src/platform/endpoint/default-ports.js';
+import { HTTP_PORT, RESP_PORT } from '../../src/platform/endpoint/host-port.js';
 import { AppError } from '../../src/platform/errors.js';
 
 /** On which ports a host listens: the standard ones. */

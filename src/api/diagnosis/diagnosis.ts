@@ -1,9 +1,8 @@
 import type { GroupSnapshot } from '../../../sentinel/index.js';
-import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
+import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import type { MonitorConfig } from '../../config/config.js';
 import type { PeerLinks } from '../../net/peers/links.js';
-import { within } from '../../platform/limit.js';
-import type { Timers } from '../../platform/timers.js';
+import { within, type Timers } from '../../platform/timers.js';
 import type { HostView } from '../../host/preflight/host-view.js';
 import { isoTime } from '../../platform/values/times.js';
 import type { Supervisor } from '../supervisor.js';
@@ -57,8 +56,8 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
       certificate: certificate(),
       nowUnixMs: nowUnixMs(),
     });
-  const findings = createSharedAnswers({
-    make: () => within({ timers, timeoutMs: HOST_TIMEOUT_MS, work: inspect(), onLimit: () => null }),
+  const findings = new SingleFlightCache({
+    load: () => within({ timers, timeoutMs: HOST_TIMEOUT_MS, work: inspect(), onTimeout: () => null }),
     nowMs: () => timers.nowMs(),
   });
   return {

@@ -7,7 +7,7 @@ import { monitorDocument, type MonitorDocument } from './monitor.js';
 import { leaseDocument, type LeaseDocument } from './lease.js';
 import { isoTime } from '../../platform/values/times.js';
 import { serverDocument, type ServerDocument } from './server.js';
-import { shownAddresses } from '../../platform/endpoint/shown-address.js';
+import { shownAddresses } from '../../platform/endpoint/host-port.js';
 import { noteText } from '../../texts/notes.js';
 import type { Labels } from '../../texts/status-text.js';
 

@@ -1,6 +1,5 @@
-import { splitAddress } from '../../platform/endpoint/host-port.js';
+import { splitAddress, parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
-import { parseAddress } from '../../platform/endpoint/typed-address.js';
 import type { GroupDocument } from '../../api/documents/group.js';
 import type { ServerDocument } from '../../api/documents/server.js';
 

@@ -1,10 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import type { Address } from '../../platform/endpoint/host-port.js';
+import { HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
-import { secretsIn } from '../../platform/secrets.js';
+import { parseSecrets } from '../../platform/secrets.js';
 import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
-import { HTTP_PORT } from '../../platform/endpoint/default-ports.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
 /** What `ts` takes from this host's quorate.yaml; only the daemon checks the whole file. */
@@ -62,7 +61,7 @@ export async function readGroupPlace(file: string, name: string): Promise<{ data
 /** The secrets in the file that the configuration names; none where this user may not read it. */
 export async function readSecrets(config: HostConfig | null): Promise<readonly string[]> {
   const secretFile = config?.secretFile ?? null;
-  return secretsIn((secretFile === null ? null : await readIfPossible(secretFile)) ?? '');
+  return parseSecrets((secretFile === null ? null : await readIfPossible(secretFile)) ?? '');
 }
 
 /** The authority that the configuration names; null where the monitors speak no TLS. */

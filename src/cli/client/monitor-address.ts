@@ -1,6 +1,5 @@
 import { isIPv6 } from 'node:net';
-import { HTTP_PORT } from '../../platform/endpoint/default-ports.js';
-import { readPort, splitGiven, type Address } from '../../platform/endpoint/host-port.js';
+import { HTTP_PORT, readPort, splitGiven, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 
 /**

@@ -1,4 +1,4 @@
-import { joinAddress, type Address } from '../../platform/endpoint/host-port.js';
+import { joinAddress, HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { systemTimers } from '../../platform/timers.js';
 import { DEFAULT_CONFIG_FILE, readAuthority, readHostConfig, readSecrets, type HostConfig } from './host-config.js';
@@ -6,7 +6,6 @@ import type { Io } from '../terminal/io.js';
 import type { ColorChoice } from '../terminal/style.js';
 import { createMonitorClient, type MonitorClient } from './monitor-client.js';
 import { operatorName, type Operator } from './operator.js';
-import { HTTP_PORT } from '../../platform/endpoint/default-ports.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
 /** The options that every command has. */

@@ -1,5 +1,4 @@
-import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/default-ports.js';
-import { isLoopback, joinAddress } from '../../platform/endpoint/host-port.js';
+import { HTTP_PORT, RESP_PORT, isLoopback, joinAddress } from '../../platform/endpoint/host-port.js';
 import { ENGINE_KEYS, likelyEngine } from '../../engines/registry.js';
 import { endpoint, hostAddress } from '../../platform/values/address.js';
 import { virtualAddressIssues } from './virtual-address-checks.js';

@@ -1,5 +1,5 @@
 import { endpoint, interfaceName, prefixedAddress } from '../../platform/values/address.js';
-import { advertInterval, wholePath } from '../../platform/values/keepalived-words.js';
+import { advertInterval, keepalivedPath } from '../../platform/values/keepalived-words.js';
 import type { Issue } from '../file/problem.js';
 import { pathText, valueAt, type Path } from '../file/path.js';
 import { valueOf } from '../../platform/values/reading.js';
@@ -15,7 +15,7 @@ export function keepalivedIssues(data: unknown, groups: readonly Path[]): Issue[
   return [
     ...moved.flatMap((group) => groupIssues(data, group)),
     ...doubled(data, moved, 'virtual_router_id', (value) => (typeof value === 'number' ? value : null)),
-    ...doubled(data, moved, 'track_file', (value) => valueOf(wholePath, value)),
+    ...doubled(data, moved, 'track_file', (value) => valueOf(keepalivedPath, value)),
   ];
 }
 

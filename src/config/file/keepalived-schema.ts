@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import { hostAddress, portNumber } from '../../platform/values/address.js';
-import { advertInterval, mailAddress, vrrpPassword, wholePath } from '../../platform/values/keepalived-words.js';
+import { advertInterval, mailAddress, vrrpPassword, keepalivedPath } from '../../platform/values/keepalived-words.js';
 import { optional, required, requiredList, withDefault } from '../../platform/values/key.js';
 import { wholeSeconds } from '../../platform/values/quantity.js';
 import { plainName, wholeNumber } from '../../platform/values/word.js';
@@ -16,13 +16,13 @@ const mail = z.strictObject({
 /** Settings that occur once in the keepalived.conf of a host. */
 export const keepalivedFile = z.strictObject({
   config_file: withDefault(
-    wholePath,
+    keepalivedPath,
     '/etc/keepalived/keepalived.conf',
     'The file that `ts print keepalived --write` writes. The monitor also checks it for changes.',
   ),
-  pid_file: withDefault(wholePath, '/run/keepalived.pid', 'The PID file of keepalived, for `--reload`.'),
+  pid_file: withDefault(keepalivedPath, '/run/keepalived.pid', 'The PID file of keepalived, for `--reload`.'),
   notify_command: optional(
-    wholePath,
+    keepalivedPath,
     'none',
     'Program that keepalived runs at each change. Its arguments are `took-address`, `gave-up-address`, `may-not-hold-address` or `mover-stopped`, and the group.',
   ),
@@ -34,7 +34,7 @@ export const keepalivedFile = z.strictObject({
 export const keepalivedGroup = z.strictObject({
   virtual_router_id: required(wholeNumber(1, 255), 'Number of the group in VRRP. It must be unique on the network.'),
   track_file: optional(
-    wholePath,
+    keepalivedPath,
     '`/run/quorate/NAME.hold`',
     'File that tells keepalived whether it may hold the addresses on this host: 1 or 0. Its directory must not disappear when the monitor ends.',
   ),

@@ -3,8 +3,7 @@ import { eventNames } from '../../texts/event-names.js';
 import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
 import { mailAddress } from '../../platform/values/keepalived-words.js';
 import type { Kind } from '../../platform/values/reading.js';
-import { url } from '../../platform/values/url.js';
-import { plainName, text } from '../../platform/values/word.js';
+import { url, plainName, text } from '../../platform/values/word.js';
 
 const path = text('a path');
 

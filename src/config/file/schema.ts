@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import { MAX_MEMBERS } from '../../../sentinel/index.js';
-import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/default-ports.js';
+import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/host-port.js';
 import { DEFAULT_ENGINE, ENGINE_KEYS, ENGINE_NAMES, ENGINES } from '../../engines/registry.js';
 import { endpoint, hostAddress, interfaceName, portNumber, prefixedAddress } from '../../platform/values/address.js';
 import { keepalivedFile, keepalivedGroup } from './keepalived-schema.js';

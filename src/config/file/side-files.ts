@@ -1,5 +1,5 @@
 import { errorMessage } from '../../platform/errors.js';
-import { secretsIn, SHORTEST_SECRET, whyNotSecrets } from '../../platform/secrets.js';
+import { parseSecrets, MIN_SECRET_LENGTH, whyNotSecrets } from '../../platform/secrets.js';
 import type { Issue } from './problem.js';
 import { pathText, valueAt, type Path } from './path.js';
 
@@ -86,11 +86,11 @@ function wanted(
 }
 
 function checkSecret(text: string) {
-  const why = whyNotSecrets(secretsIn(text));
+  const why = whyNotSecrets(parseSecrets(text));
   return why === null ? null : { problem: `names a file that ${why}`, hint: SECRET_HINT };
 }
 
-const SECRET_HINT = `one secret per line, with at least ${SHORTEST_SECRET} characters, the same on every monitor`;
+const SECRET_HINT = `one secret per line, with at least ${MIN_SECRET_LENGTH} characters, the same on every monitor`;
 
 function checkPassword(text: string) {
   if (text.trim() !== '') return null;

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { Connection, Refusal } from 'quorate-client';
 import type * as z from 'zod/mini';
 import { parseJson } from '../../platform/json.js';
-import { oneByOne } from '../../platform/one-by-one.js';
+import { createMutex } from '../../platform/mutex.js';
 import { whyNotRun } from '../../platform/processes/executable.js';
 import { runToEnd } from '../../platform/processes/run-command.js';
 import { pause, type Timers } from '../../platform/timers.js';
@@ -39,7 +39,7 @@ const FIRST_ANSWER_MS = 250;
 export class CommandAgent {
   readonly #options: CommandAgentOptions;
   readonly #instance = randomUUID();
-  readonly #inOrder = oneByOne();
+  readonly #inOrder = createMutex();
   #sight: Sight = { kind: 'unclear', reason: 'its check has not run yet' };
   #done: AgentStatement['done'] = null;
   #orderId = '';

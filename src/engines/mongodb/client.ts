@@ -1,7 +1,7 @@
 import type { Document, MongoClient } from 'mongodb';
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
-import { within } from '../../platform/limit.js';
+import { within } from '../../platform/timers.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faulty.js';
 import { tlsFault } from '../contract/tls-fault.js';
@@ -44,9 +44,9 @@ export class DirectClient {
   async run(command: Document, timeoutMs: number, database = 'admin'): Promise<unknown> {
     const opening = (this.#client ??= this.#open());
     const work = opening.then((client) => client.db(database).command(command, { readPreference: 'primaryPreferred' }));
-    const onLimit = () => Promise.reject(new Unanswered({ kind: 'silent' }));
+    const onTimeout = () => Promise.reject(new Unanswered({ kind: 'silent' }));
     try {
-      return await within({ timers: this.#access.timers, timeoutMs, work, onLimit });
+      return await within({ timers: this.#access.timers, timeoutMs, work, onTimeout });
     } catch (error) {
       const failure = failureOf(error);
       // The driver would wait for the member to come back. A new client finds out at once why it does not answer.

@@ -2,8 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../platform/errors.js';
-import { within } from '../../platform/limit.js';
-import { pause } from '../../platform/timers.js';
+import { within, pause } from '../../platform/timers.js';
 import type { ServerAccess, VerifyOrder, VerifyStep } from '../contract/engine-kind.js';
 import { using } from './host/local-session.js';
 import { firstValue, loginOf, openSession, type Session } from './sql/session.js';
@@ -29,7 +28,7 @@ export async function verify(
     return {
       server,
       claim,
-      problem: await using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work, onLimit: () => late })),
+      problem: await using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work, onTimeout: () => late })),
     };
   };
   const run = (sql: string) => (session: Session) => session.query(sql).then(() => null);

@@ -2,8 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { ChannelModel } from 'amqplib';
 import type { Address } from '../../platform/endpoint/host-port.js';
 import { errorMessage } from '../../platform/errors.js';
-import { within } from '../../platform/limit.js';
-import type { Timers } from '../../platform/timers.js';
+import { within, type Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
 import type { PreparedTls } from '../http/prepare-tls.js';
 
@@ -39,7 +38,7 @@ export class Canary {
 
   async #send(timeoutMs: number): Promise<string | null> {
     const work = this.#travel().catch(errorMessage);
-    const problem = await within({ timers: this.#options.timers, timeoutMs, work, onLimit: () => LATE });
+    const problem = await within({ timers: this.#options.timers, timeoutMs, work, onTimeout: () => LATE });
     this.close();
     return problem?.slice(0, 200) ?? null;
   }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { healthyReport, type Concern, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
-import { within } from '../../platform/limit.js';
+import { within } from '../../platform/timers.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
 import type { WatchedServer } from '../contract/engine.js';
 import { faulty } from '../contract/faulty.js';
@@ -75,7 +75,8 @@ export class RabbitNode implements WatchedServer {
       return silence.kind === 'refused' ? this.#whyRefused(timeoutMs / 4) : silence;
     }
     const looking = timers.nowMs() >= this.#lookAtMs ? this.look() : Promise.resolve();
-    if (this.view === null) await within({ timers, timeoutMs: timeoutMs / 4, work: looking, onLimit: () => undefined });
+    if (this.view === null)
+      await within({ timers, timeoutMs: timeoutMs / 4, work: looking, onTimeout: () => undefined });
     if (this.#failure?.kind === 'faulty') return this.#failure;
     return this.view === null ? { kind: 'loading' } : this.#reportOf(this.view);
   }

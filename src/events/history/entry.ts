@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import type { EventDocument } from '../../api/documents/events/event.js';
-import { countSchema, monitorSchema, nameSchema, serverSchema, textSchema } from '../../store/core-values.js';
+import { countSchema, monitorSchema, nameSchema, serverSchema, textSchema } from '../../platform/values/schemas.js';
 
 /** An event in the history of a group. */
 export interface Entry {

@@ -1,11 +1,11 @@
 import { appendFile } from 'node:fs/promises';
 import { errorCode } from '../../platform/errors.js';
-import { createDurableFile } from '../../platform/files/durable-file.js';
+import { DurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
 import { parseJson } from '../../platform/json.js';
 import type { Log } from '../../platform/log.js';
-import { oneByOne } from '../../platform/one-by-one.js';
-import { createQuietLog } from '../../platform/quiet-log.js';
+import { createMutex } from '../../platform/mutex.js';
+import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import type { Timers } from '../../platform/timers.js';
 import { entrySchema, type Entry } from './entry.js';
 
@@ -41,9 +41,9 @@ const MIN_LINES = 2000;
 export async function openEventFile(options: EventFileOptions): Promise<EventFile> {
   const { file, log, timers, fs = nodeFileSystem } = options;
   const { entries, isWhole } = await readEntries(fs, file, log);
-  const durable = createDurableFile({ fs, file });
-  const quietLog = createQuietLog({ log, timers });
-  const inTurn = oneByOne();
+  const durable = new DurableFile({ fs, file });
+  const limitedLog = new RateLimitedLog({ log, timers });
+  const inTurn = createMutex();
   let lines = isWhole ? entries.length : Number.POSITIVE_INFINITY;
 
   const write = async (added: readonly Entry[], all: readonly Entry[]): Promise<void> => {
@@ -59,7 +59,7 @@ export async function openEventFile(options: EventFileOptions): Promise<EventFil
     } catch (err) {
       // What is missing in the file now is written with the next events.
       lines = Number.POSITIVE_INFINITY;
-      quietLog.warnOnceAMinute('write', { file, err }, 'the history of events cannot be written');
+      limitedLog.warnOnceAMinute('write', { file, err }, 'the history of events cannot be written');
     }
   };
   return {

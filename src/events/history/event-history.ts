@@ -2,9 +2,9 @@ import * as z from 'zod/mini';
 import type { MonitorId } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/documents/events/event.js';
 import type { Log } from '../../platform/log.js';
-import { createQuietLog } from '../../platform/quiet-log.js';
+import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import { countSchema } from '../../store/core-values.js';
+import { countSchema } from '../../platform/values/schemas.js';
 import { entrySchema, type Entry } from './entry.js';
 import type { EventFile } from './event-file.js';
 import { createEventList, type EventList, type Known } from './event-list.js';
@@ -72,14 +72,14 @@ class SharedLineage implements EventHistory {
   readonly #options: EventHistoryOptions;
   readonly #lists: ReadonlyMap<string, EventList>;
   readonly #listeners = new Set<(event: EventDocument) => void>();
-  readonly #quietLog;
+  readonly #limitedLog;
   /** Entries that are not on disk yet, and of which the others have not heard. */
   #fresh: Entry[] = [];
   #cancelSpread: Cancel = () => undefined;
 
   constructor(options: EventHistoryOptions) {
     this.#options = options;
-    this.#quietLog = createQuietLog(options);
+    this.#limitedLog = new RateLimitedLog(options);
     this.#lists = new Map(options.groups.map((group) => [group, createEventList()]));
     for (const entry of options.file.entries) this.#lists.get(entry.event.group)?.add(entry);
   }
@@ -138,7 +138,7 @@ class SharedLineage implements EventHistory {
   }
 
   #refuse(peer: MonitorId): void {
-    this.#quietLog.warnOnceAMinute(peer, { peer }, 'events of a peer not understood');
+    this.#limitedLog.warnOnceAMinute(peer, { peer }, 'events of a peer not understood');
   }
 
   /** False if the event is known. */

@@ -3,11 +3,10 @@ import type { MonitorId, Note } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/documents/events/event.js';
 import type { ChannelDocument, ChannelTest } from '../../api/documents/events/notifications.js';
 import type { EventHistory } from '../history/event-history.js';
-import { within } from '../../platform/limit.js';
+import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
-import { createQuietLog } from '../../platform/quiet-log.js';
-import type { Timers } from '../../platform/timers.js';
-import { textSchema, timeMsSchema } from '../../store/core-values.js';
+import { RateLimitedLog } from '../../platform/rate-limited-log.js';
+import { textSchema, timeMsSchema } from '../../platform/values/schemas.js';
 import type { Channel } from './channels/channel.js';
 import { messageOf } from './channels/message.js';
 import { createDelivery, type Delivery, type Report } from './delivery.js';
@@ -61,7 +60,7 @@ const TEST_TIMEOUT_MS = 30_000;
 /** Begins to send some seconds later. */
 export function createNotifier(options: NotifierOptions): Notifier {
   const { channels, groups, history, file, log, send, timers } = options;
-  const quietLog = createQuietLog({ log, timers });
+  const limitedLog = new RateLimitedLog({ log, timers });
   const start = (group: string, channel: Channel): Delivery => {
     const delivery = createDelivery({
       ...options,
@@ -73,7 +72,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
         send('all', group, { channel: channel.name, ...report });
         file.save(allDone);
         const fields = { group, channel: channel.name, reason: report.problem };
-        if (report.problem !== null) quietLog.warnOnceAMinute(channel.name, fields, 'events cannot be sent');
+        if (report.problem !== null) limitedLog.warnOnceAMinute(channel.name, fields, 'events cannot be sent');
       },
     });
     return delivery;
@@ -87,8 +86,8 @@ export function createNotifier(options: NotifierOptions): Notifier {
   const stopListening = history.listen(({ group }) => deliveries.get(group)?.forEach((delivery) => delivery.wake()));
   const testChannel = async (channel: Channel, sample: EventDocument): Promise<ChannelTest> => {
     const work = channel.send([messageOf(sample, () => [])]).then(() => null, problemText);
-    const onLimit = (): string => `it takes longer than ${TEST_TIMEOUT_MS} ms`;
-    return { channel: channel.name, problem: await within({ timers, timeoutMs: TEST_TIMEOUT_MS, work, onLimit }) };
+    const onTimeout = (): string => `it takes longer than ${TEST_TIMEOUT_MS} ms`;
+    return { channel: channel.name, problem: await within({ timers, timeoutMs: TEST_TIMEOUT_MS, work, onTimeout }) };
   };
   return {
     states: (group) => deliveriesOf(group).map((delivery) => delivery.state()),

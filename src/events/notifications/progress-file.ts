@@ -1,12 +1,12 @@
 import * as z from 'zod/mini';
 import { errorCode } from '../../platform/errors.js';
-import { createDurableFile } from '../../platform/files/durable-file.js';
+import { DurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
-import { createLatestWriter } from '../../platform/files/latest-writer.js';
+import { CoalescingWriter } from '../../platform/files/coalescing-writer.js';
 import type { Log } from '../../platform/log.js';
-import { createQuietLog } from '../../platform/quiet-log.js';
+import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import { countSchema } from '../../store/core-values.js';
+import { countSchema } from '../../platform/values/schemas.js';
 import type { Done } from './pending.js';
 
 /** The events that each channel need not send any more, by group and by name of the channel. */
@@ -43,9 +43,9 @@ const fileSchema: z.ZodMiniType<AllDone> = z.record(z.string(), z.record(z.strin
 /** Reads the file. If it is damaged, only new events are sent. */
 export async function openProgressFile(options: ProgressFileOptions): Promise<ProgressFile> {
   const { file, log, timers, fs = nodeFileSystem } = options;
-  const quietLog = createQuietLog({ log, timers });
-  const durable = createDurableFile({ fs, file });
-  const writer = createLatestWriter(async (done: AllDone) => {
+  const limitedLog = new RateLimitedLog({ log, timers });
+  const durable = new DurableFile({ fs, file });
+  const writer = new CoalescingWriter(async (done: AllDone) => {
     await durable.prepare();
     await durable.replace(`${JSON.stringify(done)}\n`);
   });
@@ -58,7 +58,7 @@ export async function openProgressFile(options: ProgressFileOptions): Promise<Pr
     await writer
       .write(done)
       .catch((err: unknown) =>
-        quietLog.warnOnceAMinute('write', { file, err }, 'the progress of notifications cannot be saved'),
+        limitedLog.warnOnceAMinute('write', { file, err }, 'the progress of notifications cannot be saved'),
       );
   };
   return {

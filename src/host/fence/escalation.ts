@@ -1,9 +1,8 @@
 import type { ActionResult } from '../../../sentinel/index.js';
 import type { EngineServer, FenceResult, KeepLimits } from '../../engines/contract/engine.js';
 import { errorMessage } from '../../platform/errors.js';
-import { within } from '../../platform/limit.js';
+import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
-import type { Timers } from '../../platform/timers.js';
 import type { PortBlock } from './port-block.js';
 import { done, failed, skipped, type FenceMethod, type FenceOutcome, type FenceAttempt } from './method.js';
 import type { ServerProcess } from './server-process.js';
@@ -131,7 +130,7 @@ async function take(
       method === 'disconnect' && keepsClients
         ? Promise.resolve(KEPT)
         : act(escalation, method, timeoutMs).catch(broken),
-    onLimit: () => failed(`did not end within ${Math.round(timeoutMs)} ms`),
+    onTimeout: () => failed(`did not end within ${Math.round(timeoutMs)} ms`),
   });
   report(escalation, method, beganAtMs, outcome);
   return outcome;

@@ -6,7 +6,7 @@ import {
   type ServerReport,
 } from '../../../sentinel/index.js';
 import type { EngineServer, KeepLimits, WriteLimits } from '../../engines/contract/engine.js';
-import type { AskedProgram } from '../../platform/processes/asked-program.js';
+import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { createEscalation, type Escalation } from './escalation.js';
 import { createMasterLimits, type MasterLimits, type MasterLimitsOptions } from './master-limits.js';
 import type { PortBlock } from './port-block.js';
@@ -21,7 +21,7 @@ export interface FencerOptions extends MasterLimitsOptions {
   readonly watchdogs?: readonly Watchdog[];
   readonly onFenceAttempt: (report: FenceAttempt) => void;
   /** Opens the program `quorate-process`. */
-  readonly openProcesses: () => AskedProgram;
+  readonly openProcesses: () => LineCoprocess;
 }
 
 /**

@@ -4,9 +4,9 @@ import type { ServerId } from '../../../sentinel/index.js';
 import type { WriteLimits } from '../../engines/contract/engine.js';
 import { errorCode } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
-import { createDurableFile } from '../../platform/files/durable-file.js';
+import { DurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
-import { createLatestWriter } from '../../platform/files/latest-writer.js';
+import { CoalescingWriter } from '../../platform/files/coalescing-writer.js';
 import { formatLimits, parseLimits, type AllLimits } from './limits-format.js';
 
 export interface LimitsFileOptions {
@@ -42,8 +42,8 @@ export async function createLimitsFile(options: LimitsFileOptions): Promise<Limi
   const file = join(directory, `limits-${encodeURIComponent(group)}.json`);
   const known = await readLimits(fs, file, log);
   let written = copyOf(known);
-  const durable = createDurableFile({ fs, file });
-  const writer = createLatestWriter(async (all: AllLimits) => {
+  const durable = new DurableFile({ fs, file });
+  const writer = new CoalescingWriter(async (all: AllLimits) => {
     await durable.prepare();
     await durable.replace(formatLimits(all));
     written = all;

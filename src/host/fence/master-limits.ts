@@ -1,9 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServerId } from '../../../sentinel/index.js';
 import type { Engine, KeepLimits, WriteLimits } from '../../engines/contract/engine.js';
-import { within } from '../../platform/limit.js';
+import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
-import type { Timers } from '../../platform/timers.js';
 import type { LimitsFile } from './limits-file.js';
 
 export interface MasterLimitsOptions {
@@ -50,7 +49,7 @@ export function createMasterLimits(options: MasterLimitsOptions): MasterLimits {
       const work = limitsFile.own.keep(server, limits).catch((error: unknown) => {
         log.warn({ server, limits, err: error }, 'the limits of the operator are not on disk');
       });
-      return within({ timers, timeoutMs: KEEP_PART * timeoutMs, work, onLimit: () => undefined });
+      return within({ timers, timeoutMs: KEEP_PART * timeoutMs, work, onTimeout: () => undefined });
     },
   };
 }

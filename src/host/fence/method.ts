@@ -1,4 +1,4 @@
-import type { ProgramAnswer } from '../../platform/processes/asked-program.js';
+import type { ProgramAnswer } from '../../platform/processes/coprocess.js';
 import type { ServerId } from '../../../sentinel/index.js';
 
 /**

@@ -1,6 +1,6 @@
 import { serverId, type ServerId } from '../../../sentinel/index.js';
-import { oneByOne } from '../../platform/one-by-one.js';
-import type { AskedProgram } from '../../platform/processes/asked-program.js';
+import { createMutex } from '../../platform/mutex.js';
+import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { outcomeOf, done, failed, type FenceOutcome } from './method.js';
 
 /** Blocks servers on this host for everybody but this monitor, through the program `quorate-block`. */
@@ -25,11 +25,11 @@ export interface PortBlock {
 }
 
 /** One request after the other: two changes never overtake each other. */
-export function createPortBlock(open: () => AskedProgram): PortBlock {
+export function createPortBlock(open: () => LineCoprocess): PortBlock {
   const blocked = new Set<ServerId>();
   /** Servers that may be blocked, because an answer did not come in time. The rules may even come into force later. */
   const doubtful = new Set<ServerId>();
-  const inOrder = oneByOne();
+  const inOrder = createMutex();
   const ask = async (line: string, timeoutMs: number): Promise<FenceOutcome> => {
     return outcomeOf(await open().ask(line, timeoutMs));
   };

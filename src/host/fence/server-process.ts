@@ -1,6 +1,6 @@
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
-import type { AskedProgram } from '../../platform/processes/asked-program.js';
+import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { uptimeAfter } from '../../platform/processes/uptime.js';
 import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
 import { outcomeOf, skipped, type FenceOutcome } from './method.js';
@@ -20,7 +20,7 @@ export interface ServerProcess {
 const ANSWER_MS = 20;
 
 /** Opens the program `quorate-process` for a server of this host, and remembers the PID from the latest connection. */
-export function createServerProcess(server: ServerId, open: (() => AskedProgram) | null): ServerProcess {
+export function createServerProcess(server: ServerId, open: (() => LineCoprocess) | null): ServerProcess {
   const { host } = splitAddress(server);
   const program = isOwnAddress(host, ownInterfaces()) ? (open?.() ?? null) : null;
   let known = 0;

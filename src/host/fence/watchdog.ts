@@ -2,16 +2,15 @@
 // monitor is dead or hangs. The rules are in bin/quorate-block, and the decisions in sentinel/fencing/guard.ts. A watchdog
 // device gets the same orders through bin/quorate-watchdog, and resets the host.
 import type { Concern, ServerId, WatchdogOrder } from '../../../sentinel/index.js';
-import { within } from '../../platform/limit.js';
+import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
-import type { AskedProgram } from '../../platform/processes/asked-program.js';
+import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { uptimeAfter } from '../../platform/processes/uptime.js';
-import type { Timers } from '../../platform/timers.js';
 import { outcomeOf, type FenceOutcome } from './method.js';
 
 export interface WatchdogOptions {
   /** `quorate-watchdog`, or a `quorate-block` for watchdogs alone: a renewal must not wait for a block. */
-  readonly program: Pick<AskedProgram, 'ask'>;
+  readonly program: Pick<LineCoprocess, 'ask'>;
   /** The device of `quorate-watchdog`. */
   readonly device?: string;
   readonly timers: Timers;
@@ -79,7 +78,7 @@ export class Watchdog {
       timers: this.#options.timers,
       timeoutMs: REQUEST_MS,
       work: this.#sending,
-      onLimit: () => undefined,
+      onTimeout: () => undefined,
     });
   }
 

@@ -1,7 +1,7 @@
 import { hostOf, type ActionResult, type MonitorId, type Position, type ServerId } from '../../../sentinel/index.js';
 import { errorCode, errorMessage } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
-import { oneByOne } from '../../platform/one-by-one.js';
+import { createMutex } from '../../platform/mutex.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import { createGrowth } from './growth.js';
 import { saveDivergedWrites, type Extent, type KeepMeans, type KeepOrder, type Kept } from './diverged-writes.js';
@@ -55,7 +55,7 @@ class GroupLostAndFound implements LostAndFound {
   readonly #means: KeepMeans;
   /** Room that was not enough for a server, in bytes. */
   readonly #needed = new Map<ServerId, number>();
-  readonly #inTurn = oneByOne();
+  readonly #inTurn = createMutex();
   #waiting = 0;
   #sweptAtMs;
   #isClosed = false;

@@ -2,7 +2,7 @@ import { mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorCode } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
-import { createDurableFile } from '../../platform/files/durable-file.js';
+import { DurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
 import { createDraft, type DivergenceDraft } from './draft.js';
 import { formatManifest, parseManifest, type Manifest } from './manifest.js';
@@ -119,7 +119,7 @@ export function createLostStore(options: LostStoreOptions): LostStore {
 /** Moves the expiry: otherwise a host that booted with an old clock loses new histories when the clock is corrected. */
 async function postpone(place: string, entry: Manifest, byMs: number): Promise<void> {
   const expiresAt = new Date(Date.parse(entry.expires_at) + byMs).toISOString();
-  const file = createDurableFile({ fs: nodeFileSystem, file: join(place, entry.id, 'manifest.json') });
+  const file = new DurableFile({ fs: nodeFileSystem, file: join(place, entry.id, 'manifest.json') });
   await file.replace(formatManifest({ ...entry, expires_at: expiresAt }));
 }
 

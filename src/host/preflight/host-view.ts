@@ -2,8 +2,8 @@ import type { ServerId } from '../../../sentinel/index.js';
 import type { KernelAddress } from '../virtual-address/netlink/address-message.js';
 import type { GroupConfig } from '../../config/config.js';
 import type { Advice } from '../../engines/contract/engine.js';
-import type { ProgramAnswer } from '../../platform/processes/asked-program.js';
-import type { ProgramName } from '../../platform/processes/program-way.js';
+import type { ProgramAnswer } from '../../platform/processes/coprocess.js';
+import type { ProgramName } from '../../platform/processes/launcher.js';
 
 /** Questions to a host before a monitor runs on it. They change nothing. */
 export interface HostView {

@@ -7,8 +7,8 @@ import type { Advice } from '../../engines/contract/engine.js';
 import { engineOf } from '../../engines/registry.js';
 import { kindOf, whyNotRun } from '../../platform/processes/executable.js';
 import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
-import { openAskedProgram, type ProgramAnswer } from '../../platform/processes/asked-program.js';
-import { socketOf, wayTo } from '../../platform/processes/program-way.js';
+import { openLineCoprocess, type ProgramAnswer } from '../../platform/processes/coprocess.js';
+import { socketOf, launcherFor } from '../../platform/processes/launcher.js';
 import { isAlive } from '../../platform/processes/process-identity.js';
 import { parseHolder } from '../../store/lock.js';
 import type { Timers } from '../../platform/timers.js';
@@ -62,7 +62,7 @@ async function serverProcess(server: ServerId, timers: Timers): Promise<ProcessV
 }
 
 async function askToFind(server: ServerId, socket: string | null, timers: Timers): Promise<ProgramAnswer> {
-  const program = openAskedProgram({ way: { ...wayTo('quorate-process'), socket }, timers });
+  const program = openLineCoprocess({ launcher: { ...launcherFor('quorate-process'), socket }, timers });
   try {
     return await program.ask(`find ${server}`, ANSWER_TIMEOUT_MS);
   } finally {

@@ -1,8 +1,7 @@
 import type { VirtualAddressResult } from '../../../sentinel/index.js';
-import { within } from '../../platform/limit.js';
-import { pause, type Cancel, type Timers } from '../../platform/timers.js';
+import { within, pause, type Cancel, type Timers } from '../../platform/timers.js';
 import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from './mover.js';
-import { oneByOne } from '../../platform/one-by-one.js';
+import { createMutex } from '../../platform/mutex.js';
 import type { RunCommand } from '../../platform/processes/run-command.js';
 import { virtualAddressText, type VirtualAddress } from '../../config/virtual-address.js';
 
@@ -42,7 +41,7 @@ export function createHooksMover(options: HooksMoverOptions): VirtualAddressMove
 class HooksMover implements VirtualAddressMover {
   readonly #options: HooksMoverOptions;
   /** Commands that change something run one after the other. */
-  readonly #inOrder = oneByOne();
+  readonly #inOrder = createMutex();
   /** The latest request: hold the addresses, or release them. A new request aborts the commands of the older one. */
   #request = new AbortController();
   #untilMs = Number.NEGATIVE_INFINITY;
@@ -93,7 +92,7 @@ class HooksMover implements VirtualAddressMover {
     const { timers } = this.#options;
     const work = this.#releasing ?? this.#letGo();
     const restMs = Math.max(timeoutMs, this.#untilMs - timers.nowMs());
-    return within<VirtualAddressResult>({ timers, timeoutMs: restMs, work, onLimit: () => DONE });
+    return within<VirtualAddressResult>({ timers, timeoutMs: restMs, work, onTimeout: () => DONE });
   }
 
   report(): Promise<readonly VirtualAddressReport[]> {
@@ -106,7 +105,7 @@ class HooksMover implements VirtualAddressMover {
     const work = this.#releasing ?? (isIdle ? Promise.resolve(DONE) : this.#letGo());
     this.#endOfRight();
     const { timers } = this.#options;
-    await within<VirtualAddressResult>({ timers, timeoutMs: CLOSE_TIMEOUT_MS, work, onLimit: () => DONE });
+    await within<VirtualAddressResult>({ timers, timeoutMs: CLOSE_TIMEOUT_MS, work, onTimeout: () => DONE });
   }
 
   #begin(): AbortSignal {

@@ -1,6 +1,6 @@
 import { forkOf, type Position, type ServerId, type ServerReport } from '../../../sentinel/index.js';
 import type { EngineServer } from '../../engines/contract/engine.js';
-import { oneByOne } from '../../platform/one-by-one.js';
+import { createMutex } from '../../platform/mutex.js';
 import { pause, type Timers } from '../../platform/timers.js';
 
 /** A successor, and the servers that may have acknowledged writes which it lacks. */
@@ -28,7 +28,7 @@ export interface Gathering {
 export function gatherWrites(gathering: Gathering): Promise<string | null> {
   const { server, others, witnesses, timeoutMs, timers } = gathering;
   const untilMs = timers.nowMs() + timeoutMs;
-  const inTurn = oneByOne();
+  const inTurn = createMutex();
   let covered = 0;
   return new Promise((resolve) => {
     const asked = others().map(async (other) => {

@@ -6,10 +6,10 @@ import * as z from 'zod/mini';
 import type { DrainDocument } from '../../api/documents/forecast/host.js';
 import type { DrainClaim } from '../../api/supervisor.js';
 import { AppError } from '../../platform/errors.js';
-import { createDurableFile } from '../../platform/files/durable-file.js';
+import { DurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
-import { oneByOne } from '../../platform/one-by-one.js';
-import { listSchema, serverSchema } from '../../store/core-values.js';
+import { createMutex } from '../../platform/mutex.js';
+import { listSchema, serverSchema } from '../../platform/values/schemas.js';
 import { drainText } from '../../texts/drain-text.js';
 
 const reorderSchema = z.object({
@@ -31,7 +31,7 @@ type Stored = z.output<typeof recordSchema>;
 /** Who has drained this host, and what must be undone afterwards. It is on disk before it counts. */
 export class DrainRecord {
   readonly #file: string;
-  readonly #inOrder = oneByOne();
+  readonly #inOrder = createMutex();
   #stored: Stored | null;
 
   constructor(file: string) {
@@ -87,7 +87,7 @@ export class DrainRecord {
   }
 
   async #store(stored: Stored): Promise<void> {
-    const file = createDurableFile({ fs: nodeFileSystem, file: this.#file });
+    const file = new DurableFile({ fs: nodeFileSystem, file: this.#file });
     await file.prepare();
     await file.replace(JSON.stringify(stored));
     this.#stored = stored;

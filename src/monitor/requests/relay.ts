@@ -2,8 +2,7 @@ import * as z from 'zod/mini';
 import { hostOf, type MonitorId, type ServerId } from '../../../sentinel/index.js';
 import type { Relay } from '../../engines/contract/engine-kind.js';
 import type { TopicMessage } from '../../net/peers/message-codec.js';
-import { within } from '../../platform/limit.js';
-import type { Timers } from '../../platform/timers.js';
+import { within, type Timers } from '../../platform/timers.js';
 
 export interface RelaysOptions {
   readonly timers: Timers;
@@ -32,7 +31,7 @@ export function createRelays({ timers, linkedIn, send }: RelaysOptions): Relays 
     const id = (lastId += 1);
     const work = new Promise((resolve) => waiting.set(id, { localMonitor, resolve }));
     send(localMonitor, { group, topic: 'probe', body: { id } });
-    return within({ timers, timeoutMs, work, onLimit: () => null }).finally(() => waiting.delete(id));
+    return within({ timers, timeoutMs, work, onTimeout: () => null }).finally(() => waiting.delete(id));
   };
   return {
     of: (group) => ({

@@ -1,6 +1,6 @@
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Log } from '../../platform/log.js';
-import type { CountedLog } from './counted-log.js';
+import type { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { senderOf } from './sender.js';
 
 /** A request that changes something, or looks at other clients. */
@@ -30,16 +30,16 @@ export interface Audit {
 
 export interface AuditOptions {
   readonly log: Pick<Log, 'info'>;
-  readonly countedLog: CountedLog;
+  readonly limitedLog: RateLimitedLog;
   /** Called for each request of a client that has the right to it. */
   readonly onRequest: (entry: AuditEntry) => void;
 }
 
 /** One log line per request. Refusals of one sender are counted, so that a flood of them does not fill the log. */
-export function createAudit({ log, countedLog, onRequest }: AuditOptions): Audit {
+export function createAudit({ log, limitedLog, onRequest }: AuditOptions): Audit {
   return {
     write: (entry) => {
-      if (entry.by === null) return countedLog.warn(`refused ${senderIn(entry.from)}`, entry, 'request refused');
+      if (entry.by === null) return limitedLog.warnCounted(`refused ${senderIn(entry.from)}`, entry, 'request refused');
       log.info(entry, 'request');
       onRequest(entry);
     },

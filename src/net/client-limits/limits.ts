@@ -1,4 +1,4 @@
-import type { CountedLog } from './counted-log.js';
+import type { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { readAddress } from '../../platform/endpoint/host-port.js';
 import { senderOf } from './sender.js';
 
@@ -8,11 +8,11 @@ const LIMITS = {
     text: 'uses more than its share of processor time, so its answers wait',
     hint: 'find the program there that sends requests without a pause, or block the address',
   },
-  places_of_sender: {
+  connections_per_sender: {
     text: 'has too many connections, so the one that was idle for longest is closed',
     hint: 'find the program there that opens connections and does not close them',
   },
-  places: {
+  connections: {
     text: 'has the most connections while all places are taken, so its longest idle one is closed',
     hint: 'find the program there that opens connections and does not close them',
   },
@@ -57,13 +57,13 @@ export interface ClientLimits {
 }
 
 /** Nothing was reached yet. */
-export function createClientLimits(log: CountedLog): ClientLimits {
+export function createClientLimits(log: Pick<RateLimitedLog, 'warnCounted'>): ClientLimits {
   const names = Object.keys(LIMITS).filter((name): name is ClientLimit => name in LIMITS);
   const counts = new Map(names.map((name) => [name, 0]));
   return {
     reach: (limit, client) => {
       counts.set(limit, (counts.get(limit) ?? 0) + 1);
-      log.warn(
+      log.warnCounted(
         `limit ${limit} ${senderOf({ remoteAddress: readAddress(client)?.host ?? client })}`,
         { client, limit, ...LIMITS[limit] },
         'client limit reached',

@@ -12,7 +12,7 @@ import type { Greeting, Identity } from './handshake/greeting.js';
 import { createPeerLink, type PeerLink } from './link.js';
 import { encodeMessage, encodeTopicMessage, type TopicMessage } from './message-codec.js';
 import { START_IT, createPeer, linkStateOf, type LinkState, type Peer } from './peer.js';
-import { createQuietLog, type QuietLog } from '../../platform/quiet-log.js';
+import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { REFUSAL_HINTS, REFUSAL_TEXTS } from './handshake/refusal.js';
 import { tellRefusal, type RefusedHandshake } from './handshake/refusal-log.js';
 import { createRenewal, type Renewal } from './renewal.js';
@@ -95,9 +95,9 @@ export function createPeerLinks(options: PeerLinksOptions): PeerLinks {
 
 class LinkSet implements PeerLinks {
   readonly #options: PeerLinksOptions;
-  readonly #quietLog: QuietLog;
+  readonly #limitedLog: RateLimitedLog;
   /** Apart, so that strangers cannot fill the log of the peers. */
-  readonly #strangersLog: QuietLog;
+  readonly #strangersLog: RateLimitedLog;
   readonly #connections: PeerConnections;
   readonly #admission: Admission;
   readonly #peers = new Map<MonitorId, Peer>();
@@ -108,8 +108,8 @@ class LinkSet implements PeerLinks {
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
-    this.#quietLog = createQuietLog(options);
-    this.#strangersLog = createQuietLog(options);
+    this.#limitedLog = new RateLimitedLog(options);
+    this.#strangersLog = new RateLimitedLog(options);
     this.#caller = createCaller(options);
     this.#renewal = createRenewal({ ...options, lacksTls: (isEncrypted) => this.#caller.lacksTls(isEncrypted) });
     this.#connections = createConnections({
@@ -233,8 +233,8 @@ class LinkSet implements PeerLinks {
         else this.#options.onMessage(id, entry.group, entry.message);
       },
       onBadMessage: (reason) =>
-        this.#quietLog.warnOnceAMinute(`message ${id}`, { peer: id, reason }, 'message of a peer not understood'),
-      onLimit: (limit) => this.#quietLog.warnOnceAMinute(`limit ${id}`, { peer: id, ...limit }, 'link limit reached'),
+        this.#limitedLog.warnOnceAMinute(`message ${id}`, { peer: id, reason }, 'message of a peer not understood'),
+      onLimit: (limit) => this.#limitedLog.warnOnceAMinute(`limit ${id}`, { peer: id, ...limit }, 'link limit reached'),
       onEnd: (reason, isClosed) => this.#lose(peer, link, { reason, isClosed }),
     });
     const patienceMs = Math.max(PATIENCE_MS.least, tookMs * TRIPS);
@@ -276,7 +276,7 @@ class LinkSet implements PeerLinks {
     const { id, isFormer } = peer;
     peer.failure = { problem: `cannot be reached: ${reason}`, hint: START_IT };
     if (isFormer) return;
-    this.#quietLog.warnOnceAMinute(`unreachable ${id}`, { peer: id, reason }, 'peer cannot be reached');
+    this.#limitedLog.warnOnceAMinute(`unreachable ${id}`, { peer: id, reason }, 'peer cannot be reached');
   }
 
   #tellRefused(refused: RefusedHandshake): void {
@@ -287,7 +287,7 @@ class LinkSet implements PeerLinks {
     // A knock is always refused.
     if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
     if (peer === undefined) tellRefusal(this.#strangersLog, refused);
-    else if (!peer.isFormer) tellRefusal(this.#quietLog, refused);
+    else if (!peer.isFormer) tellRefusal(this.#limitedLog, refused);
     if (peer === undefined) return;
 
     peer.failure = { problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''), hint: REFUSAL_HINTS[reason] };

@@ -24,7 +24,7 @@ import {
   serverSchema as server,
   textSchema as text,
   timeMsSchema as timeMs,
-} from '../../store/core-values.js';
+} from '../../platform/values/schemas.js';
 import {
   actRefusalSchema,
   changeSchema as change,

@@ -19,7 +19,7 @@ import {
   serverSchema as server,
   textSchema as text,
   timeMsSchema as timeMs,
-} from '../../store/core-values.js';
+} from '../../platform/values/schemas.js';
 
 /** Why a server refuses writes, on the wire. */
 export const writeRefusalSchema: z.ZodMiniType<WriteRefusal> = z.enum([

@@ -1,5 +1,5 @@
-import { createByteQueue, type ByteQueue } from './byte-queue.js';
-import { splitInlineRequest } from './inline-request.js';
+import { ByteQueue } from './byte-queue.js';
+import { splitWords } from './words.js';
 
 /** One request of a client, or an error after which its bytes can no longer be understood. */
 export type Decoded =
@@ -37,47 +37,45 @@ export const AUTHENTICATED_LIMITS: DecoderLimits = {
   maxRequestBytes: 4_194_304,
 };
 
-/** Turns the bytes of one client into requests, in time linear to their number. */
-export interface RequestDecoder {
-  /** Takes in bytes without decoding them. */
-  append(chunk: Buffer): void;
-  /** Decodes one request with the current limits; null when more bytes are needed. */
-  next(): Decoded | null;
-  /** `append`, then `next` until more bytes are needed; empty requests are left out. */
-  push(chunk: Buffer): Request[];
-  setLimits(limits: DecoderLimits): void;
-  /** Bytes that are held: requests that are not decoded yet, and an incomplete one. */
-  readonly heldBytes: number;
-  /** The bytes after the last decoded request. */
-  rest(): Buffer;
-}
+export class RequestDecoder {
+  readonly #state: State;
 
-/**
- * Decodes requests of the Redis protocol: arrays of bulk strings, and inline lines. The errors are those of Redis 7.0
- * (networking: "Protocol error: ...").
- */
-export function createRequestDecoder(limits: DecoderLimits): RequestDecoder {
-  const state: State = { queue: createByteQueue(), limits, hasFailed: false, progress: emptyProgress() };
-  const append = (chunk: Buffer): void => {
-    if (!state.hasFailed) state.queue.append(chunk);
-  };
-  return {
-    append,
-    next: () => decode(state),
-    push(chunk) {
-      append(chunk);
-      const all: Request[] = [];
-      for (let one = decode(state); one !== null; one = decode(state)) if (one.kind !== 'nothing') all.push(one);
-      return all;
-    },
-    setLimits(wanted) {
-      state.limits = wanted;
-    },
-    get heldBytes() {
-      return state.queue.length;
-    },
-    rest: () => Buffer.from(state.queue.peek(0, state.queue.length)),
-  };
+  constructor(limits: DecoderLimits) {
+    this.#state = { queue: new ByteQueue(), limits, hasFailed: false, progress: emptyProgress() };
+  }
+
+  /** Buffers input without decoding it. */
+  append(chunk: Buffer): void {
+    if (!this.#state.hasFailed) this.#state.queue.append(chunk);
+  }
+
+  /** Decodes one request under the current limits. Returns null if more input is needed. */
+  next(): Decoded | null {
+    let result = step(this.#state);
+    while (result === AGAIN) result = step(this.#state);
+    return result;
+  }
+
+  /** Appends a chunk and returns every complete, non-empty request. */
+  push(chunk: Buffer): Request[] {
+    this.append(chunk);
+    const requests: Request[] = [];
+    for (let next = this.next(); next !== null; next = this.next()) if (next.kind !== 'nothing') requests.push(next);
+    return requests;
+  }
+
+  setLimits(limits: DecoderLimits): void {
+    this.#state.limits = limits;
+  }
+
+  get heldBytes(): number {
+    return this.#state.queue.length;
+  }
+
+  /** A copy of the input that follows the last decoded request. */
+  rest(): Buffer {
+    return Buffer.from(this.#state.queue.peek(0, this.heldBytes));
+  }
 }
 
 interface State {
@@ -107,12 +105,6 @@ const AGAIN = 'again';
 
 /** Null: more bytes are needed. */
 type Step = Decoded | typeof AGAIN | null;
-
-function decode(state: State): Decoded | null {
-  let result = step(state);
-  while (result === AGAIN) result = step(state);
-  return result;
-}
 
 function step(state: State): Step {
   const { queue, progress } = state;
@@ -223,3 +215,10 @@ function lengthProblem(length: number, requestBytes: number, limits: DecoderLimi
 const MAX_COUNT = 2_147_483_647;
 /** `proto-max-bulk-len` of Redis. */
 const MAX_BULK_BYTES = 536_870_912;
+
+/** The words of an inline request, as typed into telnet; null when its quotes are unbalanced. */
+function splitInlineRequest(line: Buffer): Buffer[] | null {
+  const end = line.indexOf(0);
+  const text = (end < 0 ? line : line.subarray(0, end)).toString('latin1');
+  return splitWords(text)?.map((word) => Buffer.from(word, 'latin1')) ?? null;
+}

@@ -10,34 +10,28 @@ export interface TlsSettings {
   readonly acceptsPlain: boolean;
 }
 
-/** The certificate of a monitor, for its ports and for its links to other monitors. It can change at any time. */
-export interface MonitorTls {
-  /**
-   * Wraps a connection to another monitor. The certificate is not checked: the monitors authenticate each other inside
-   * the connection, with a proof that is valid for this connection only.
-   */
-  call(socket: Socket, isTls: boolean): Socket;
-  /** Null: no TLS. Existing connections stay as they are. */
-  readonly settings: () => TlsSettings | null;
-  /** The certificate for new clients; null: no TLS. */
-  readonly context: () => SecureContext | null;
-  /** Throws when a PEM text cannot be read. */
-  replace(settings: TlsSettings | null): void;
-}
+export class MonitorTls {
+  #settings: TlsSettings | null = null;
+  #context: SecureContext | null = null;
 
-/** Throws when a PEM text cannot be read. */
-export function createMonitorTls(first: TlsSettings | null): MonitorTls {
-  let settings = first;
-  let context = contextOf(settings);
-  return {
-    call: (socket, isTls) => (isTls ? connect({ socket, rejectUnauthorized: false }) : socket),
-    settings: () => settings,
-    context: () => context,
-    replace: (others) => {
-      context = contextOf(others);
-      settings = others;
-    },
-  };
+  /** Null settings disable TLS. */
+  constructor(settings: TlsSettings | null) {
+    this.replace(settings);
+  }
+
+  readonly settings = (): TlsSettings | null => this.#settings;
+  readonly context = (): SecureContext | null => this.#context;
+
+  /** Affects new connections only. Throws on invalid PEM, leaving the previous settings in force. */
+  replace(settings: TlsSettings | null): void {
+    this.#context = contextOf(settings);
+    this.#settings = settings;
+  }
+
+  /** Wraps an outgoing link. The certificate is not verified: monitors authenticate with a channel-bound proof. */
+  call(socket: Socket, isTls: boolean): Socket {
+    return isTls ? connect({ socket, rejectUnauthorized: false }) : socket;
+  }
 }
 
 /** A client may not repeat the handshake inside its connection, because nothing limits that. */

@@ -1,7 +1,7 @@
-const RESET = 'ECONNRESET';
+import { errorCode } from '../../platform/errors.js';
 
 /** Whether TLS failed. Errors of the operating system name the call that failed; those of TLS do not, except EPROTO. */
 export function isTlsError(error: Error): boolean {
-  const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
-  return code === 'EPROTO' || (code !== '' && code !== RESET && !('syscall' in error));
+  const code = errorCode(error);
+  return code === 'EPROTO' || (code !== '' && code !== 'ECONNRESET' && !('syscall' in error));
 }

@@ -8,8 +8,8 @@ import { canonicalHost, splitAddress } from './host-port.js';
 export function compareAddresses(a: string, b: string): number {
   const left = sortKey(a);
   const right = sortKey(b);
-  for (const [place, number] of left.numbers.entries()) {
-    const difference = number - (right.numbers[place] ?? 0);
+  for (const [index, number] of left.numbers.entries()) {
+    const difference = number - (right.numbers[index] ?? 0);
     if (difference !== 0) return difference;
   }
   return compareTexts(left.text, right.text) || left.port - right.port || compareTexts(a, b);
@@ -24,11 +24,11 @@ interface SortKey {
 
 function sortKey(id: string): SortKey {
   const { host, port } = splitAddress(id);
-  const place = Number.isNaN(port) ? 0 : port;
-  if (isIPv4(host)) return { numbers: [4, ...host.split('.').map(Number)], text: '', port: place };
+  const portOrZero = Number.isNaN(port) ? 0 : port;
+  if (isIPv4(host)) return { numbers: [4, ...host.split('.').map(Number)], text: '', port: portOrZero };
   const canonical = canonicalHost(host);
-  if (canonical !== null) return { numbers: [6, ...ipv6Numbers(canonical)], text: '', port: place };
-  return { numbers: [9], text: host, port: place };
+  if (canonical !== null) return { numbers: [6, ...ipv6Numbers(canonical)], text: '', port: portOrZero };
+  return { numbers: [9], text: host, port: portOrZero };
 }
 
 /** Expects the canonical form, which has no dotted part. */

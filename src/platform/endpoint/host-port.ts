@@ -1,4 +1,5 @@
 import { isIPv4, isIPv6 } from 'node:net';
+import { AppError } from '../errors.js';
 
 /** Host and port for sockets and commands: an IPv6 host has no brackets. */
 export interface Address {
@@ -65,4 +66,37 @@ export function canonicalHost(host: string): string | null {
   if (isIPv4(host)) return host;
   if (!isIPv6(host) || host.includes('%')) return null;
   return new URL(`http://[${host}]`).hostname.slice(1, -1);
+}
+
+/** Where a monitor listens for peers and clients of Redis Sentinel, unless its configuration names another port. */
+export const RESP_PORT = 26379;
+
+/** Where it listens for HTTP. */
+export const HTTP_PORT = 8379;
+
+/**
+ * How the servers of a group are named to people: by the host alone if each has its own host, otherwise as `host:port`.
+ */
+export function shownAddresses(servers: readonly string[]): (server: string) => string {
+  const hosts = servers.map((server) => splitAddress(server).host);
+  const isUnique = new Set(hosts).size === hosts.length;
+  return isUnique ? (server) => splitAddress(server).host : (server) => server;
+}
+
+/**
+ * Reads `10.0.0.5`, `10.0.0.5:6379`, `fd00::5`, `[fd00::5]` or `[fd00::5]:6379`. Throws AppError E_HOST_NAME for
+ * anything else: names are never resolved during a failover, so an order must not contain one.
+ */
+export function parseAddress(text: string): GivenAddress {
+  const given = splitGiven(text);
+  const host = canonicalHost(given.host);
+  const port = given.port === null ? null : readPort(given.port);
+  if (host === null || (given.port !== null && port === null)) throw notAnAddress(text);
+  return { host, port };
+}
+
+function notAnAddress(text: string): AppError {
+  return new AppError('E_HOST_NAME', `"${text.slice(0, 256)}" is not an IP address`, {
+    hint: 'Give addresses such as 10.0.0.5 or 10.0.0.5:6379; host names are never resolved while a master is replaced.',
+  });
 }

@@ -9,8 +9,8 @@ export function bytesOf(address: string): Buffer {
   const last = tail === undefined ? [] : words(tail);
   const zeros = Array.from({ length: 8 - words(head).length - last.length }, () => '0');
   const bytes = Buffer.alloc(16);
-  [...words(head), ...zeros, ...last].forEach((word, place) =>
-    bytes.writeUInt16BE(Number.parseInt(word, 16), 2 * place),
+  [...words(head), ...zeros, ...last].forEach((word, index) =>
+    bytes.writeUInt16BE(Number.parseInt(word, 16), 2 * index),
   );
   return bytes;
 }
@@ -18,7 +18,7 @@ export function bytesOf(address: string): Buffer {
 /** The reverse. The result can be compared with other addresses as text. */
 export function addressOf(bytes: Buffer): string {
   if (bytes.length === 4) return [...bytes].join('.');
-  const words = Array.from({ length: 8 }, (_, place) => bytes.readUInt16BE(2 * place).toString(16));
+  const words = Array.from({ length: 8 }, (_, index) => bytes.readUInt16BE(2 * index).toString(16));
   return canonicalHost(words.join(':')) ?? words.join(':');
 }
 
@@ -36,8 +36,8 @@ export function macBytes(text: string): Buffer | null {
 export function isInSubnet(address: string, of: { readonly address: string; readonly prefix: number }): boolean {
   const [one, other] = [bytesOf(address), bytesOf(of.address)];
   if (one.length !== other.length) return false;
-  return one.every((byte, place) => {
-    const bits = Math.min(8, Math.max(0, of.prefix - 8 * place));
-    return (byte ^ (other[place] ?? 0)) >>> (8 - bits) === 0;
+  return one.every((byte, index) => {
+    const bits = Math.min(8, Math.max(0, of.prefix - 8 * index));
+    return (byte ^ (other[index] ?? 0)) >>> (8 - bits) === 0;
   });
 }

@@ -1,6 +1,8 @@
 import { isIPv4 } from 'node:net';
 import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
-import { canonicalHost } from './host-port.js';
+import { canonicalHost, splitAddress } from './host-port.js';
+import { createSocket } from 'node:dgram';
+import type { ServerId } from '../../../sentinel/index.js';
 
 /** The addresses of a host, as `os.networkInterfaces()` gives them. */
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
@@ -24,4 +26,18 @@ export function isOwnAddress(host: string, interfaces: Interfaces | null): boole
   if (isIPv4(wanted) && wanted.startsWith('127.')) return true;
   const isWanted = (address: string): boolean => (isIPv4(wanted) ? address : canonicalHost(address)) === wanted;
   return Object.values(interfaces ?? {}).some((each) => each?.some(({ address }) => isWanted(address)));
+}
+
+/** The address from which this host reaches a server. Sends nothing. 127.0.0.1 when there is no route. */
+export function localAddressTowards(server: ServerId): Promise<string> {
+  const { host } = splitAddress(server);
+  const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
+  return new Promise((resolve) => {
+    const end = (address: string): void => {
+      socket.close();
+      resolve(address);
+    };
+    socket.once('error', () => end('127.0.0.1'));
+    socket.connect(1, host, () => end(socket.address().address));
+  });
 }

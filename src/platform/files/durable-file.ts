@@ -1,38 +1,53 @@
 import { dirname } from 'node:path';
 import type { FileSystem } from './file-system.js';
-import { writeError } from './write-error.js';
+import { AppError, errorCode, errorMessage } from '../errors.js';
 
-/** A file whose content changes as a whole or not at all, also when the power fails in the middle. */
-export interface DurableFile {
-  /** Makes the directory if it is missing. */
-  prepare(): Promise<void>;
-  /** Resolves when the new content is on disk under the file's own name. */
-  replace(text: string): Promise<void>;
+export class DurableFile {
+  readonly #fs: FileSystem;
+  readonly #file: string;
+
+  constructor({ fs, file }: { fs: FileSystem; file: string }) {
+    this.#fs = fs;
+    this.#file = file;
+  }
+
+  /** Creates the parent directory if necessary. */
+  async prepare(): Promise<void> {
+    const directory = dirname(this.#file);
+    await this.#fs.makeDirectory(directory).catch((error: unknown) => {
+      throw writeError(directory, error);
+    });
+  }
+
+  /** Resolves once both the content and the directory entry are on disk. */
+  async replace(text: string): Promise<void> {
+    // The name is fixed, so the next write cleans up after a crash.
+    const temporary = `${this.#file}.tmp`;
+    try {
+      await this.#fs.writeDurably(temporary, text);
+      await this.#fs.rename(temporary, this.#file);
+      await this.#fs.syncDirectory(dirname(this.#file));
+    } catch (error) {
+      const leftover = await this.#fs.remove(temporary).then(
+        () => '',
+        () => `; ${temporary} could not be removed`,
+      );
+      throw writeError(this.#file, error, leftover);
+    }
+  }
 }
 
-/** Touches nothing before the first write. */
-export function createDurableFile({ fs, file }: { fs: FileSystem; file: string }): DurableFile {
-  const directory = dirname(file);
-  // One name for all attempts: what a crash left behind is overwritten by the next write.
-  const temporary = `${file}.tmp`;
-  return {
-    prepare: async () => {
-      await fs.makeDirectory(directory).catch((error: unknown) => {
-        throw writeError(directory, error);
-      });
-    },
-    replace: async (text) => {
-      try {
-        await fs.writeDurably(temporary, text);
-        await fs.rename(temporary, file);
-        await fs.syncDirectory(directory);
-      } catch (error) {
-        const leftover = await fs.remove(temporary).then(
-          () => null,
-          (cause: unknown) => cause,
-        );
-        throw writeError(file, error, leftover === null ? '' : `; ${temporary} could not be removed`);
-      }
-    },
-  };
+/** The state cannot be put on disk; the hint fits the system's reason. */
+export function writeError(file: string, cause: unknown, addition = ''): AppError {
+  const reason = errorMessage(cause);
+  const hint = WRITE_HINTS.get(errorCode(cause)) ?? 'Until it can be written this monitor does not vote.';
+  return new AppError('E_STATE_WRITE', `cannot write ${file}: ${reason}${addition}`, { cause, hint });
 }
+
+const WRITE_HINTS: ReadonlyMap<string, string> = new Map([
+  ['ENOSPC', 'The disk is full: free some space. Until then this monitor does not vote.'],
+  ['EDQUOT', 'The quota is used up: free some space. Until then this monitor does not vote.'],
+  ['EROFS', 'The file system is read-only: mount it writable. Until then this monitor does not vote.'],
+  ['EACCES', 'Give the user of this process the right to write the directory. Until then this monitor does not vote.'],
+  ['EPERM', 'Give the user of this process the right to write the directory. Until then this monitor does not vote.'],
+]);

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 /** The disk operations of the store. A test can make each of them fail. */
 export interface FileSystem {
   /** Refuses a path that is no regular file, and a file that is larger than the limit. */
-  readText(file: string, limitBytes: number): Promise<string>;
+  readText(file: string, maxBytes: number): Promise<string>;
   /** Creates `file` with mode 600, fills it and waits until it is on disk. Replaces an existing file. */
   writeDurably(file: string, text: string): Promise<void>;
   /**
@@ -53,12 +53,12 @@ export const nodeFileSystem: FileSystem = {
   },
 };
 
-async function readText(file: string, limitBytes: number): Promise<string> {
+async function readText(file: string, maxBytes: number): Promise<string> {
   const handle = await promises.open(file, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     const stat = await handle.stat();
     if (!stat.isFile()) throw new Error('it is not a regular file');
-    if (stat.size > limitBytes) throw new Error(`it is larger than ${limitBytes} bytes`);
+    if (stat.size > maxBytes) throw new Error(`it is larger than ${maxBytes} bytes`);
     return await handle.readFile('utf8');
   } finally {
     await handle.close();

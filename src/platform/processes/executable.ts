@@ -14,8 +14,8 @@ export function isExecutable(file: string): boolean {
 /** Why a program cannot be started, as the end of a sentence; null if it can. `searchPath` has the form of PATH. */
 export function whyNotRun(program: string, searchPath: string): string | null {
   if (!program.includes('/')) {
-    const places = searchPath.split(':').filter((place) => place !== '');
-    return places.some((place) => isExecutable(join(place, program))) ? null : 'is not in the search path';
+    const directories = searchPath.split(':').filter((directory) => directory !== '');
+    return directories.some((directory) => isExecutable(join(directory, program))) ? null : 'is not in the search path';
   }
   const kind = kindOf(program);
   if (kind !== 'file') return kind === null ? 'does not exist' : 'is not a file';

@@ -3,10 +3,10 @@ import { readFile, rmdir, writeFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
 import { createInterface } from 'node:readline';
 import { pause, type Timers } from '../timers.js';
-import { wayTo } from './program-way.js';
+import { launcherFor } from './launcher.js';
 
 /** A program, and how it is run. */
-export interface TreeStart {
+export interface ProcessTreeOptions {
   readonly command: readonly string[];
   /**
    * `leased`: nothing outlives the program, or this process. `command`: if the program ends by itself, what it has
@@ -26,11 +26,11 @@ export interface TreeStart {
 
 type Output = 'pipe' | 'ignore' | 'inherit';
 
-/** How a program has ended. `unfenceable`: its guard was killed, or could not be started. */
-export type TreeEnd =
+/** How a program has ended. `guardLost`: its guard was killed, or could not be started. */
+export type ExitStatus =
   | { readonly kind: 'exited'; readonly code: number }
   | { readonly kind: 'killed'; readonly signal: number }
-  | { readonly kind: 'unfenceable'; readonly reason: string };
+  | { readonly kind: 'guardLost'; readonly reason: string };
 
 /** The number of the system call prctl; 167 on the newer architectures. */
 const PRCTL: Readonly<Record<string, number>> = { x64: 157, arm: 172, ia32: 172, s390x: 172, ppc64: 171 };
@@ -44,15 +44,15 @@ export class ProcessTree {
   /** It has a process group of its own, and ends after the last process that it has to kill. */
   readonly guard: ChildProcess;
   /** Never rejects. */
-  readonly ended: Promise<TreeEnd>;
+  readonly ended: Promise<ExitStatus>;
   readonly #channel: Duplex | undefined;
   #cgroup: string | null = null;
-  #end: TreeEnd | null = null;
+  #end: ExitStatus | null = null;
 
-  constructor({ command, mode, timeoutMs, outputs, directory: cwd, env, timers, onStuck }: TreeStart) {
-    const words = [String(PRCTL[process.arch] ?? 167), mode, secondsOf(timeoutMs), ...command];
+  constructor({ command, mode, timeoutMs, outputs, directory: cwd, env, timers, onStuck }: ProcessTreeOptions) {
+    const args = [String(PRCTL[process.arch] ?? 167), mode, secondsOf(timeoutMs), ...command];
     // Perl would begin the error output with a complaint about a missing locale.
-    const line = ['PERL_BADLANG=0', ...wayTo('quorate-guard').command, ...words];
+    const line = ['PERL_BADLANG=0', ...launcherFor('quorate-guard').command, ...args];
     this.guard = spawn('/usr/bin/env', line, { detached: true, cwd, env, stdio: ['ignore', ...outputs, 'pipe'] });
     // It is missing if this process has run out of descriptors.
     this.#channel = this.guard.stdio?.[3] as Duplex | undefined;
@@ -69,7 +69,7 @@ export class ProcessTree {
       });
     }
     this.ended = new Promise((resolve) => {
-      this.guard.on('error', ({ message }) => resolve({ kind: 'unfenceable', reason: message }));
+      this.guard.on('error', ({ message }) => resolve({ kind: 'guardLost', reason: message }));
       this.guard.on('exit', (code, signal) =>
         resolve(this.#conclude(`its guard has ended with ${code ?? signal}`, timers)),
       );
@@ -77,7 +77,7 @@ export class ProcessTree {
   }
 
   /** All processes are killed after this time, unless that is changed before. Null: there is no limit. */
-  limit(timeoutMs: number | null): void {
+  killAfter(timeoutMs: number | null): void {
     this.#channel?.write(`limit ${secondsOf(timeoutMs)}\n`);
     if (timeoutMs === 0) this.guard.kill('SIGCONT');
   }
@@ -92,9 +92,9 @@ export class ProcessTree {
     this.#channel?.write('terminate\n');
   }
 
-  async #conclude(reason: string, timers: Timers): Promise<TreeEnd> {
+  async #conclude(reason: string, timers: Timers): Promise<ExitStatus> {
     if (this.#end === null && this.#cgroup !== null) await emptyCgroup(this.#cgroup, timers);
-    return this.#end ?? { kind: 'unfenceable', reason };
+    return this.#end ?? { kind: 'guardLost', reason };
   }
 }
 
@@ -102,7 +102,7 @@ function secondsOf(timeoutMs: number | null): string {
   return (timeoutMs === null ? 1e9 : timeoutMs / 1000).toFixed(3);
 }
 
-function endOf(waitStatus: number): TreeEnd {
+function endOf(waitStatus: number): ExitStatus {
   const signal = waitStatus & 0x7f;
   return signal === 0 ? { kind: 'exited', code: waitStatus >> 8 } : { kind: 'killed', signal };
 }

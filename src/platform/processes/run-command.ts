@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import type { Cancel, Timers } from '../timers.js';
-import { ProcessTree, type TreeEnd } from './process-tree.js';
+import { ProcessTree, type ExitStatus } from './process-tree.js';
 
 /**
  * Runs a command. Resolves with null, or with the reason of a failure; never rejects. At the limit, or on the signal,
@@ -12,7 +12,7 @@ export type RunCommand = (
   signal?: AbortSignal,
 ) => Promise<string | null>;
 
-const MAX_COMPLAINT_CHARS = 4096;
+const MAX_OUTPUT_CHARS = 4096;
 const MAX_REASON_CHARS = 200;
 /** How long to wait for the end of the output after a command has ended: another process may hold it open. */
 const CLOSE_TIMEOUT_MS = 100;
@@ -25,7 +25,7 @@ export function createRunCommand({ timers }: { readonly timers: Timers }): RunCo
 }
 
 /** A command, and how it is run. */
-export interface CommandStart {
+export interface CommandOptions {
   readonly command: readonly string[];
   readonly timeoutMs: number;
   /** Cancels the command. */
@@ -42,7 +42,7 @@ export interface CommandStart {
 }
 
 /** How a command has ended. */
-export interface CommandEnd {
+export interface CommandResult {
   /** Null if it succeeded. */
   readonly problem: string | null;
   /** Null if a signal ended it; 126 or 127 if it could not be started, as in a shell. */
@@ -52,20 +52,20 @@ export interface CommandEnd {
 }
 
 /** Never rejects. */
-export function runToEnd(start: CommandStart): Promise<CommandEnd> {
-  const { command, timeoutMs, signal, directory, env, timers } = start;
+export function runToEnd(options: CommandOptions): Promise<CommandResult> {
+  const { command, timeoutMs, signal, directory, env, timers } = options;
   const [program] = command;
   return new Promise((resolve) => {
     if (program === undefined) return resolve({ problem: 'there is no command', exitCode: 127 });
-    if (signal?.aborted === true) return resolve({ problem: `${program}: ${UNWANTED}`, exitCode: null });
-    const stdout = start.output === 'keep' ? 'pipe' : 'ignore';
-    const mode = start.leftovers === 'kill' ? 'leased' : signal === undefined ? 'lasting' : 'command';
-    const place = { outputs: [stdout, 'pipe'], directory, env, timers } as const;
-    const tree = new ProcessTree({ command, mode, timeoutMs: timeoutMs + KILL_TIMEOUT_MS, ...place });
+    if (signal?.aborted === true) return resolve({ problem: `${program}: ${CANCELLED}`, exitCode: null });
+    const stdout = options.output === 'keep' ? 'pipe' : 'ignore';
+    const mode = options.leftovers === 'kill' ? 'leased' : signal === undefined ? 'lasting' : 'command';
+    const spawnOptions = { outputs: [stdout, 'pipe'], directory, env, timers } as const;
+    const tree = new ProcessTree({ command, mode, timeoutMs: timeoutMs + KILL_TIMEOUT_MS, ...spawnOptions });
     const child = tree.guard;
     let output = '';
-    let complaint = '';
-    let broken: string | null = null;
+    let stderr = '';
+    let killReason: string | null = null;
     let cancelWait: Cancel | undefined;
     const end = (reason: string | null, exitCode: number | null): void => {
       cancel();
@@ -75,35 +75,35 @@ export function runToEnd(start: CommandStart): Promise<CommandEnd> {
       const problem = reason === null ? null : `${program}: ${reason}`.slice(0, MAX_REASON_CHARS);
       resolve({ problem, exitCode, ...(stdout === 'pipe' ? { output } : {}) });
     };
-    const breakOff = (reason: string): void => {
-      broken ??= reason;
-      tree.limit(0);
+    const kill = (reason: string): void => {
+      killReason ??= reason;
+      tree.killAfter(0);
       cancelWait ??= timers.after(KILL_TIMEOUT_MS, () => end(`${reason}, and could not be ended`, null));
     };
-    const abort = (): void => breakOff(UNWANTED);
-    const cancel = timers.after(timeoutMs, () => breakOff(`took longer than ${timeoutMs} ms`));
+    const abort = (): void => kill(CANCELLED);
+    const cancel = timers.after(timeoutMs, () => kill(`took longer than ${timeoutMs} ms`));
     signal?.addEventListener('abort', abort, { once: true });
-    child.stdout?.on('data', (piece: Buffer) => {
-      output = `${output}${String(piece)}`.slice(0, MAX_COMPLAINT_CHARS);
+    child.stdout?.on('data', (chunk: Buffer) => {
+      output = `${output}${String(chunk)}`.slice(0, MAX_OUTPUT_CHARS);
     });
-    child.stderr?.on('data', (piece: Buffer) => {
-      complaint = `${complaint}${String(piece)}`.slice(0, MAX_COMPLAINT_CHARS);
+    child.stderr?.on('data', (chunk: Buffer) => {
+      stderr = `${stderr}${String(chunk)}`.slice(0, MAX_OUTPUT_CHARS);
     });
     const conclude = async (): Promise<void> => {
-      const how = await tree.ended;
-      if (broken !== null) return end(broken, null);
-      if (how.kind === 'exited' && how.code === 0) return end(null, 0);
-      end(complaint.split('\n')[0] || textOf(how), how.kind === 'exited' ? how.code : null);
+      const status = await tree.ended;
+      if (killReason !== null) return end(killReason, null);
+      if (status.kind === 'exited' && status.code === 0) return end(null, 0);
+      end(stderr.split('\n')[0] || textOf(status), status.kind === 'exited' ? status.code : null);
     };
     void tree.ended.then(() => timers.after(CLOSE_TIMEOUT_MS, () => void conclude()));
     child.on('close', () => void conclude());
   });
 }
 
-const UNWANTED = 'it was cancelled, because the lease is over';
+const CANCELLED = 'it was cancelled';
 
-function textOf(end: TreeEnd): string {
-  if (end.kind === 'unfenceable') return end.reason;
+function textOf(end: ExitStatus): string {
+  if (end.kind === 'guardLost') return end.reason;
   if (end.kind === 'exited') return `ended with ${end.code}`;
   return `ended with ${Object.entries(constants.signals).find(([, number]) => number === end.signal)?.[0] ?? end.signal}`;
 }

@@ -1,7 +1,6 @@
 import { addressOf, bytesOf } from '../endpoint/ip-bytes.js';
 import { canonicalHost, readPort, splitGiven, type GivenAddress } from '../endpoint/host-port.js';
-import type { Kind, Reading } from './reading.js';
-import { whyNotVirtual } from './virtual-address.js';
+import type { Kind, Reading, Refusal } from './reading.js';
 
 /** `ip`, without a port. */
 export const hostAddress: Kind<string> = {
@@ -59,13 +58,13 @@ export const prefixedAddress: Kind<PrefixedAddress> = {
     const reading = hostAddress.read(host);
     if (!('value' in reading))
       return { problem: reading.problem, hint: 'write it as in 10.0.0.100/32 or "fd00::100/128"' };
-    const most = reading.value.includes(':') ? 128 : 32;
-    const prefix = digits === undefined ? most : /^\d{1,3}$/.test(digits) ? Number(digits) : -1;
-    if (prefix < 1 || prefix > most || more.length > 0) {
-      return { problem: 'has no such prefix', hint: `1 to ${most}; ${reading.value}/${most} is usual` };
+    const max = reading.value.includes(':') ? 128 : 32;
+    const prefix = digits === undefined ? max : /^\d{1,3}$/.test(digits) ? Number(digits) : -1;
+    if (prefix < 1 || prefix > max || more.length > 0) {
+      return { problem: 'has no such prefix', hint: `1 to ${max}; ${reading.value}/${max} is usual` };
     }
-    const doubt = whyNotVirtual(reading.value, prefix);
-    return doubt === null ? { value: { address: reading.value, prefix } } : doubt;
+    const refusal = whyNotVirtual(reading.value, prefix);
+    return refusal === null ? { value: { address: reading.value, prefix } } : refusal;
   },
 };
 
@@ -102,4 +101,27 @@ function refuseHost(host: string): Reading<never> {
     problem: 'is a host name where an address is required',
     hint: 'write the numeric address: names are never resolved while a failover depends on it',
   };
+}
+
+/** Why an address with this prefix cannot be moved from host to host; null when it can. */
+function whyNotVirtual(address: string, prefix: number): Refusal | null {
+  const hint = 'write an address of the network of that interface which no host has';
+  if (/^127\.|^::1$/.test(address)) return { problem: 'is a loopback address, which no other host reaches', hint };
+  if (address.startsWith('0.')) return { problem: 'is in 0.0.0.0/8, which no host may have', hint };
+  if (/^(22[4-9]|2[3-5]\d)\.|^ff/.test(address)) return { problem: 'is a multicast or reserved address', hint };
+  if (/^fe[89ab]/.test(address)) return { problem: 'is a link-local address, which belongs to one interface', hint };
+  const end = endOfNetwork(address, prefix);
+  return end === null
+    ? null
+    : { problem: `is ${end} of its network, so no host can have it`, hint: `${hint}, or /32 or /128` };
+}
+
+/** In networks of one or two addresses, hosts may have the first and the last one (RFC 3021, RFC 6164). */
+function endOfNetwork(address: string, prefix: number): string | null {
+  const bytes = bytesOf(address);
+  if (prefix > 8 * bytes.length - 2) return null;
+  const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
+  const host = bits.slice(prefix);
+  if (!host.includes('1')) return bytes.length === 4 ? 'the first address' : 'the anycast address of the routers';
+  return bytes.length === 4 && !host.includes('0') ? 'the broadcast address' : null;
 }

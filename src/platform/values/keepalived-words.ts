@@ -3,7 +3,7 @@ import type { Kind, Refusal } from './reading.js';
 import { text } from './word.js';
 
 /** An absolute path without characters that have a meaning for keepalived's parser. */
-export const wholePath: Kind<string> = {
+export const keepalivedPath: Kind<string> = {
   form: 'an absolute path, without blanks or quotes',
   read: (input) => {
     const reading = text('a path').read(input);
@@ -18,8 +18,8 @@ export const vrrpPassword: Kind<string> = {
   read: (input) => {
     const reading = text('a password').read(input);
     if (!('value' in reading)) return reading;
-    const isRight = Buffer.byteLength(reading.value) <= 8 && /^[^"\\$\p{Cc}]+$/u.test(reading.value);
-    return isRight ? reading : PASSWORD_REFUSAL;
+    const isValid = Buffer.byteLength(reading.value) <= 8 && /^[^"\\$\p{Cc}]+$/u.test(reading.value);
+    return isValid ? reading : PASSWORD_REFUSAL;
   },
 };
 

@@ -28,18 +28,18 @@ export function withDefault<T>(kind: Kind<T>, fallback: string | number | boolea
 }
 
 /** A required list with at least one item. */
-export function requiredList<T>(kind: Kind<T>, text: string, most = LIST_LIMIT) {
-  const items = z.array(leaf(kind)).check(z.minLength(1), z.maxLength(most));
+export function requiredList<T>(kind: Kind<T>, text: string, max = MAX_LIST_LENGTH) {
+  const items = z.array(leaf(kind)).check(z.minLength(1), z.maxLength(max));
   return items.register(keyDocs, { form: `list of: ${kind.form}`, default: null, text });
 }
 
 /** A list that is empty when it is missing. */
-export function optionalList<T>(kind: Kind<T>, text: string, most = LIST_LIMIT) {
-  const items = z.array(leaf(kind)).check(z.maxLength(most));
+export function optionalList<T>(kind: Kind<T>, text: string, max = MAX_LIST_LENGTH) {
+  const items = z.array(leaf(kind)).check(z.maxLength(max));
   return z.prefault(items, []).register(keyDocs, { form: `list of: ${kind.form}`, default: '`[]`', text });
 }
 
-const LIST_LIMIT = 1000;
+const MAX_LIST_LENGTH = 1000;
 
 function leaf<T>(kind: Kind<T>) {
   return z.pipe(

@@ -1,13 +1,13 @@
 import type { Kind, Reading } from './reading.js';
 
 /** A duration between two limits, both written as in the configuration; read into ms. */
-export function duration(least: string, most: string): Kind<number> {
-  return quantity({ what: 'a duration', units: DURATION_UNITS, examples: ['ms', 's'], least, most });
+export function duration(min: string, max: string): Kind<number> {
+  return quantity({ what: 'a duration', units: DURATION_UNITS, examples: ['ms', 's'], min, max });
 }
 
 /** A duration for programs that count in seconds. */
-export function wholeSeconds(least: string, most: string): Kind<number> {
-  const kind = duration(least, most);
+export function wholeSeconds(min: string, max: string): Kind<number> {
+  const kind = duration(min, max);
   const read = (input: unknown): Reading<number> => {
     const reading = kind.read(input);
     if (!('value' in reading) || reading.value % 1000 === 0) return reading;
@@ -18,8 +18,8 @@ export function wholeSeconds(least: string, most: string): Kind<number> {
 }
 
 /** A number of bytes between two limits, both written as in the configuration. */
-export function size(least: string, most: string): Kind<number> {
-  return quantity({ what: 'a size', units: SIZE_UNITS, examples: ['KB', 'MB'], least, most });
+export function size(min: string, max: string): Kind<number> {
+  return quantity({ what: 'a size', units: SIZE_UNITS, examples: ['KB', 'MB'], min, max });
 }
 
 const DURATION_UNITS: Units = new Map([
@@ -47,14 +47,14 @@ interface Measure {
   readonly units: Units;
   /** Units to suggest when a bare number is found. */
   readonly examples: readonly string[];
-  readonly least: string;
-  readonly most: string;
+  readonly min: string;
+  readonly max: string;
 }
 
 function quantity(measure: Measure): Kind<number> {
-  const least = count(measure, measure.least) ?? 0;
-  const most = count(measure, measure.most) ?? 0;
-  const range = `${measure.least} to ${measure.most}`;
+  const min = count(measure, measure.min) ?? 0;
+  const max = count(measure, measure.max) ?? 0;
+  const range = `${measure.min} to ${measure.max}`;
   const read = (input: unknown): Reading<number> => {
     const bare = bareNumber(input);
     if (bare !== null) {
@@ -63,7 +63,7 @@ function quantity(measure: Measure): Kind<number> {
     }
     const value = typeof input === 'string' ? count(measure, input) : null;
     if (value === null) return { problem: `is not ${measure.what}`, hint: form(measure, range) };
-    if (value < least || value > most) return { problem: 'is out of range', hint: range };
+    if (value < min || value > max) return { problem: 'is out of range', hint: range };
     return { value };
   };
   return { form: `${measure.what}, ${range}`, read };

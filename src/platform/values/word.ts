@@ -36,12 +36,12 @@ export const flag: Kind<boolean> = {
 };
 
 /** A whole number between two bounds, both included. */
-export function wholeNumber(least: number, most: number): Kind<number> {
-  const range = `${least} to ${most}`;
+export function wholeNumber(min: number, max: number): Kind<number> {
+  const range = `${min} to ${max}`;
   return {
     form: `a whole number, ${range}`,
     read: (input) =>
-      typeof input === 'number' && Number.isInteger(input) && input >= least && input <= most
+      typeof input === 'number' && Number.isInteger(input) && input >= min && input <= max
         ? { value: input }
         : { problem: 'is not a number in range', hint: `a whole number from ${range}` },
   };
@@ -55,4 +55,24 @@ function readText(input: unknown, what: string): Reading<string> {
   if (input.length > 1024) return { problem: 'is too long', hint: 'at most 1024 characters' };
   if (input.includes('\n') || input.includes('\0')) return { problem: 'has more than one line', hint: 'one line' };
   return { value: input };
+}
+
+/** A URL with one of these schemes, and with a host. A password belongs into a file of its own. */
+export function url(...schemes: readonly string[]): Kind<string> {
+  const form = `a URL that begins with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`;
+  return {
+    form,
+    read: (input) => {
+      const reading = text('a URL').read(input);
+      if (!('value' in reading)) return reading;
+      const parsed = URL.canParse(reading.value) ? new URL(reading.value) : null;
+      const isValid = parsed !== null && parsed.host !== '' && schemes.includes(parsed.protocol.slice(0, -1));
+      if (!isValid) return { problem: 'is not such a URL', hint: form };
+      // No request can be sent to a URL of HTTP that names a user.
+      const login = parsed.protocol.startsWith('http') ? parsed.username + parsed.password : parsed.password;
+      return login === ''
+        ? reading
+        : { problem: 'has a password', hint: 'a URL without it; write it into the password_file, if there is one' };
+    },
+  };
 }

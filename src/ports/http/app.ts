@@ -5,11 +5,11 @@ import { AppError } from '../../platform/errors.js';
 import type { LagHistory } from '../page/lag-history.js';
 import type { Log } from '../../platform/log.js';
 import type { Audit } from '../../net/client-limits/audit.js';
-import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
+import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { createPageHandlers } from '../page/page-handlers.js';
 import type { Diagnosis } from '../../api/diagnosis/diagnosis.js';
 import type { Supervisor } from '../../api/supervisor.js';
-import type { Turns } from '../../net/client-limits/turns.js';
+import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Timers } from '../../platform/timers.js';
 import { createAccess } from './access.js';
 import { createChangeAudit } from './change-audit.js';
@@ -41,7 +41,7 @@ export interface AppOptions {
   /** Names of this monitor that clients may use, besides addresses and names that no stranger can own. */
   readonly ownNames: readonly string[];
   readonly audit: Audit;
-  readonly turns: Turns;
+  readonly scheduler: Scheduler;
   readonly timers: Timers;
   readonly metrics: MetricsSource;
   readonly lag: Pick<LagHistory, 'lags'>;
@@ -181,8 +181,8 @@ function answerHealth(supervisor: Supervisor): RequestHandler {
 const SCRAPE_LIFE_MS = 500;
 
 function answerMetrics({ metrics, timers }: AppOptions) {
-  const make = async (): Promise<Buffer> => Buffer.from(await metrics.text());
-  const scrapes = createSharedAnswers({ make, nowMs: () => timers.nowMs(), minLifeMs: SCRAPE_LIFE_MS });
+  const load = async (): Promise<Buffer> => Buffer.from(await metrics.text());
+  const scrapes = new SingleFlightCache({ load, nowMs: () => timers.nowMs(), minTtlMs: SCRAPE_LIFE_MS });
   return async (_request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const bytes = await scrapes.get('');
     response.writeHead(200, { 'Content-Type': metrics.contentType, 'Content-Length': bytes.length, ...COMMON_HEADERS });

@@ -1,6 +1,6 @@
 import type { Request, Response } from 'express';
 import type { Change, GroupSnapshot } from '../../../sentinel/index.js';
-import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
+import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { AppError } from '../../platform/errors.js';
 import { findSnapshot, snapshotOf } from '../../api/find-snapshot.js';
 import { createGroupDocuments } from '../../api/group-documents.js';
@@ -35,7 +35,7 @@ export interface GroupHandlersOptions {
 
 /** Answers requests about groups. Failures are thrown as AppError and answered in one place. */
 export function createGroupHandlers({ supervisor, nowMs, nowUnixMs }: GroupHandlersOptions): GroupHandlers {
-  const addresses = createSharedAnswers({ make: (group) => supervisor.addresses(group), nowMs });
+  const addresses = new SingleFlightCache({ load: (group) => supervisor.addresses(group), nowMs });
   const documentOf = createGroupDocuments({ supervisor, nowUnixMs });
   const carryOut = async (group: string, change: Change, response: Response) => {
     const text = doneText(await supervisor.request(group, change));

@@ -4,7 +4,7 @@ import type { EventsDocument, HistoryDocument } from '../../api/documents/events
 import { factDocument, type FactDocument } from '../../api/documents/fact.js';
 import { whyDocument } from '../../api/documents/forecast/why.js';
 import type { Supervisor } from '../../api/supervisor.js';
-import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
+import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { lastFailover } from '../../events/history/last-failover.js';
 import { missedFailover } from '../../events/history/missed-failover.js';
 import { timelineOf } from '../../events/history/timeline.js';
@@ -32,9 +32,9 @@ const MAX_ENTRIES = 1000;
 /** Answers what has happened to a group, from all its monitors, oldest first, and what would happen next. */
 export function createHistoryHandlers(options: { supervisor: Supervisor; nowMs: () => number }): HistoryHandlers {
   const { supervisor, nowMs } = options;
-  const history = createSharedAnswers({ make: async (group) => timelineOf(supervisor.events(group)), nowMs });
-  const reasons = createSharedAnswers({
-    make: async (group) => {
+  const history = new SingleFlightCache({ load: async (group) => timelineOf(supervisor.events(group)), nowMs });
+  const reasons = new SingleFlightCache({
+    load: async (group) => {
       const known = supervisor.events(group);
       const change = (await history.get(group)).findLast(({ event }) => event === 'master-changed');
       return whyDocument({
@@ -47,8 +47,8 @@ export function createHistoryHandlers(options: { supervisor: Supervisor; nowMs: 
     },
     nowMs,
   });
-  const cautions = createSharedAnswers({
-    make: (key) => {
+  const cautions = new SingleFlightCache({
+    load: (key) => {
       const [group = '', to = '', from] = key.split(' ');
       return supervisor.cautions(group, { to: serverId(to), from: from === undefined ? null : serverId(from) });
     },

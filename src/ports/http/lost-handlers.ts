@@ -1,5 +1,5 @@
 import type { Request, Response } from 'express';
-import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
+import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { AppError } from '../../platform/errors.js';
 import type { DoneDocument } from '../../api/documents/done.js';
 import type { LostDocument } from '../../api/documents/lost.js';
@@ -18,7 +18,7 @@ export interface LostHandlers {
 /** Answers requests about histories that this monitor has kept, or could not keep. */
 export function createLostHandlers(options: { supervisor: Supervisor; nowMs: () => number }): LostHandlers {
   const { supervisor, nowMs } = options;
-  const kept = createSharedAnswers({ make: async (group) => (await supervisor.lost(group)?.list()) ?? [], nowMs });
+  const kept = new SingleFlightCache({ load: async (group) => (await supervisor.lost(group)?.list()) ?? [], nowMs });
   return {
     list: async (request, response) => {
       const { group } = findGroup(supervisor, request);
@@ -29,7 +29,7 @@ export function createLostHandlers(options: { supervisor: Supervisor; nowMs: () 
       const id = String(request.params['id']);
       readNothing(request.body);
       if ((await supervisor.lost(group)?.drop(id)) !== true) throw noHistory(supervisor, `"${id.slice(0, 256)}"`);
-      kept.forget(group);
+      kept.invalidate(group);
       response.json({ done: true, text: `${id} is removed from ${supervisor.monitor}.` } satisfies DoneDocument);
     },
     giveUp: (request, response) => {

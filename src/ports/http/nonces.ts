@@ -1,5 +1,5 @@
 import { createHmac, randomBytes } from 'node:crypto';
-import { isSameText } from '../../platform/secrets.js';
+import { constantTimeEqual } from '../../platform/secrets.js';
 import type { Timers } from '../../platform/timers.js';
 
 /** Nonces for one request each, so that nobody can repeat an intercepted request. */
@@ -26,7 +26,7 @@ export function createNonces(timers: Timers): Nonces {
   };
   const endOf = (nonce: string): number | null => {
     const [atMs = '', salt = ''] = nonce.split('.');
-    return isSameText(nonce, nonceOf(atMs, salt)) ? Number(atMs) + NONCE_LIFE_MS : null;
+    return constantTimeEqual(nonce, nonceOf(atMs, salt)) ? Number(atMs) + NONCE_LIFE_MS : null;
   };
 
   return {

@@ -3,9 +3,9 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
-import { createPlaces } from '../../net/client-limits/places.js';
+import { ConnectionLimits } from '../../net/client-limits/connection-limits.js';
 import { AppError } from '../../platform/errors.js';
-import type { ServedTls } from '../../net/tls/served-tls.js';
+import type { TlsAcceptor } from '../../net/tls/acceptor.js';
 import { errorAnswer } from '../../api/documents/error.js';
 import { createApp, refuseRequest, type AppOptions } from './app.js';
 import { createArrivals } from './gate/arrivals.js';
@@ -17,7 +17,7 @@ export interface HttpServerOptions extends Omit<AppOptions, 'nowUnixMs'> {
   /** 0 lets the system choose; see `port` of the result. */
   readonly port: number;
   /** Without it: plain HTTP. */
-  readonly tls?: Pick<ServedTls, 'accept'>;
+  readonly tls?: Pick<TlsAcceptor, 'accept'>;
   readonly limits: ClientLimits;
   readonly nowUnixMs?: () => number;
 }
@@ -65,24 +65,27 @@ const LIMITS = {
   keepAliveTimeout: 5000,
   connectionsCheckingInterval: 500,
 } as const;
-const PLACES = { most: 512, maxOfOneSender: 64, maxHeldBytes: 16 * 1_048_576 };
+const CONNECTION_LIMITS = { max: 512, maxPerSender: 64, maxBufferedBytes: 16 * 1_048_576 };
 
-type Reception = Pick<HttpServerOptions, 'turns' | 'limits' | 'timers' | 'tls'>;
+type Reception = Pick<HttpServerOptions, 'scheduler' | 'limits' | 'timers' | 'tls'>;
 
 /** Puts a gate and a limit of connections before Node's own listener. Returns a function that cuts all connections. */
-function letInBehindGates(server: Server, { turns, limits, timers, tls }: Reception): () => void {
-  const places = createPlaces({ ...PLACES, onFull: (limit, sender) => limits.reach(limit, sender) });
+function letInBehindGates(server: Server, { scheduler, limits, timers, tls }: Reception): () => void {
+  const connectionLimits = new ConnectionLimits({
+    ...CONNECTION_LIMITS,
+    onFull: (limit, sender) => limits.reach(limit, sender),
+  });
   const serve = server.listeners('connection');
   server.removeAllListeners('connection');
   const gates = new Set<Gate>();
   const answers = createRepeatedAnswers(() => timers.nowMs());
   const admit = (socket: Socket, firstBytes: Buffer | null): void => {
-    const gate = new Gate({ socket, turns, places, limits, timers, answers });
-    if (!places.enter(gate)) return void gate.destroy();
+    const gate = new Gate({ socket, scheduler, connectionLimits, limits, timers, answers });
+    if (!connectionLimits.admit(gate)) return void gate.destroy();
     gates.add(gate);
     gate.on('close', () => {
       gates.delete(gate);
-      places.leave(gate);
+      connectionLimits.release(gate);
     });
     for (const listener of serve) listener.call(server, gate);
     if (firstBytes !== null) gate.hold(firstBytes);

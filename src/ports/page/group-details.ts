@@ -4,7 +4,7 @@ import type { GroupDetails } from '../../api/documents/live/group-details.js';
 import { lagDocument } from '../../api/documents/live/lag.js';
 import { virtualAddressesDocument } from '../../api/documents/virtual-addresses.js';
 import type { Supervisor } from '../../api/supervisor.js';
-import { createSharedAnswers } from '../../net/client-limits/shared-answers.js';
+import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { latestChange } from '../../events/history/latest-change.js';
 import { timelineOf } from '../../events/history/timeline.js';
 import { SAMPLE_MS, type LagHistory } from './lag-history.js';
@@ -50,8 +50,8 @@ function makePast(events: readonly EventDocument[]): Past {
 /** The virtual addresses as they were at the last call, because the kernel is asked for them. */
 function createLatestAddresses(supervisor: GroupDetailsOptions['supervisor'], timers: Timers) {
   const latest = new Map<string, readonly VirtualAddressReport[]>();
-  const answers = createSharedAnswers({
-    make: async (group) => void latest.set(group, (await supervisor.addresses(group)) ?? []),
+  const answers = new SingleFlightCache({
+    load: async (group) => void latest.set(group, (await supervisor.addresses(group)) ?? []),
     nowMs: () => timers.nowMs(),
   });
   return (group: string): readonly VirtualAddressReport[] => {

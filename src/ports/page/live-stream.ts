@@ -3,7 +3,7 @@ import type { GroupDetails } from '../../api/documents/live/group-details.js';
 import { groupOverview } from '../../api/documents/live/group-overview.js';
 import { createGroupDocuments } from '../../api/group-documents.js';
 import type { Supervisor } from '../../api/supervisor.js';
-import type { Turns } from '../../net/client-limits/turns.js';
+import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Cancel } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
 import { createGroupDetails, type GroupDetailsOptions } from './group-details.js';
@@ -29,7 +29,7 @@ export interface LiveStreamOptions extends GroupDetailsOptions {
     Supervisor,
     'groupNames' | 'snapshot' | 'settings' | 'forecast' | 'listen' | 'events' | 'addresses'
   >;
-  readonly turns: Pick<Turns, 'take'>;
+  readonly scheduler: Pick<Scheduler, 'schedule'>;
   readonly nowUnixMs: () => number;
 }
 
@@ -105,7 +105,7 @@ class SharedStream implements LiveStream {
   }
 
   #tellNews(): void {
-    this.#options.turns.take(ALL_VIEWERS, () => {
+    this.#options.scheduler.schedule(ALL_VIEWERS, () => {
       this.#cancelNews = null;
       this.#tell(this.#changed);
       this.#changed.clear();
@@ -138,7 +138,7 @@ class SharedStream implements LiveStream {
   }
 
   #sendInTurn(viewer: Viewer): void {
-    this.#options.turns.take(viewer.sender, () => {
+    this.#options.scheduler.schedule(viewer.sender, () => {
       if (this.#viewers.has(viewer)) this.#send(viewer);
       return false;
     });

@@ -2,7 +2,7 @@ import type { RequestHandler } from 'express';
 import { findSnapshot } from '../../api/find-snapshot.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { connectedTo, senderOf } from '../../net/client-limits/sender.js';
-import type { Turns } from '../../net/client-limits/turns.js';
+import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { LagHistory } from './lag-history.js';
 import { PAGE_POLICY, pageHtml } from './page-document.js';
 import type { Timers } from '../../platform/timers.js';
@@ -17,7 +17,7 @@ export interface PageHandlers {
 export interface PageHandlersOptions {
   readonly supervisor: Supervisor;
   readonly lag: Pick<LagHistory, 'lags'>;
-  readonly turns: Turns;
+  readonly scheduler: Scheduler;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
 }

@@ -1,18 +1,17 @@
 import type { Socket } from 'node:net';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { ClientLimit } from '../../net/client-limits/limits.js';
-import type { Guest, Places } from '../../net/client-limits/places.js';
+import type { LimitedConnection, ConnectionLimits } from '../../net/client-limits/connection-limits.js';
 import { isOwnHost, senderOf } from '../../net/client-limits/sender.js';
-import type { Turns } from '../../net/client-limits/turns.js';
+import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Log } from '../../platform/log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import { STRANGER, TRUSTED, type Allowance } from './context/allowance.js';
-import { error } from '../../net/resp-codec/answers.js';
+import { error, encodeReply, type Proto, type Reply } from '../../net/resp-codec/reply.js';
 import { isSubscriber, type Client } from './context/client.js';
 import type { Context, Result } from './context/context.js';
 import { dispatch } from './dispatch.js';
-import { encodeReply, type Proto, type Reply } from '../../net/resp-codec/reply.js';
-import { createRequestDecoder, type RequestDecoder } from '../../net/resp-codec/request-decoder.js';
+import { RequestDecoder } from '../../net/resp-codec/request-decoder.js';
 import { isTrustedAtOnce } from './context/rights.js';
 
 /** Passes a socket on, with the request that asked for it and the bytes after that request. */
@@ -22,8 +21,8 @@ export interface ConnectionOptions {
   readonly socket: Socket;
   readonly context: Context;
   readonly acceptPeer: AcceptPeer;
-  readonly turns: Turns;
-  readonly places: Places;
+  readonly scheduler: Scheduler;
+  readonly connectionLimits: ConnectionLimits;
   readonly timers: Timers;
   readonly log: Log;
 }
@@ -33,7 +32,7 @@ export interface ConnectionOptions {
  * requests wait, or the client does not read its answers, nothing more is read from it. So neither requests nor answers
  * pile up.
  */
-export class Connection implements Client, Guest {
+export class Connection implements Client, LimitedConnection {
   readonly id: number;
   readonly address: string;
   readonly localAddress: string;
@@ -49,7 +48,7 @@ export class Connection implements Client, Guest {
   proto: Proto = 2;
   isTrusted: boolean;
   readonly #options: ConnectionOptions;
-  readonly #decoder: RequestDecoder = createRequestDecoder(STRANGER.request);
+  readonly #decoder = new RequestDecoder(STRANGER.request);
   #state: 'reading' | 'waiting' | 'ended' = 'reading';
   /** Whether the connection has work to do, and waits for its turn or is being served. */
   #isInLine = false;
@@ -105,13 +104,13 @@ export class Connection implements Client, Guest {
     this.#options.socket.destroy();
   }
 
-  usefulAtMs(): number | null {
+  lastActiveMs(): number | null {
     if (this.#state === 'ended') return 0;
     if (this.isTrusted) return null;
     return isSubscriber(this) ? Number.MAX_VALUE : this.activeMs;
   }
 
-  giveWay(): void {
+  evict(): void {
     this.#release();
     this.close();
   }
@@ -162,17 +161,17 @@ export class Connection implements Client, Guest {
   };
 
   #release(): void {
-    const { context, places } = this.#options;
+    const { context, connectionLimits } = this.#options;
     this.#cancelLinger();
     context.subscriptions.leave(this);
     context.clients.remove(this);
-    places.leave(this);
+    connectionLimits.release(this);
   }
 
   #standInLine(): void {
     if (this.#isInLine) return;
     this.#isInLine = true;
-    this.#options.turns.take(this.sender, this.#serve);
+    this.#options.scheduler.schedule(this.sender, this.#serve);
   }
 
   /** Events are sent first, because the client may be waiting for them. */
@@ -200,11 +199,11 @@ export class Connection implements Client, Guest {
 
   /** Continues to read, unless too many bytes wait already. */
   #regulate(): void {
-    const { socket, places } = this.#options;
+    const { socket, connectionLimits } = this.#options;
     if (this.#state === 'ended') return;
     const { heldBytes } = this.#decoder;
     const allBytes = heldBytes + socket.writableLength;
-    const hasRoom = places.hold(this, allBytes);
+    const hasRoom = connectionLimits.setBuffered(this, allBytes);
     if (this.isTrusted ? allBytes > MAX_TRUSTED_BYTES : !hasRoom) return this.#drop('memory');
     if (heldBytes > MAX_WAITING_BYTES && (this.#isInLine || !this.#isReady())) socket.pause();
     else socket.resume();

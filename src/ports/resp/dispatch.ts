@@ -1,9 +1,8 @@
-import { error } from '../../net/resp-codec/answers.js';
+import { error, type Reply } from '../../net/resp-codec/reply.js';
 import { auditRequest } from './context/audit-request.js';
 import { isSubscriber, type Client } from './context/client.js';
 import type { Call, Command, Context, Result } from './context/context.js';
 import { missingRight } from './context/rights.js';
-import type { Reply } from '../../net/resp-codec/reply.js';
 
 /**
  * Answers one request. It checks in the order of Redis: whether the command exists, its arity, the rights, the

@@ -3,16 +3,16 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { Announcement } from '../../../sentinel/index.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { Audit } from '../../net/client-limits/audit.js';
-import { createBudgets } from '../../net/client-limits/budgets.js';
+import { Budgets } from '../../net/client-limits/budgets.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
-import { createPlaces } from '../../net/client-limits/places.js';
-import type { Turns } from '../../net/client-limits/turns.js';
+import { ConnectionLimits } from '../../net/client-limits/connection-limits.js';
+import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import { AppError } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
-import type { ServedTls } from '../../net/tls/served-tls.js';
-import { error } from '../../net/resp-codec/answers.js';
+import type { TlsAcceptor } from '../../net/tls/acceptor.js';
+import { error } from '../../net/resp-codec/reply.js';
 import { createSubscriptions } from './context/subscriptions.js';
 import { createClientList } from './context/client-list.js';
 import { createCommandTable } from './command-table.js';
@@ -36,8 +36,8 @@ export interface RespServerOptions {
   /** Takes over the connection of another monitor (`QUORATE LINK ...`); adds its own listeners at once. */
   readonly acceptPeer: AcceptPeer;
   /** Plain without it. */
-  readonly tls?: Pick<ServedTls, 'accept'>;
-  readonly turns: Turns;
+  readonly tls?: Pick<TlsAcceptor, 'accept'>;
+  readonly scheduler: Scheduler;
   readonly limits: ClientLimits;
   readonly audit: Audit;
   readonly log: Log;
@@ -61,7 +61,7 @@ const KEEP_ALIVE_MS = 300_000;
 const BACKLOG = 511;
 const DEFAULT_MAX_CLIENTS = { all: 10_000, ofOneSender: 1000 };
 /** A leaky bucket of wrong passwords for each address. */
-const ATTEMPTS = { most: 10, perMs: 1 / 3000 };
+const ATTEMPTS = { max: 10, perMs: 1 / 3000 };
 const SWEEP_MS = 1000;
 
 /** The port for Redis Sentinel clients: answers what the supervisor knows, and publishes its events. */
@@ -115,7 +115,7 @@ function createContext(options: RespServerOptions, port: () => number): Context 
   const nowMs = (): number => timers.nowMs();
   return {
     ...options,
-    attempts: createBudgets({ ...ATTEMPTS, nowMs }),
+    attempts: new Budgets({ ...ATTEMPTS, nowMs }),
     clients: createClientList(),
     subscriptions: createSubscriptions(eventChannels()),
     maxClients,
@@ -136,15 +136,15 @@ function portOf(server: Server | undefined): number | null {
 
 function createAdmission(options: RespServerOptions, context: Context): (socket: Socket) => void {
   const { limits, maxClientsOfOneSender = DEFAULT_MAX_CLIENTS.ofOneSender } = options;
-  const places = createPlaces({
-    most: context.maxClients,
-    maxOfOneSender: maxClientsOfOneSender,
+  const connectionLimits = new ConnectionLimits({
+    max: context.maxClients,
+    maxPerSender: maxClientsOfOneSender,
     onFull: (limit, sender) => limits.reach(limit, sender),
   });
   return (socket) => {
     context.statistics.connections += 1;
-    const connection = new Connection({ ...options, socket, context, places });
-    if (places.enter(connection)) return;
+    const connection = new Connection({ ...options, socket, context, connectionLimits });
+    if (connectionLimits.admit(connection)) return;
     context.statistics.rejected += 1;
     connection.send(error('ERR max number of clients reached'));
     connection.end();

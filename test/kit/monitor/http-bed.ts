@@ -1,7 +1,7 @@
 import { request as startRequest } from 'node:http';
 import { createConnection } from 'node:net';
 import { createHttpServer, type HttpServer } from '../../../src/ports/http/server.js';
-import type { Turns } from '../../../src/net/client-limits/turns.js';
+import type { Scheduler } from '../../../src/net/client-limits/scheduler.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { createFakeSupervisor, type FakeSupervisor } from './fake-supervisor.js';
 import { createReception, type Reception } from './reception.js';
@@ -23,15 +23,15 @@ export async function startHttpBed(
     host?: string;
     port?: number;
     metricsText?: () => string;
-    turns?: Turns;
+    scheduler?: Scheduler;
     lag?: Reception['lag'];
   } = {},
 ): Promise<HttpBed> {
   const supervisor = createFakeSupervisor();
   const logged: object[] = [];
   const host = options.host ?? '127.0.0.1';
-  const { turns, lag, ...standard } = createReception();
-  const reception = { ...standard, turns: options.turns ?? turns, lag: options.lag ?? lag };
+  const { scheduler, lag, ...standard } = createReception();
+  const reception = { ...standard, scheduler: options.scheduler ?? scheduler, lag: options.lag ?? lag };
   const server = createHttpServer({
     ...reception,
     supervisor,

@@ -1,6 +1,6 @@
 import type { Audit, AuditEntry } from '../../../src/net/client-limits/audit.js';
 import { createClientLimits, type ClientLimits } from '../../../src/net/client-limits/limits.js';
-import { createTurns, type Turns } from '../../../src/net/client-limits/turns.js';
+import { FairScheduler, type Scheduler } from '../../../src/net/client-limits/scheduler.js';
 import type { Diagnosis } from '../../../src/api/diagnosis/diagnosis.js';
 import { sampleDiagnosis } from './sample-diagnosis.js';
 import type { LagHistory } from '../../../src/ports/page/lag-history.js';
@@ -8,7 +8,7 @@ import { processorMs, systemTimers, type Timers } from '../../../src/platform/ti
 
 /** What the ports of a monitor need, and the audit entries that they wrote. */
 export interface Reception {
-  readonly turns: Turns;
+  readonly scheduler: Scheduler;
   readonly limits: ClientLimits;
   readonly audit: Audit;
   readonly diagnosis: Diagnosis;
@@ -20,9 +20,9 @@ export interface Reception {
 
 export function createReception(timers: Timers = systemTimers): Reception {
   const entries: AuditEntry[] = [];
-  const limits = createClientLimits({ warn: () => undefined, close: () => undefined });
+  const limits = createClientLimits({ warnCounted: () => undefined });
   return {
-    turns: createTurns({ timers, processorMs, onGreedy: (sender) => limits.reach('time', sender) }),
+    scheduler: new FairScheduler({ timers, processorMs, onThrottled: (sender) => limits.reach('time', sender) }),
     limits,
     audit: { write: (entry) => void entries.push(entry) },
     diagnosis: sampleDiagnosis(),

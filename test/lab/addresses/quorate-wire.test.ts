@@ -8,7 +8,7 @@ import {
   openWireProgram,
   type WireProgram as Program,
 } from '../../../src/host/virtual-address/netlink/wire-program.js';
-import { wayTo } from '../../../src/platform/processes/program-way.js';
+import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { listLog } from '../../kit/list-log.js';
 import { Wire } from '../../kit/lab/namespace.js';
@@ -51,13 +51,19 @@ describe('quorate-wire with a list of addresses that it may touch', function () 
   });
 
   function open(host: string, words: readonly string[]): Program {
-    const way = wayTo('quorate-wire');
-    const command = ['ip', 'netns', 'exec', host, ...way.command, ...words] as const;
+    const launcher = launcherFor('quorate-wire');
+    const command = ['ip', 'netns', 'exec', host, ...launcher.command, ...words] as const;
     const onMessage = ({ channel, bytes }: { channel: string; bytes: Buffer }): void => {
       if (channel === 'F') heard.push(bytes);
       else kernel.receive(bytes);
     };
-    return openWireProgram({ interfaceName: 'wire', timers, log: listLog([]), onMessage, way: { ...way, command } });
+    return openWireProgram({
+      interfaceName: 'wire',
+      timers,
+      log: listLog([]),
+      onMessage,
+      launcher: { ...launcher, command },
+    });
   }
 
   async function add(address: string, prefix: number, index = interfaceIndex): Promise<string | null> {

@@ -6,7 +6,7 @@ import { createRedisEngine } from '../../../src/engines/redis/engine.js';
 import { createFencer } from '../../../src/host/fence/fencer.js';
 import { createLimitsFile } from '../../../src/host/fence/limits-file.js';
 import { createPortBlock } from '../../../src/host/fence/port-block.js';
-import { createAskedPrograms } from '../../../src/platform/processes/asked-programs.js';
+import { createCoprocessPool } from '../../../src/platform/processes/coprocess.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { listLog } from '../../kit/list-log.js';
 
@@ -14,7 +14,7 @@ import { listLog } from '../../kit/list-log.js';
 const server = serverId(process.argv[2] ?? '');
 const directory = mkdtempSync(join(tmpdir(), 'quorate-fence-once-'));
 const log = listLog([]);
-const programs = createAskedPrograms({ timers: systemTimers, log });
+const programs = createCoprocessPool({ timers: systemTimers, log });
 const engine = createRedisEngine({
   auth: { user: null, password: null },
   tls: null,

@@ -5,8 +5,8 @@ import { expect } from 'chai';
 import { serverId, type WatchdogOrder } from '../../../sentinel/index.js';
 import { createPortBlock, type PortBlock } from '../../../src/host/fence/port-block.js';
 import { prepareWatchdogs, Watchdog } from '../../../src/host/fence/watchdog.js';
-import { openAskedProgram, type AskedProgram } from '../../../src/platform/processes/asked-program.js';
-import { wayTo } from '../../../src/platform/processes/program-way.js';
+import { openLineCoprocess, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
+import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { listLog } from '../../kit/list-log.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -24,7 +24,7 @@ describe('the block of a port', function () {
   let wire: Wire;
   let directory: string;
   let portBlock: PortBlock;
-  const opened: AskedProgram[] = [];
+  const opened: LineCoprocess[] = [];
 
   before(async function () {
     if (!(await Wire.isPossible())) this.skip();
@@ -46,10 +46,10 @@ describe('the block of a port', function () {
     await rm(directory, { recursive: true });
   });
 
-  const openOn = (host: string): AskedProgram => {
-    const way = wayTo('quorate-block');
-    const program = openAskedProgram({
-      way: { ...way, command: ['ip', 'netns', 'exec', host, ...way.command] },
+  const openOn = (host: string): LineCoprocess => {
+    const launcher = launcherFor('quorate-block');
+    const program = openLineCoprocess({
+      launcher: { ...launcher, command: ['ip', 'netns', 'exec', host, ...launcher.command] },
       timers,
     });
     opened.push(program);

@@ -3,7 +3,7 @@ import { chmodSync, copyFileSync, existsSync, mkdtempSync, renameSync, rmSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { wayTo } from '../../../src/platform/processes/program-way.js';
+import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -26,7 +26,7 @@ describe('quorate-hold', () => {
     file = join(dir, 'g.hold');
     [said, complaint] = ['', ''];
     put('1\n');
-    const [program, ...words] = wayTo('quorate-hold').command;
+    const [program, ...words] = launcherFor('quorate-hold').command;
     start(spawn(program, [...words, file]));
   });
 
@@ -137,7 +137,7 @@ describe('quorate-hold', () => {
     await ended();
     // Root may write everywhere, and other users may not be able to read the directory of the program.
     const isRoot = process.getuid?.() === 0;
-    const [program, source = ''] = wayTo('quorate-hold').command;
+    const [program, source = ''] = launcherFor('quorate-hold').command;
     copyFileSync(source, join(dir, 'program'));
     chmodSync(dir, 0o555);
     start(spawn(program, [join(dir, 'program'), file], isRoot ? { uid: NOBODY } : {}));

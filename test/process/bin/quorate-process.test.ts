@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
 import { copyAppendOnlyFile } from '../../../src/engines/redis/copy/append-only-file.js';
-import { openAskedProgram } from '../../../src/platform/processes/asked-program.js';
-import { wayTo } from '../../../src/platform/processes/program-way.js';
+import { openLineCoprocess } from '../../../src/platform/processes/coprocess.js';
+import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { uptimeAfter } from '../../../src/platform/processes/uptime.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 
@@ -48,8 +48,8 @@ describe('quorate-process', () => {
   }
 
   async function ask(line: string, ...words: string[]): Promise<string> {
-    const way = wayTo('quorate-process');
-    const program = openAskedProgram({ way: { ...way, command: [...way.command, ...words] }, timers });
+    const launcher = launcherFor('quorate-process');
+    const program = openLineCoprocess({ launcher: { ...launcher, command: [...launcher.command, ...words] }, timers });
     const answer = await program.ask(line, TIMEOUT_MS);
     await program.close();
     return answer.isAnswered ? answer.line : `! ${answer.reason}`;
@@ -58,7 +58,7 @@ describe('quorate-process', () => {
   async function copy(host: string): Promise<{ readonly problem: string | null; readonly text: string }> {
     let text = '';
     const sink = { write: async (bytes: Buffer) => void (text += String(bytes)), close: async () => undefined };
-    const order = { way: wayTo('quorate-process'), server: serverId(`${host}:${port}`), timers };
+    const order = { launcher: launcherFor('quorate-process'), server: serverId(`${host}:${port}`), timers };
     return { problem: await copyAppendOnlyFile(order, async () => sink), text };
   }
 
@@ -120,13 +120,13 @@ describe('quorate-process', () => {
     if (process.getuid?.() !== 0) this.skip();
     await listen('127.0.0.1');
     expect(await ask(`find 127.0.0.1:${port}`)).to.equal(`done ${children[0]?.pid}`);
-    const [perl, program] = wayTo('quorate-process').command;
+    const [perl, program] = launcherFor('quorate-process').command;
     const readable = join(directory, 'quorate-process');
     copyFileSync(program ?? '', readable);
     chmodSync(directory, 0o755);
     const words = ['--reuid=65534', '--clear-groups', perl, readable];
-    const way = { name: 'quorate-process', command: ['setpriv', ...words], socket: null } as const;
-    const other = openAskedProgram({ way, timers });
+    const launcher = { name: 'quorate-process', command: ['setpriv', ...words], socket: null } as const;
+    const other = openLineCoprocess({ launcher, timers });
     const answer = await other.ask(`find 127.0.0.1:${port}`, TIMEOUT_MS);
     await other.close();
     const line = 'skipped it runs as the user root, and quorate-process as nobody';

@@ -7,14 +7,13 @@ import { createFencer, type Fencer } from '../../../src/host/fence/fencer.js';
 import { createLimitsFile } from '../../../src/host/fence/limits-file.js';
 import { createPortBlock } from '../../../src/host/fence/port-block.js';
 import type { FenceAttempt } from '../../../src/host/fence/method.js';
-import { createAskedPrograms } from '../../../src/platform/processes/asked-programs.js';
-import type { AskedProgram } from '../../../src/platform/processes/asked-program.js';
+import { createCoprocessPool, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { nodeFileSystem, type FileSystem } from '../../../src/platform/files/file-system.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import type { RedisProcess } from '../../kit/servers/redis-server.js';
 import { listLog } from '../../kit/list-log.js';
 
-const WITHOUT_NFTABLES: AskedProgram = {
+const WITHOUT_NFTABLES: LineCoprocess = {
   ask: async () => ({ isAnswered: true, line: 'skipped nftables (the program nft) is not installed' }),
   close: async () => undefined,
 };
@@ -40,7 +39,7 @@ export class FencerBed {
   async start(
     server: RedisProcess,
     fs: FileSystem = nodeFileSystem,
-    nftables: AskedProgram = WITHOUT_NFTABLES,
+    nftables: LineCoprocess = WITHOUT_NFTABLES,
   ): Promise<{ fencer: Fencer; toServer: EngineServer }> {
     const log = listLog(this.lines);
     const engine = createRedisEngine({
@@ -59,7 +58,7 @@ export class FencerBed {
       timers: systemTimers,
       log,
       onFenceAttempt: (report) => this.reports.push(report),
-      openProcesses: () => createAskedPrograms({ timers: systemTimers, log })('quorate-process'),
+      openProcesses: () => createCoprocessPool({ timers: systemTimers, log })('quorate-process'),
     });
     fencer.watch(toServer);
     await toServer.probe(5000);

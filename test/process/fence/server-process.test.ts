@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { serverId, type ServerId } from '../../../sentinel/index.js';
 import { createServerProcess } from '../../../src/host/fence/server-process.js';
-import { openAskedProgram, type AskedProgram } from '../../../src/platform/processes/asked-program.js';
-import { wayTo } from '../../../src/platform/processes/program-way.js';
+import { openLineCoprocess, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
+import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
@@ -10,8 +10,10 @@ import { startRedis, stopAllRedis } from '../../kit/servers/redis-server.js';
 describe('the process of a server', () => {
   afterEach(stopAllRedis);
 
-  let program: AskedProgram;
-  beforeEach(() => void (program = openAskedProgram({ way: wayTo('quorate-process'), timers: systemTimers })));
+  let program: LineCoprocess;
+  beforeEach(
+    () => void (program = openLineCoprocess({ launcher: launcherFor('quorate-process'), timers: systemTimers })),
+  );
   afterEach(() => program.close());
 
   const start = () => startRedis({ host: freshHost(), port: 6379 });

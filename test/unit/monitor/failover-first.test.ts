@@ -33,7 +33,7 @@ function begin() {
   const listeners = new Set<(group: string, event: ToldEvent) => void>();
   const turns = putFailoverFirst({
     timers,
-    turns: { take: () => void servedAtMs.push(timers.nowMs() - beganAtMs), close: () => undefined },
+    scheduler: { schedule: () => void servedAtMs.push(timers.nowMs() - beganAtMs), close: () => undefined },
     supervisor: {
       listen: (listener) => {
         listeners.add(listener);
@@ -42,5 +42,5 @@ function begin() {
     },
   });
   const tell = (kind: ToldEvent['kind']): void => listeners.forEach((each) => each('telemetry', { kind } as ToldEvent));
-  return { tell, ask: () => turns.take('10.0.0.9', () => false), timers, servedAtMs };
+  return { tell, ask: () => turns.schedule('10.0.0.9', () => false), timers, servedAtMs };
 }

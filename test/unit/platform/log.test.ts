@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { AppError } from '../../../src/platform/errors.js';
-import { createLog } from '../../../src/platform/log.js';
+import { createLog, LogTail } from '../../../src/platform/log.js';
 import { readLogLines } from '../../kit/log-lines.js';
 import { waitFor } from '../../kit/wait-for.js';
 
@@ -77,5 +77,21 @@ describe('createLog', () => {
     expect(() => open('none/log'))
       .to.throw(AppError)
       .with.property('code', 'E_CONFIG_FILE');
+  });
+});
+
+describe('the last lines of a log', () => {
+  it('are kept in their order, and the oldest go when there are too many', () => {
+    const lines = new LogTail(12);
+    for (const line of ['one\n', 'two\n', 'three\n', 'four\n']) lines.add(line);
+    expect(lines.read()).to.deep.equal(['three', 'four']);
+  });
+
+  it('leave out a line that is longer than all of them may be', () => {
+    const lines = new LogTail(5);
+    lines.add('far too long\n');
+    expect(lines.read()).to.deep.equal([]);
+    lines.add('ok\n');
+    expect(lines.read()).to.deep.equal(['ok']);
   });
 });

@@ -1,8 +1,7 @@
 import { firstValue, openSession, type Session } from '../../../src/engines/postgres/sql/session.js';
 import type { Address } from '../../../src/platform/endpoint/host-port.js';
 import { errorCode } from '../../../src/platform/errors.js';
-import { within } from '../../../src/platform/limit.js';
-import { pause, type Timers } from '../../../src/platform/timers.js';
+import { within, pause, type Timers } from '../../../src/platform/timers.js';
 import { APP } from './postgres-host.js';
 
 /** What became of one row. `unknown`: the connection ended before the answer came. */
@@ -90,7 +89,7 @@ function asker(
     );
     return patienceMs === null
       ? work
-      : within({ timers, timeoutMs: patienceMs, work, onLimit: () => 'failed' as const });
+      : within({ timers, timeoutMs: patienceMs, work, onTimeout: () => 'failed' as const });
   };
 }
 
@@ -127,5 +126,5 @@ function writeRow(
         return false;
       },
     );
-  return patienceMs === null ? work : within({ timers, timeoutMs: patienceMs, work, onLimit: () => false });
+  return patienceMs === null ? work : within({ timers, timeoutMs: patienceMs, work, onTimeout: () => false });
 }

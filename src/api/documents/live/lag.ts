@@ -1,5 +1,5 @@
 import type { GroupSnapshot } from '../../../../sentinel/index.js';
-import { shownAddresses } from '../../../platform/endpoint/shown-address.js';
+import { shownAddresses } from '../../../platform/endpoint/host-port.js';
 
 /** How far the replicas were behind their master in the last hour. */
 export interface LagDocument {

@@ -1,5 +1,5 @@
 import { EXIT } from '../../../platform/errors.js';
-import { parseAddress } from '../../../platform/endpoint/typed-address.js';
+import { parseAddress } from '../../../platform/endpoint/host-port.js';
 import type { Io } from '../../terminal/io.js';
 import { renderDone } from '../../terminal/json-output.js';
 import type { ShowOptions } from '../../client/options.js';

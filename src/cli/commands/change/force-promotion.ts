@@ -1,4 +1,4 @@
-import { parseAddress } from '../../../platform/endpoint/typed-address.js';
+import { parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { printable } from '../../../platform/values/printable.js';
 import { changeAnswer, fact } from '../../client/answer-shapes.js';

@@ -1,6 +1,5 @@
-import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { joinAddress, splitAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { parseAddress } from '../../../platform/endpoint/typed-address.js';
 import type { GroupDocument } from '../../../api/documents/group.js';
 import { pause, systemTimers, type Timers } from '../../../platform/timers.js';
 import type { Io } from '../../terminal/io.js';

@@ -1,6 +1,5 @@
 import type { DrainDocument, HostDocument, HostGroupDocument } from '../../../api/documents/forecast/host.js';
-import { joinAddress } from '../../../platform/endpoint/host-port.js';
-import { parseAddress } from '../../../platform/endpoint/typed-address.js';
+import { joinAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { drainText } from '../../../texts/drain-text.js';

@@ -1,6 +1,6 @@
 import { hostOf, type ServerId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
-import { shownAddresses } from '../../../platform/endpoint/shown-address.js';
+import { shownAddresses } from '../../../platform/endpoint/host-port.js';
 import { engineOf } from '../../../engines/registry.js';
 
 /** What a haproxy.cfg is made of. */

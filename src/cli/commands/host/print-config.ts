@@ -13,7 +13,7 @@ export async function printConfig(io: Io, file: string, { host }: PrintOptions):
   const { toMonitorConfig } = await import('../../../monitor/drop-in/sentinel-conf/to-monitor-config.js');
   const { monitorsOf, toQuorateYaml } = await import('../../../monitor/drop-in/sentinel-conf/to-quorate-yaml.js');
   const { resolveHost } = await import('../../../platform/endpoint/resolve-host.js');
-  const { localAddressTowards } = await import('../../../platform/endpoint/local-address.js');
+  const { localAddressTowards } = await import('../../../platform/endpoint/own-address.js');
   const { conf, refused } = await readWhatCanBe({ args: [file], workingDirectory: resolve('.'), resolveHost });
   const [first] = conf.groups;
   if (first === undefined) {

@@ -1,6 +1,6 @@
 import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
-import { HTTP_PORT } from '../../../platform/endpoint/default-ports.js';
+import { HTTP_PORT } from '../../../platform/endpoint/host-port.js';
 import type { GroupOptions } from '../../client/options.js';
 import type { Io } from '../../terminal/io.js';
 import { groupsNamed, ownConfigFile, readOwnConfig } from './own-config.js';

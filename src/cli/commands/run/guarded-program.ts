@@ -6,7 +6,7 @@ export interface GuardedProgramOptions {
   readonly timers: Timers;
   readonly say: (text: string) => void;
   /** The guard has ended, or could not be started. The program does not run any more. */
-  readonly onUnfenceable: (reason: string) => void;
+  readonly onGuardLost: (reason: string) => void;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -28,14 +28,14 @@ export class GuardedProgram {
 
   /** Resolves with the exit code, as a shell gives it, when none of its processes is left. */
   start(env: Environment, leaseMs: number | null): Promise<number> {
-    const { command, timers, say, onUnfenceable } = this.#options;
+    const { command, timers, say, onGuardLost } = this.#options;
     const onStuck = (processId: string): void =>
       say(`process ${processId} survives SIGKILL: kill it as root. Another host leads when the lease has ended`);
     const outputs = ['inherit', 'inherit'] as const;
     this.#tree = new ProcessTree({ command, mode: 'leased', timeoutMs: leaseMs, outputs, env, timers, onStuck });
     const ended = this.#tree.ended.then((end) => {
       this.#tree = null;
-      if (end.kind === 'unfenceable') onUnfenceable(end.reason);
+      if (end.kind === 'guardLost') onGuardLost(end.reason);
       return end.kind === 'exited' ? end.code : end.kind === 'killed' ? 128 + end.signal : 1;
     });
     this.#ended = ended;
@@ -44,7 +44,7 @@ export class GuardedProgram {
 
   /** It is killed after this time, unless that is changed before. Null: there is no limit. */
   allow(leaseMs: number | null): void {
-    this.#tree?.limit(leaseMs);
+    this.#tree?.killAfter(leaseMs);
   }
 
   signal(signal: number): void {

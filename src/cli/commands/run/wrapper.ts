@@ -58,7 +58,7 @@ export class Wrapper {
 
   constructor(options: WrapperOptions) {
     this.#options = options;
-    this.#program = new GuardedProgram({ ...options, onUnfenceable: (reason) => this.#end(EXIT.failed, reason) });
+    this.#program = new GuardedProgram({ ...options, onGuardLost: (reason) => this.#end(EXIT.failed, reason) });
     this.#member = new Member({
       ...options.identity,
       socket: options.socket,

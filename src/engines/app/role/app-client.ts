@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
-import { within } from '../../../platform/limit.js';
-import type { Timers } from '../../../platform/timers.js';
+import { within, type Timers } from '../../../platform/timers.js';
 import type { HttpRequests } from './requests.js';
 import { faulty, readStatement, type Failure, type Order, type Statement } from './statement.js';
 
@@ -61,7 +60,7 @@ export function createAppClient(requests: HttpRequests, timers: Timers): AppClie
         timers,
         timeoutMs,
         work: task((order) => ask(order, control.signal)),
-        onLimit: () => {
+        onTimeout: () => {
           control.abort();
           return onLimit(silence(`gave no answer within ${timeoutMs} ms`));
         },

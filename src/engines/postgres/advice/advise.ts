@@ -2,9 +2,8 @@ import { dirname } from 'node:path';
 import { statSync } from 'node:fs';
 import type { ServerId } from '../../../../sentinel/index.js';
 import { AppError, errorMessage } from '../../../platform/errors.js';
-import { within } from '../../../platform/limit.js';
+import { within, type Timers } from '../../../platform/timers.js';
 import { isExecutable } from '../../../platform/processes/executable.js';
-import type { Timers } from '../../../platform/timers.js';
 import type { Advice } from '../../contract/engine.js';
 import { contentOf, isDiskFull, readPidFile, systemIdOf } from '../host/data-directory.js';
 import { openLocal, using } from '../host/local-session.js';
@@ -42,11 +41,11 @@ export async function adviseOn({
       ...siteOf(group, postgres, { server, owner: owner.name, timers }),
       asOwner: (run: () => void) => asUser(owner.uid, run),
     };
-    const onLimit = (): readonly Advice[] => [{ problem: 'does not answer', hint: 'see its log' }];
+    const onTimeout = (): readonly Advice[] => [{ problem: 'does not answer', hint: 'see its log' }];
     const work = ofDatabase(site, group);
     return [
       ...ofFiles(site, owner.uid),
-      ...(await within({ timers, timeoutMs: Math.max(timeoutMs, MIN_TIMEOUT_MS), work, onLimit })),
+      ...(await within({ timers, timeoutMs: Math.max(timeoutMs, MIN_TIMEOUT_MS), work, onTimeout })),
     ];
   } catch (error) {
     return [

@@ -6,7 +6,7 @@ import { contentOf } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/local-session.js';
 import { otherCluster } from '../host/strangers.js';
-import { oneByOne } from '../../../platform/one-by-one.js';
+import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
 import { OtherCluster, copy, detach, follow, promote, type Call } from './orders.js';
 import { isAdopted } from './rejoin/copy-data.js';
@@ -37,7 +37,7 @@ export class Agent {
   readonly #parts: Parts;
   readonly #watch: Watch;
   readonly #chores: Chores;
-  readonly #inTurn = oneByOne();
+  readonly #inTurn = createMutex();
   readonly #listed: Listed;
   /** As the monitor has told it, and the part of that which is trusted. */
   #told: GroupNote;

@@ -2,8 +2,7 @@ import type { ServerId } from '../../../../sentinel/index.js';
 import type { Answer, Order } from '../agent-link/messages.js';
 import { DETACHED, followedBy, hasReadOwnWal, isPaused, isReplaying, senderOf, type Facts } from '../sql/facts.js';
 import { firstValue } from '../sql/session.js';
-import { within } from '../../../platform/limit.js';
-import { pause } from '../../../platform/timers.js';
+import { within, pause } from '../../../platform/timers.js';
 import { copyLostRows } from './lost-rows/copy-lost-rows.js';
 import { compareWith, type Comparison } from './rejoin/compare.js';
 import { endCrashedTransactions } from './server/crash-recovery.js';
@@ -75,7 +74,7 @@ export async function follow(
       timers: site.timers,
       timeoutMs: 0.8 * call.leftMs(),
       work: writes.demote(master),
-      onLimit: () => undefined,
+      onTimeout: () => undefined,
     });
   }
   const followed = followedBy(facts);

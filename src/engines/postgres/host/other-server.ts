@@ -1,6 +1,6 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import { within } from '../../../platform/limit.js';
+import { within } from '../../../platform/timers.js';
 import { AGENT_NAME } from '../sql/facts.js';
 import { openSession, type Session } from '../sql/session.js';
 import { using } from './local-session.js';
@@ -15,8 +15,8 @@ export function askServer<T>(
   ask: (session: Session) => Promise<T>,
 ): Promise<T> {
   const session = openSession({ ...splitAddress(server), ...login, name: AGENT_NAME, isReplication: true });
-  const onLimit = (): Promise<T> => Promise.reject(new Error(`${server} does not answer`));
-  return using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work: ask(session), onLimit }));
+  const onTimeout = (): Promise<T> => Promise.reject(new Error(`${server} does not answer`));
+  return using(session, () => within({ timers, timeoutMs: TIMEOUT_MS, work: ask(session), onTimeout }));
 }
 
 /** The system identifier of each of these servers that lets the role of the group in. */

@@ -2,8 +2,7 @@ import * as z from 'zod/mini';
 import type { Concern, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
-import { within } from '../../../platform/limit.js';
-import type { Timers } from '../../../platform/timers.js';
+import { within, type Timers } from '../../../platform/timers.js';
 import { openSession, type Login } from './session.js';
 
 export interface ClientCheckOptions {
@@ -79,8 +78,8 @@ export class ClientCheck {
     const { server, login, timers } = this.#options;
     const round = this.#round;
     const session = openSession({ ...splitAddress(server), ...login, name: 'quorate-check', settings: null });
-    const onLimit = (): Promise<ClientFacts> => Promise.reject(new Error(`no answer within ${PERIOD_MS / 1000} s`));
-    const [facts, concern] = await within({ timers, timeoutMs: PERIOD_MS, work: session.json(QUERY, shape), onLimit })
+    const onTimeout = (): Promise<ClientFacts> => Promise.reject(new Error(`no answer within ${PERIOD_MS / 1000} s`));
+    const [facts, concern] = await within({ timers, timeoutMs: PERIOD_MS, work: session.json(QUERY, shape), onTimeout })
       .then((found) => [found, writeConcern(server, found, this.#before)] as const)
       .catch((error: unknown) => [null, loginConcern(server, error)] as const);
     session.close();

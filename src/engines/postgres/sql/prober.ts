@@ -1,8 +1,7 @@
 import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
-import { within } from '../../../platform/limit.js';
-import type { Timers } from '../../../platform/timers.js';
+import { within, type Timers } from '../../../platform/timers.js';
 import { faulty } from '../../contract/faulty.js';
 import { tlsFault } from '../../contract/tls-fault.js';
 import { replayConcern } from './concerns.js';
@@ -57,11 +56,11 @@ export class Prober {
   probe(depth: 'pulse' | 'report', timeoutMs: number): Promise<ProbeResult> {
     const { timers } = this.#options;
     const attempt = { isOver: false, timeoutMs, knocking: null };
-    const onLimit = (): ProbeResult => {
+    const onTimeout = (): ProbeResult => {
       this.#giveUp(attempt);
       return { kind: 'silent' };
     };
-    return within({ timers, timeoutMs, work: this.#try(depth, attempt), onLimit });
+    return within({ timers, timeoutMs, work: this.#try(depth, attempt), onTimeout });
   }
 
   close(): void {

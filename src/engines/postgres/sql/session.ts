@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import type { Client as PgClient, ClientConfig, Connection } from 'pg';
 import type * as z from 'zod/mini';
 import type { Address } from '../../../platform/endpoint/host-port.js';
-import { oneByOne } from '../../../platform/one-by-one.js';
+import { createMutex } from '../../../platform/mutex.js';
 import type { ServerAccess, Tls } from '../../contract/engine-kind.js';
 
 /** One row of an answer; every value is text. */
@@ -60,7 +60,7 @@ const SETTINGS =
 /** Begins to connect. The driver is loaded only now: most monitors never need it. */
 export function openSession(options: SessionOptions): Session {
   const socket = socketFrom(options.localAddress);
-  const inTurn = oneByOne();
+  const inTurn = createMutex();
   let isOpen = true;
   const connecting = import('pg').then(async ({ Client }) => {
     if (!isOpen) throw new Error('the connection was closed');

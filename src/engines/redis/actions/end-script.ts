@@ -1,4 +1,4 @@
-import { within } from '../../../platform/limit.js';
+import { within } from '../../../platform/timers.js';
 import { loginWords } from '../connection/auth.js';
 import { ignoreLoss, openRedisLink, type RedisLink } from '../connection/link.js';
 import type { SessionOptions } from '../session/session.js';
@@ -11,7 +11,7 @@ export async function endScript(options: SessionOptions, timeoutMs: number): Pro
   const { address, tls, timers } = options;
   const link = openRedisLink({ address, tls, onEnd: () => undefined });
   const work = kill(link, options).catch(ignoreLoss);
-  const isEnded = await within({ timers, timeoutMs, work, onLimit: () => false });
+  const isEnded = await within({ timers, timeoutMs, work, onTimeout: () => false });
   link.drop();
   return isEnded === true;
 }

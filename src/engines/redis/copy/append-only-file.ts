@@ -1,12 +1,11 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { CopySink } from '../../contract/diverged-writes.js';
-import { openProgram, type OpenProgram } from '../../../platform/processes/open-program.js';
-import type { ProgramWay } from '../../../platform/processes/program-way.js';
+import { launch, type RunningProgram, type Launcher } from '../../../platform/processes/launcher.js';
 import type { Timers } from '../../../platform/timers.js';
 
 export interface AppendOnlyCopyOptions {
   /** To `quorate-process`. */
-  readonly way: ProgramWay;
+  readonly launcher: Launcher;
   readonly server: ServerId;
   readonly timers: Timers;
 }
@@ -23,10 +22,10 @@ const MAX_HEAD_BYTES = 1024;
  * sink are thrown.
  */
 export async function copyAppendOnlyFile(
-  { way, server, timers }: AppendOnlyCopyOptions,
+  { launcher, server, timers }: AppendOnlyCopyOptions,
   open: () => Promise<CopySink>,
 ): Promise<string | null> {
-  const program = openProgram(way);
+  const program = launch(launcher);
   program.input.write(`tail ${server} ${MAX_BYTES}\n`);
   const pieces = piecesOf(program, timers);
   try {
@@ -53,7 +52,7 @@ export async function copyAppendOnlyFile(
 /** The next bytes; null when no more come. */
 type Pieces = () => Promise<Buffer | null>;
 
-function piecesOf(program: OpenProgram, timers: Timers): Pieces {
+function piecesOf(program: RunningProgram, timers: Timers): Pieces {
   const chunks: AsyncIterator<Buffer> = program.output[Symbol.asyncIterator]();
   return async () => {
     const cancel = timers.after(STALL_MS, () => program.kill());

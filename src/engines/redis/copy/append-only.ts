@@ -1,5 +1,5 @@
 import type { ServerId } from '../../../../sentinel/index.js';
-import { wayTo } from '../../../platform/processes/program-way.js';
+import { launcherFor } from '../../../platform/processes/launcher.js';
 import type { Timers } from '../../../platform/timers.js';
 import type { CopyOrder } from '../../contract/diverged-writes.js';
 import { copyAppendOnlyFile } from './append-only-file.js';
@@ -21,7 +21,7 @@ export async function copyAppendOnly(options: AppendOnlyOptions): Promise<string
   if (appendonly === null) return 'the server does not tell whether it has an append-only file';
   if (appendonly !== 'yes') return null;
   if (!order.isOnThisHost) return 'the append-only file is on another host';
-  const way = wayTo('quorate-process');
-  const problem = await copyAppendOnlyFile({ way, server, timers }, () => order.open('appendonly.tail'));
+  const launcher = launcherFor('quorate-process');
+  const problem = await copyAppendOnlyFile({ launcher, server, timers }, () => order.open('appendonly.tail'));
   return problem === null ? null : `the append-only file: ${problem}`;
 }

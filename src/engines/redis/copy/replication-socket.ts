@@ -1,7 +1,6 @@
 import { encodeCommand } from '../../../net/resp-codec/request-encoder.js';
 import type { Address } from '../../../platform/endpoint/host-port.js';
-import { within } from '../../../platform/limit.js';
-import type { Timers } from '../../../platform/timers.js';
+import { within, type Timers } from '../../../platform/timers.js';
 import { loginWords, type RedisAuth } from '../connection/auth.js';
 import { failureOfConnect } from '../connection/failure.js';
 import { openSocket, type PreparedTls } from '../connection/socket.js';
@@ -49,7 +48,7 @@ export async function openReplicationSocket(options: ReplicationSocketOptions): 
   const { socket, connected } = openSocket(address, tls);
   socket.on('error', () => socket.destroy());
   const late = new Error(`did not accept a connection within ${CONNECT_MS} ms`);
-  const error = await within({ timers, timeoutMs: CONNECT_MS, work: connected, onLimit: () => late });
+  const error = await within({ timers, timeoutMs: CONNECT_MS, work: connected, onTimeout: () => late });
   if (error !== null) {
     socket.destroy();
     throw new CopyFailure(error === late ? late.message : failureOfConnect(error).why, { cause: error });
@@ -74,7 +73,7 @@ function overChunks({ chunks, timers, write, end }: Ends): ReplicationSocket {
     const work = chunks.next().catch((cause: unknown) => {
       throw new CopyFailure('closed the connection', { cause });
     });
-    const next = await within({ timers, timeoutMs: STALL_MS, work, onLimit: () => null });
+    const next = await within({ timers, timeoutMs: STALL_MS, work, onTimeout: () => null });
     if (next === null) {
       end();
       throw new CopyFailure(`sent nothing for ${STALL_MS / 1000} s`);

@@ -1,10 +1,9 @@
-import type { Timers } from '../../../platform/timers.js';
+import { within, type Timers } from '../../../platform/timers.js';
 import type { Address } from '../../../platform/endpoint/host-port.js';
 import type { RedisAuth } from '../connection/auth.js';
 import { isTlsError } from '../../../net/tls/tls-error.js';
 import { failureOfConnect, faultyFailure, silence, type Failure } from '../connection/failure.js';
 import { greet, type RedisIdentity } from '../connection/greeting.js';
-import { within } from '../../../platform/limit.js';
 import { createFullSyncGuard, type FullSyncGuard } from './full-sync.js';
 import { createLineage, type Lineage } from './lineage.js';
 import { LinkLost, openRedisLink, type RedisLink } from '../connection/link.js';
@@ -132,11 +131,11 @@ async function runJob<T>(state: State, options: SessionOptions, job: Job<T>): Pr
   try {
     const work = tryJob({ state, options, job, isOver });
     // A timer that is late shows that this process was paused: its answer may have arrived, and was not read yet.
-    const onLimit = (): T | Promise<T> =>
+    const onTimeout = (): T | Promise<T> =>
       mayBeLate && timers.nowMs() - endMs > PAUSE_PART * timeoutMs
-        ? within({ timers, timeoutMs, work, onLimit: giveUp })
+        ? within({ timers, timeoutMs, work, onTimeout: giveUp })
         : giveUp();
-    return await within({ timers, timeoutMs, work, onLimit });
+    return await within({ timers, timeoutMs, work, onTimeout });
   } finally {
     underWay[job.kind] -= 1;
   }

@@ -1,5 +1,4 @@
-import { within } from '../../../platform/limit.js';
-import type { Timers } from '../../../platform/timers.js';
+import { within, type Timers } from '../../../platform/timers.js';
 import type { Batch, Carrier } from './channel.js';
 import { targetOf } from './target.js';
 
@@ -28,8 +27,8 @@ export function createAmqp(options: AmqpOptions): Carrier {
     collectMs: 0,
     maxTogether: MAX_TOGETHER,
     send: (events) => {
-      const onLimit = (): Promise<never> => Promise.reject(new Error(`the broker took longer than ${TIMEOUT_MS} ms`));
-      return within({ timers, timeoutMs: TIMEOUT_MS, work: publish(events, options), onLimit });
+      const onTimeout = (): Promise<never> => Promise.reject(new Error(`the broker took longer than ${TIMEOUT_MS} ms`));
+      return within({ timers, timeoutMs: TIMEOUT_MS, work: publish(events, options), onTimeout });
     },
   };
 }

@@ -1,6 +1,6 @@
 import type { Log } from '../../../platform/log.js';
-import { openAskedProgram } from '../../../platform/processes/asked-program.js';
-import { wayTo, type ProgramWay } from '../../../platform/processes/program-way.js';
+import { openLineCoprocess } from '../../../platform/processes/coprocess.js';
+import { launcherFor, type Launcher } from '../../../platform/processes/launcher.js';
 import type { Timers } from '../../../platform/timers.js';
 import { uptimeAfter } from '../../../platform/processes/uptime.js';
 
@@ -20,16 +20,21 @@ export interface HoldGuardOptions {
   readonly timers: Timers;
   readonly log: Log;
   /** The program; only tests name another one. */
-  readonly way?: ProgramWay;
+  readonly launcher?: Launcher;
 }
 
 /** The guard answers in less than 1 ms. One that takes longer than this limit hangs, and is replaced. */
 const ANSWER_TIMEOUT_MS = 500;
 
 /** Starts the program `quorate-hold`, which is a process of its own and outlives this one. */
-export function openHoldGuard({ trackFile, timers, log, way = wayTo('quorate-hold') }: HoldGuardOptions): HoldGuard {
-  const program = openAskedProgram({
-    way: { ...way, command: [...way.command, trackFile] },
+export function openHoldGuard({
+  trackFile,
+  timers,
+  log,
+  launcher = launcherFor('quorate-hold'),
+}: HoldGuardOptions): HoldGuard {
+  const program = openLineCoprocess({
+    launcher: { ...launcher, command: [...launcher.command, trackFile] },
     timers,
     onEnd: (reason) => log.warn({ file: trackFile, reason }, 'quorate-hold ended'),
   });

@@ -1,6 +1,5 @@
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
-import { within } from '../../../platform/limit.js';
-import { pause, type Cancel, type Timers } from '../../../platform/timers.js';
+import { within, pause, type Cancel, type Timers } from '../../../platform/timers.js';
 import type { HoldGuard } from './hold-guard.js';
 import type { KeepalivedWatch } from './keepalived-watch.js';
 import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from '../mover.js';
@@ -163,8 +162,8 @@ class TrackFileMover implements VirtualAddressMover {
 
   /** A disk may hang for ever. */
   #within(timeoutMs: number, written: Promise<string | null>): Promise<string | null> {
-    const onLimit = (): string => 'the track file is not written yet: check its disk';
-    return within({ timers: this.#options.timers, timeoutMs, work: written, onLimit });
+    const onTimeout = (): string => 'the track file is not written yet: check its disk';
+    return within({ timers: this.#options.timers, timeoutMs, work: written, onTimeout });
   }
 
   /** If the kernel cannot be asked, an address counts as present here, and as absent in `#missing`. */

@@ -1,7 +1,7 @@
 import { getSystemErrorName } from 'node:util';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 import { NETLINK, errorNumberOf, type NetlinkMessage } from './netlink.js';
-import { oneByOne } from '../../../platform/one-by-one.js';
+import { createMutex } from '../../../platform/mutex.js';
 import { ROUTE_TOLD } from './route-message.js';
 import type { WireChannel } from './wire-frames.js';
 
@@ -40,7 +40,7 @@ export class NetlinkRequests {
   readonly #options: NetlinkRequestsOptions;
   readonly #pending = new Map<number, Pending>();
   /** A socket answers one list request at a time. The kernel refuses a second one with EBUSY. */
-  readonly #lists = oneByOne();
+  readonly #lists = createMutex();
   readonly #unsent = new Map<MakeRequest, Promise<Answers>>();
   #sequence = 0;
 

@@ -1,6 +1,6 @@
 import type { Log } from '../../../platform/log.js';
-import { HeldProgram } from '../../../platform/processes/held-program.js';
-import { wayTo, type ProgramWay } from '../../../platform/processes/program-way.js';
+import { Coprocess } from '../../../platform/processes/coprocess.js';
+import { launcherFor, type Launcher } from '../../../platform/processes/launcher.js';
 import type { Timers } from '../../../platform/timers.js';
 import { createWireDecoder, wireFrame, type WireChannel, type WireMessage } from './wire-frames.js';
 
@@ -10,7 +10,7 @@ export interface WireProgramOptions {
   readonly log: Log;
   readonly onMessage: (message: WireMessage) => void;
   /** The program; only tests name another one. */
-  readonly way?: ProgramWay;
+  readonly launcher?: Launcher;
 }
 
 /**
@@ -34,16 +34,16 @@ export function openWireProgram(options: WireProgramOptions): WireProgram {
 
 class HeldWire implements WireProgram {
   readonly #options: WireProgramOptions;
-  readonly #program: HeldProgram;
+  readonly #program: Coprocess;
   #decoder = createWireDecoder();
   #problem: string | null = null;
   #isClosed = false;
 
   constructor(options: WireProgramOptions) {
     this.#options = options;
-    const { way = wayTo('quorate-wire'), interfaceName, timers } = options;
-    this.#program = new HeldProgram({
-      way,
+    const { launcher = launcherFor('quorate-wire'), interfaceName, timers } = options;
+    this.#program = new Coprocess({
+      launcher,
       greeting: wireFrame('I', Buffer.from(interfaceName)),
       timers,
       onStart: () => {

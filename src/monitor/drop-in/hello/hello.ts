@@ -1,6 +1,6 @@
 import type { GroupSnapshot, ServerId } from '../../../../sentinel/index.js';
 import type { Log } from '../../../platform/log.js';
-import { createQuietLog } from '../../../platform/quiet-log.js';
+import { RateLimitedLog } from '../../../platform/rate-limited-log.js';
 import type { Timers } from '../../../platform/timers.js';
 import { formatHello, parseHello, type Hello } from './payload.js';
 import { createServerChannel, type ServerAccess, type ServerChannel } from './server-channel.js';
@@ -53,14 +53,14 @@ export function createHello(options: HelloOptions): HelloExchange {
 
 class ChannelHello implements HelloExchange {
   readonly #options: HelloOptions;
-  readonly #quietLog;
+  readonly #limitedLog;
   readonly #groups = new Map<string, Map<ServerId, ServerChannel>>();
   #cancelTurn;
   #isClosed = false;
 
   constructor(options: HelloOptions) {
     this.#options = options;
-    this.#quietLog = createQuietLog(options);
+    this.#limitedLog = new RateLimitedLog(options);
     this.#cancelTurn = options.timers.after(PUBLISH_PERIOD_MS, () => this.#turn());
   }
 
@@ -88,7 +88,7 @@ class ChannelHello implements HelloExchange {
     const hello = parseHello(payload);
     if (hello === null) {
       const shown = payload.slice(0, 200);
-      this.#quietLog.warnOnceAMinute('malformed', { payload: shown }, 'hello of another monitor not understood');
+      this.#limitedLog.warnOnceAMinute('malformed', { payload: shown }, 'hello of another monitor not understood');
     } else if (!this.#isClosed && hello.runId !== this.#options.self.runId && this.#groups.has(hello.group)) {
       this.#options.onHello(hello.group, hello);
     }
@@ -111,7 +111,7 @@ class ChannelHello implements HelloExchange {
       server,
       access: auth(group),
       timers,
-      quietLog: this.#quietLog,
+      limitedLog: this.#limitedLog,
       payload: () => this.#payloadOf(group),
       onPayload: (payload) => this.#receive(payload),
     });
@@ -124,7 +124,7 @@ class ChannelHello implements HelloExchange {
     const payload = formatHello({ ...self, ...state, master: state.master, group });
     if (payload === null) {
       const fields = { group, self, state };
-      this.#quietLog.warnOnce(
+      this.#limitedLog.warnOnce(
         `unspeakable ${group}`,
         fields,
         'this monitor cannot be made known: other Sentinels would not understand its hello',

@@ -2,7 +2,7 @@ import type { ConnectionOptions } from 'node:tls';
 import { Redis, type RedisOptions } from 'ioredis';
 import type { ServerId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../platform/endpoint/host-port.js';
-import type { QuietLog } from '../../../platform/quiet-log.js';
+import type { RateLimitedLog } from '../../../platform/rate-limited-log.js';
 import type { Timers } from '../../../platform/timers.js';
 
 /** The channel on which monitors make themselves known. */
@@ -29,7 +29,7 @@ export interface ServerChannelOptions {
   readonly server: ServerId;
   readonly access: ServerAccess;
   readonly timers: Timers;
-  readonly quietLog: QuietLog;
+  readonly limitedLog: RateLimitedLog;
   /** Null: nothing to publish now. */
   readonly payload: () => string | null;
   readonly onPayload: (payload: string) => void;
@@ -44,7 +44,7 @@ const SILENCE_TIMEOUT_MS = 15_000;
 
 /** Null when the id is no `host:port`. Both connections are opened again when they end, until `close`. */
 export function createServerChannel(options: ServerChannelOptions): ServerChannel | null {
-  const { server, timers, quietLog } = options;
+  const { server, timers, limitedLog } = options;
   const address = readAddress(server);
   if (address === null) return null;
   const redisOptions: LegacyOptions = { ...FIXED_OPTIONS, ...accessOptions(options.access), ...address };
@@ -54,7 +54,7 @@ export function createServerChannel(options: ServerChannelOptions): ServerChanne
   let isPublishing = false;
 
   const fail = (redis: Redis, error: unknown): void => {
-    quietLog.warnOnceAMinute(`hello ${server}`, { server, err: error }, 'hello channel of a server failed');
+    limitedLog.warnOnceAMinute(`hello ${server}`, { server, err: error }, 'hello channel of a server failed');
     if (redis.status === 'ready') redis.disconnect(true);
   };
   const publish = (): void => {

@@ -1,5 +1,5 @@
 import type { Log } from '../../../platform/log.js';
-import type { CommandEnd } from '../../../platform/processes/run-command.js';
+import type { CommandResult } from '../../../platform/processes/run-command.js';
 import type { Timers } from '../../../platform/timers.js';
 import type { ScriptCounts } from '../../../ports/resp/context/context.js';
 
@@ -13,7 +13,7 @@ export interface ScriptQueue {
 
 export interface ScriptQueueOptions {
   /** Runs a script to its end. Never rejects. */
-  readonly run: (command: readonly string[], timeoutMs: number) => Promise<CommandEnd>;
+  readonly run: (command: readonly string[], timeoutMs: number) => Promise<CommandResult>;
   readonly timers: Timers;
   readonly log: Pick<Log, 'warn'>;
 }

@@ -1,7 +1,6 @@
 import { Document, isCollection } from 'yaml';
 import type { MonitorId, ServerId } from '../../../../sentinel/index.js';
-import { RESP_PORT } from '../../../platform/endpoint/default-ports.js';
-import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { RESP_PORT, splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { GroupConfig } from '../../../config/config.js';
 import type { DropInConfig } from './to-monitor-config.js';
 

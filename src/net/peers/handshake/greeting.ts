@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../../sentinel/index.js';
 import { parseJson } from '../../../platform/json.js';
-import { countSchema as count, monitorSchema as monitor } from '../../../store/core-values.js';
+import { countSchema as count, monitorSchema as monitor } from '../../../platform/values/schemas.js';
 import { MAX_SECRETS } from '../../../platform/secrets.js';
 
 /** Version of the protocol between monitors. Both ends must have the same. */

@@ -1,5 +1,5 @@
 import { createHmac, hkdfSync } from 'node:crypto';
-import { isSameText } from '../../../platform/secrets.js';
+import { constantTimeEqual } from '../../../platform/secrets.js';
 import type { Greeting, Opening } from './greeting.js';
 
 /** The end of a link that a proof or key belongs to. Each end needs its own proof, so none can be sent back. */
@@ -36,7 +36,7 @@ export function findCommonSecret(
 ): { readonly secret: string; readonly place: number } | null {
   const own = secrets.map((secret) => ({ secret, proof: proofOfOpening(secret, opening) }));
   for (const [place, given] of opening.proofs.entries()) {
-    const found = own.find(({ proof }) => isSameText(given, proof));
+    const found = own.find(({ proof }) => constantTimeEqual(given, proof));
     if (found !== undefined) return { secret: found.secret, place };
   }
   return null;
@@ -49,7 +49,7 @@ export function proofOf(end: LinkEnd, secret: string, greetings: Greetings): str
 
 /** Compares in constant time. */
 export function isProofOf(end: LinkEnd, secret: string, claim: { greetings: Greetings; proof: string }): boolean {
-  return isSameText(claim.proof, proofOf(end, secret, claim.greetings));
+  return constantTimeEqual(claim.proof, proofOf(end, secret, claim.greetings));
 }
 
 /** HKDF-SHA256 (RFC 5869) of the secret, bound to both greetings; one key a direction. */

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { encodeCommand } from '../../resp-codec/request-encoder.js';
-import { createRequestDecoder, type Decoded, type DecoderLimits } from '../../resp-codec/request-decoder.js';
+import { RequestDecoder, type Decoded, type DecoderLimits } from '../../resp-codec/request-decoder.js';
 import { isTlsError } from '../../tls/tls-error.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 
@@ -81,7 +81,7 @@ class SocketWire implements Wire {
     const { socket } = options;
     this.socket = socket;
     this.#timers = options.timers;
-    this.#decoder = createRequestDecoder(options.limits);
+    this.#decoder = new RequestDecoder(options.limits);
     this.#heardAtMs = options.timers.nowMs();
     this.remoteHost = socket.remoteAddress ?? '';
     socket.setNoDelay(true);

@@ -1,16 +1,16 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { ClientLimits } from '../../../net/client-limits/limits.js';
-import type { Guest, Places } from '../../../net/client-limits/places.js';
+import type { LimitedConnection, ConnectionLimits } from '../../../net/client-limits/connection-limits.js';
 import { senderOf } from '../../../net/client-limits/sender.js';
-import type { Turns } from '../../../net/client-limits/turns.js';
+import type { Scheduler } from '../../../net/client-limits/scheduler.js';
 import type { Cancel, Timers } from '../../../platform/timers.js';
 import type { RepeatedAnswers } from './repeated-answers.js';
 
 export interface GateOptions {
   readonly socket: Socket;
-  readonly turns: Turns;
-  readonly places: Places;
+  readonly scheduler: Scheduler;
+  readonly connectionLimits: ConnectionLimits;
   readonly limits: Pick<ClientLimits, 'reach'>;
   readonly timers: Timers;
   readonly answers: RepeatedAnswers;
@@ -21,7 +21,7 @@ export interface GateOptions {
  * perhaps thousands. The gate passes them on one at a time, in turn with other clients, and none while the client does
  * not read the last answer.
  */
-export class Gate extends Duplex implements Guest {
+export class Gate extends Duplex implements LimitedConnection {
   readonly sender: string;
   readonly remoteAddress: string | undefined;
   readonly remotePort: number | undefined;
@@ -30,8 +30,8 @@ export class Gate extends Duplex implements Guest {
   /** The client has shown that it may make changes. */
   isTrusted = false;
   readonly #socket: Socket;
-  readonly #turns: Turns;
-  readonly #places: Places;
+  readonly #scheduler: Scheduler;
+  readonly #connectionLimits: ConnectionLimits;
   readonly #limits: Pick<ClientLimits, 'reach'>;
   readonly #timers: Timers;
   readonly #answers: RepeatedAnswers;
@@ -47,11 +47,11 @@ export class Gate extends Duplex implements Guest {
   #activeAtMs: number;
   #cancelWatch: Cancel;
 
-  constructor({ socket, turns, places, limits, timers, answers }: GateOptions) {
+  constructor({ socket, scheduler, connectionLimits, limits, timers, answers }: GateOptions) {
     super();
     this.#socket = socket;
-    this.#turns = turns;
-    this.#places = places;
+    this.#scheduler = scheduler;
+    this.#connectionLimits = connectionLimits;
     this.#limits = limits;
     this.#timers = timers;
     this.#answers = answers;
@@ -80,7 +80,7 @@ export class Gate extends Duplex implements Guest {
     this.#recording = { chunks: [], isStillTrue };
   }
 
-  usefulAtMs(): number | null {
+  lastActiveMs(): number | null {
     return this.isTrusted ? null : this.#activeAtMs;
   }
 
@@ -89,8 +89,8 @@ export class Gate extends Duplex implements Guest {
     return this.#isInLine && this.#held.length > 0;
   }
 
-  giveWay(): void {
-    this.#places.leave(this);
+  evict(): void {
+    this.#connectionLimits.release(this);
     this.destroy();
   }
 
@@ -140,16 +140,17 @@ export class Gate extends Duplex implements Guest {
 
   /** Counts the bytes that wait here, and closes the connection if they are too many. */
   #count(): void {
-    if (this.destroyed || this.#places.hold(this, this.#held.length + this.#socket.writableLength)) return;
+    if (this.destroyed || this.#connectionLimits.setBuffered(this, this.#held.length + this.#socket.writableLength))
+      return;
     this.#limits.reach('memory', this.sender);
-    this.giveWay();
+    this.evict();
   }
 
   #standInLine(): void {
     const hasWork = this.#held.length > 0 || this.#hasEnded;
     if (!hasWork || this.#isInLine || !this.#isWanted || this.#socket.writableNeedDrain || this.destroyed) return;
     this.#isInLine = true;
-    this.#turns.take(this.sender, () => {
+    this.#scheduler.schedule(this.sender, () => {
       this.#isInLine = false;
       if (!this.destroyed) this.#passOn();
       return false;

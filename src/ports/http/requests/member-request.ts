@@ -6,9 +6,8 @@ import {
   type MonitorId,
   type ServerId,
 } from '../../../../sentinel/index.js';
-import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { joinAddress, splitAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
-import { parseAddress } from '../../../platform/endpoint/typed-address.js';
 import { readText } from './request-body.js';
 
 const ADD_SAMPLE = '{"host": "10.0.0.8"} or {"arbiter": "10.0.0.8"}';

@@ -1,7 +1,6 @@
 import { serverId, type ServerId } from '../../../../sentinel/index.js';
-import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
+import { joinAddress, splitAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
-import { parseAddress } from '../../../platform/endpoint/typed-address.js';
 
 /**
  * The server that an operator means. The port may be left out when exactly one server of the group has that host.

@@ -1,4 +1,4 @@
-import { bulk } from '../../../net/resp-codec/answers.js';
+import { bulk } from '../../../net/resp-codec/reply.js';
 import { container } from '../context/container.js';
 import type { Command } from '../context/context.js';
 

@@ -1,8 +1,7 @@
-import { error, integer, OK, SYNTAX_ERROR } from '../../../net/resp-codec/answers.js';
+import { error, integer, OK, SYNTAX_ERROR, type Reply } from '../../../net/resp-codec/reply.js';
 import { optionFilter, type ClientFilter } from '../context/client-filter.js';
 import type { Client } from '../context/client.js';
 import type { Call, Result } from '../context/context.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** CLIENT KILL, in its old form (`ip:port`) and with options. If the caller is among them, it gets the answer first. */
 export function clientKill(call: Call): Result {

@@ -1,8 +1,7 @@
-import { error, readInteger, SYNTAX_ERROR } from '../../../net/resp-codec/answers.js';
+import { error, readInteger, SYNTAX_ERROR, type Reply } from '../../../net/resp-codec/reply.js';
 import { typeFilter, type ClientFilter } from '../context/client-filter.js';
 import { clientLine } from '../context/client-line.js';
 import type { Call } from '../context/context.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** CLIENT LIST [TYPE type | ID id ...]: one line a client. */
 export function clientList({ args, context }: Call): Reply {

@@ -1,9 +1,8 @@
-import { bulk, error, integer, NULL, OK } from '../../../net/resp-codec/answers.js';
+import { bulk, error, integer, NULL, OK, type Reply } from '../../../net/resp-codec/reply.js';
 import { clientLine } from '../context/client-line.js';
 import { isClientName, NAME_REFUSED } from '../context/client-name.js';
 import { container } from '../context/container.js';
 import type { Call, Command } from '../context/context.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 import { clientKill } from './client-kill.js';
 import { clientList } from './client-list.js';
 

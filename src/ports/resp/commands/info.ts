@@ -1,8 +1,7 @@
-import { bulk } from '../../../net/resp-codec/answers.js';
+import { bulk, type Reply } from '../../../net/resp-codec/reply.js';
 import type { Call, Command } from '../context/context.js';
 import { clientsSection, cpuSection, serverSection, statsSection } from '../views/info-process.js';
 import { sentinelSection } from '../views/info-sentinel.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** INFO [section ...] */
 export const INFO_COMMANDS: readonly Command[] = [{ name: 'info', arity: -1, need: 'reading', run: info }];

@@ -1,7 +1,6 @@
-import { array, bulk, bulks, integer, map, NULL, status } from '../../../net/resp-codec/answers.js';
+import { array, bulk, bulks, integer, map, NULL, status, type Reply } from '../../../net/resp-codec/reply.js';
 import { container } from '../context/container.js';
 import type { Call, Command } from '../context/context.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** COMMAND: the list of commands. Some clients ask for it when they connect. */
 export const INTROSPECTION_COMMANDS: readonly Command[] = [

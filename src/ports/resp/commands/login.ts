@@ -1,11 +1,10 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
-import { array, bulk, error, integer, map, OK, SYNTAX_ERROR } from '../../../net/resp-codec/answers.js';
+import { array, bulk, error, integer, map, OK, SYNTAX_ERROR, type Reply } from '../../../net/resp-codec/reply.js';
 import { auditWrongPassword } from '../context/audit-request.js';
 import { NAME_REFUSED, isClientName } from '../context/client-name.js';
 import type { Call, Command } from '../context/context.js';
 import { REDIS_VERSION } from '../views/redis-version.js';
 import { isClosed } from '../context/rights.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** AUTH and HELLO: clients log in with them. */
 export const LOGIN_COMMANDS: readonly Command[] = [

@@ -1,9 +1,8 @@
-import { bulk, error, integer, NULL } from '../../../net/resp-codec/answers.js';
+import { bulk, error, integer, NULL, type Reply } from '../../../net/resp-codec/reply.js';
 import { STRANGER, TRUSTED } from '../context/allowance.js';
 import type { SubscriptionKind } from '../context/subscriptions.js';
 import type { Client } from '../context/client.js';
 import type { Call, Command, Result } from '../context/context.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** Subscriptions to events, and PUBLISH, with which genuine Sentinels send their hello messages. */
 export const PUBSUB_COMMANDS: readonly Command[] = [

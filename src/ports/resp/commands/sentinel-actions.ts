@@ -1,10 +1,9 @@
 import type { CrashPoint } from '../../../api/supervisor.js';
-import { bulks, error, integer, OK } from '../../../net/resp-codec/answers.js';
+import { bulks, error, integer, OK, type Reply } from '../../../net/resp-codec/reply.js';
 import type { Subcommand } from '../context/container.js';
 import type { Call } from '../context/context.js';
 import { compileGlob } from '../context/glob.js';
 import { NO_MASTER_YET, NO_SUCH_MASTER } from '../views/group-lookup.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 import type { Answer } from '../../../texts/refusals.js';
 
 /** SENTINEL subcommands that change something. */

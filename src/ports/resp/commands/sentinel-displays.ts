@@ -1,4 +1,4 @@
-import { array, bulk, bulks, map } from '../../../net/resp-codec/answers.js';
+import { array, bulk, bulks, map, type Reply } from '../../../net/resp-codec/reply.js';
 import { wireAddress } from '../views/wire-address.js';
 import type { Subcommand } from '../context/container.js';
 import type { Call } from '../context/context.js';
@@ -7,7 +7,6 @@ import type { Field, GroupView } from '../views/instance-view.js';
 import { masterFields } from '../views/master-fields.js';
 import { heardByHello, peerFields } from '../views/peer-fields.js';
 import { replicaFields } from '../views/replica-fields.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 import { runIdOf } from '../views/run-id.js';
 
 /** SENTINEL subcommands that show servers and monitors. */

@@ -1,10 +1,18 @@
 import type { GroupSnapshot } from '../../../../sentinel/index.js';
 import { joinAddress } from '../../../platform/endpoint/host-port.js';
-import { array, bulk, error, integer, NOT_AN_INTEGER, readInteger, status } from '../../../net/resp-codec/answers.js';
+import {
+  array,
+  bulk,
+  error,
+  integer,
+  NOT_AN_INTEGER,
+  readInteger,
+  status,
+  type Reply,
+} from '../../../net/resp-codec/reply.js';
 import type { Subcommand } from '../context/container.js';
 import type { Call, Context } from '../context/context.js';
 import { NO_SUCH_MASTER } from '../views/group-lookup.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** SENTINEL subcommands about what the monitors agree on. */
 export const SENTINEL_QUORUM: readonly Subcommand[] = [

@@ -1,4 +1,4 @@
-import { error } from '../../../net/resp-codec/answers.js';
+import { error } from '../../../net/resp-codec/reply.js';
 import type { Subcommand } from '../context/container.js';
 
 const SETTINGS = 'Change the configuration file and restart the monitor.';

@@ -1,7 +1,6 @@
-import { array, bulk, bulks, error, OK } from '../../../net/resp-codec/answers.js';
+import { array, bulk, bulks, error, OK, type Reply } from '../../../net/resp-codec/reply.js';
 import { isSubscriber } from '../context/client.js';
 import type { Call, Command, Result } from '../context/context.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** Small commands about the connection and the process. */
 export const SESSION_COMMANDS: readonly Command[] = [

@@ -1,4 +1,4 @@
-import { error } from '../../../net/resp-codec/answers.js';
+import { error } from '../../../net/resp-codec/reply.js';
 import type { Call, Command, Result } from './context.js';
 
 /** The most characters of the arguments that the log shows. */

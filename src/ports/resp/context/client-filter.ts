@@ -1,6 +1,5 @@
-import { error, readInteger, SYNTAX_ERROR } from '../../../net/resp-codec/answers.js';
+import { error, readInteger, SYNTAX_ERROR, type Reply } from '../../../net/resp-codec/reply.js';
 import { isSubscriber, type Client } from './client.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 /** Which clients are meant. */
 export type ClientFilter = (client: Client) => boolean;

@@ -1,4 +1,4 @@
-import { array, error, status } from '../../../net/resp-codec/answers.js';
+import { array, error, status } from '../../../net/resp-codec/reply.js';
 import type { Command } from './context.js';
 
 /** A subcommand, named without its container. */

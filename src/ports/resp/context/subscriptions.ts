@@ -1,7 +1,6 @@
-import { bulk } from '../../../net/resp-codec/answers.js';
+import { bulk, encodeReply } from '../../../net/resp-codec/reply.js';
 import type { Client } from './client.js';
 import { compileGlob } from './glob.js';
-import { encodeReply } from '../../../net/resp-codec/reply.js';
 
 export type SubscriptionKind = 'channels' | 'patterns';
 

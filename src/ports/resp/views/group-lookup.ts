@@ -1,7 +1,6 @@
-import { error } from '../../../net/resp-codec/answers.js';
+import { error, type Reply } from '../../../net/resp-codec/reply.js';
 import type { Context } from '../context/context.js';
 import type { GroupView, SettledView } from './instance-view.js';
-import type { Reply } from '../../../net/resp-codec/reply.js';
 
 export const NO_SUCH_MASTER: Reply = error('ERR No such master with that name');
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { createPortBlock } from '../../../../src/host/fence/port-block.js';
-import type { AskedProgram } from '../../../../src/platform/processes/asked-program.js';
+import type { LineCoprocess } from '../../../../src/platform/processes/coprocess.js';
 
 const TIMEOUT_MS = 5000;
 const [SERVER4, SERVER6] = [serverId('10.99.0.1:6379'), serverId('[fd99::1]:6379')];
@@ -9,7 +9,7 @@ const [SERVER4, SERVER6] = [serverId('10.99.0.1:6379'), serverId('[fd99::1]:6379
 describe('the list of blocked servers', () => {
   const blockWith = (...lines: string[]) => {
     const asked: string[] = [];
-    const program: AskedProgram = {
+    const program: LineCoprocess = {
       ask: async (line) => {
         asked.push(line);
         const answer = lines.shift();

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 
 import { serverId, type WatchdogOrder } from '../../../../sentinel/index.js';
 import { Watchdog } from '../../../../src/host/fence/watchdog.js';
-import { openAskedProgram } from '../../../../src/platform/processes/asked-program.js';
-import { wayTo } from '../../../../src/platform/processes/program-way.js';
+import { openLineCoprocess } from '../../../../src/platform/processes/coprocess.js';
+import { launcherFor } from '../../../../src/platform/processes/launcher.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { listLog } from '../../../kit/list-log.js';
 
@@ -20,7 +20,7 @@ async function concernsAfter(watchdog: Watchdog, order: WatchdogOrder): Promise<
 describe('a watchdog device that two groups share', () => {
   it('is reported as missing to each group, also while the other one does not know its role yet', async () => {
     const timers = createManualTimers();
-    const program = openAskedProgram({ way: { ...wayTo('quorate-watchdog'), socket: null }, timers });
+    const program = openLineCoprocess({ launcher: { ...launcherFor('quorate-watchdog'), socket: null }, timers });
     const options = { program, device, timers, log: listLog([]) };
     const ofVolume = await concernsAfter(new Watchdog(options), { kind: 'expire', server: VOLUME });
     const ofRedis = await concernsAfter(new Watchdog(options), { kind: 'disarm', server: REDIS });

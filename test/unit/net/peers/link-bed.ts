@@ -10,10 +10,10 @@ import {
   type PeerLinksOptions,
 } from '../../../../src/net/peers/links.js';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
-import { createRequestDecoder, UNAUTHENTICATED_LIMITS } from '../../../../src/net/resp-codec/request-decoder.js';
+import { RequestDecoder, UNAUTHENTICATED_LIMITS } from '../../../../src/net/resp-codec/request-decoder.js';
 import { processorMs, systemTimers } from '../../../../src/platform/timers.js';
-import { createMonitorTls, type MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
-import { createServedTls } from '../../../../src/net/tls/served-tls.js';
+import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
+import { TlsAcceptor } from '../../../../src/net/tls/acceptor.js';
 import { createReception } from '../../../kit/monitor/reception.js';
 
 /** A monitor that has only its links. Like the RESP server, its server passes connections on to them. */
@@ -82,10 +82,10 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
     ...options,
   });
   links.admit();
-  const tls = createServedTls({
+  const tls = new TlsAcceptor({
     ...createReception(),
     processorMs,
-    tls: options.tls ?? createMonitorTls(null),
+    tls: options.tls ?? new MonitorTls(null),
     isPeerHost: (peer) => links.isPeerHost(peer),
   });
   server.on('connection', (socket) => {
@@ -102,7 +102,7 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
 }
 
 function acceptPeer(socket: Socket, links: PeerLinks): void {
-  const decoder = createRequestDecoder(UNAUTHENTICATED_LIMITS);
+  const decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
   const onData = (chunk: Buffer) => {
     decoder.append(chunk);
     const one = decoder.next();
@@ -140,7 +140,7 @@ export async function callAsStranger(target: MonitorId): Promise<Stranger> {
 }
 
 export function strangerOn(socket: Socket): Stranger {
-  const decoder = createRequestDecoder({ ...UNAUTHENTICATED_LIMITS, maxBulkBytes: 2_000_000 });
+  const decoder = new RequestDecoder({ ...UNAUTHENTICATED_LIMITS, maxBulkBytes: 2_000_000 });
   const arrived: (string[] | null)[] = [];
   const waiting: ((args: string[] | null) => void)[] = [];
   const deliver = (args: string[] | null) => {

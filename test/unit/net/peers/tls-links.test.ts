@@ -4,7 +4,7 @@ import { connect as connectTls, createSecureContext, TLSSocket } from 'node:tls'
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../../src/platform/endpoint/host-port.js';
-import { createMonitorTls } from '../../../../src/net/tls/monitor-tls.js';
+import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
 import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
@@ -27,7 +27,7 @@ describe('peers/links inside TLS', () => {
 
   const tls = (acceptsPlain = false) => {
     const { cert, key } = certificates;
-    return { tls: createMonitorTls({ cert, key, acceptsPlain }) };
+    return { tls: new MonitorTls({ cert, key, acceptsPlain }) };
   };
   const start = async (host: string, options: BedOptions) => {
     const monitor = await startMonitor(host, { secret: 'open sesame', ...options });

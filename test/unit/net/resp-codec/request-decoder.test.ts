@@ -3,14 +3,14 @@ import fc from 'fast-check';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 import {
   AUTHENTICATED_LIMITS,
-  createRequestDecoder,
+  RequestDecoder,
   UNAUTHENTICATED_LIMITS,
   type DecoderLimits,
 } from '../../../../src/net/resp-codec/request-decoder.js';
 
 /** The decoded bytes as plain text: the words of a command, or `! error`. */
 function decodeInPieces(pieces: readonly Buffer[], limits: DecoderLimits): string[] {
-  const decoder = createRequestDecoder(limits);
+  const decoder = new RequestDecoder(limits);
   return pieces
     .flatMap((piece) => decoder.push(piece))
     .map((one) => (one.kind === 'command' ? one.args.map((arg) => arg.toString('latin1')).join('|') : `! ${one.text}`));
@@ -88,7 +88,7 @@ describe('resp/request-decoder', () => {
     }
 
     it('apply to the whole request', () => {
-      const decoder = createRequestDecoder(AUTHENTICATED_LIMITS);
+      const decoder = new RequestDecoder(AUTHENTICATED_LIMITS);
       const word = Buffer.concat([Buffer.from('$1048576\r\n'), Buffer.alloc(1_048_576), Buffer.from('\r\n')]);
       const decoded = decoder.push(Buffer.concat([Buffer.from('*5\r\n'), word, word, word, word, word]));
       const text = 'ERR Protocol error: invalid bulk length';
@@ -96,14 +96,14 @@ describe('resp/request-decoder', () => {
     });
 
     it('make each empty request a separate step, so that a flood of them delays no other client', () => {
-      const decoder = createRequestDecoder(UNAUTHENTICATED_LIMITS);
+      const decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
       decoder.append(Buffer.from('\r\n*0\r\nPING\r\n'));
       const kinds = [1, 2, 3, 4].map(() => decoder.next()?.kind);
       expect(kinds).to.deep.equal(['nothing', 'nothing', 'command', undefined]);
     });
 
     it('are those at the moment of decoding', () => {
-      const decoder = createRequestDecoder(UNAUTHENTICATED_LIMITS);
+      const decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
       decoder.append(
         Buffer.concat([encodeCommand(['AUTH', 'p']), encodeCommand(Array.from({ length: 33 }, () => 'x'))]),
       );
@@ -115,7 +115,7 @@ describe('resp/request-decoder', () => {
   });
 
   it('returns the bytes after the last request', () => {
-    const decoder = createRequestDecoder(UNAUTHENTICATED_LIMITS);
+    const decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
     decoder.append(Buffer.from('PING\r\n*1\r\n$3\r\nab'));
     expect(decoder.next()?.kind).to.equal('command');
     expect(decoder.rest().toString()).to.equal('*1\r\n$3\r\nab');
@@ -124,7 +124,7 @@ describe('resp/request-decoder', () => {
   });
 
   it('keeps earlier words when more bytes arrive', () => {
-    const decoder = createRequestDecoder(AUTHENTICATED_LIMITS);
+    const decoder = new RequestDecoder(AUTHENTICATED_LIMITS);
     const first = decoder.push(encodeCommand(['a'.repeat(300)]));
     decoder.push(Buffer.from('*1\r\n$1000\r\n'));
     decoder.push(Buffer.alloc(1002, 'z'));
@@ -141,7 +141,7 @@ describe('resp/request-decoder', () => {
         const edges = [0, ...places.map((place) => Math.min(place, bytes.length)), bytes.length].toSorted(
           (a, b) => a - b,
         );
-        const decoder = createRequestDecoder(AUTHENTICATED_LIMITS);
+        const decoder = new RequestDecoder(AUTHENTICATED_LIMITS);
         const got = edges.slice(1).flatMap((edge, index) => decoder.push(bytes.subarray(edges[index], edge)));
         expect(got).to.deep.equal(sent.map((args) => ({ kind: 'command', args })));
       }),
@@ -150,7 +150,7 @@ describe('resp/request-decoder', () => {
 
   it('needs only linear time for a large word that arrives in small pieces', () => {
     const bytes = encodeCommand([Buffer.alloc(1_000_000)]);
-    const decoder = createRequestDecoder(AUTHENTICATED_LIMITS);
+    const decoder = new RequestDecoder(AUTHENTICATED_LIMITS);
     let decoded = 0;
     const startedMs = performance.now();
     for (let at = 0; at < bytes.length; at += 10) decoded += decoder.push(bytes.subarray(at, at + 10)).length;

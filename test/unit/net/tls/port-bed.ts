@@ -2,22 +2,22 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import type { ClientLimits } from '../../../../src/net/client-limits/limits.js';
-import { createTurns } from '../../../../src/net/client-limits/turns.js';
-import { createMonitorTls, type MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
-import { createServedTls, type ServedTls } from '../../../../src/net/tls/served-tls.js';
+import { FairScheduler } from '../../../../src/net/client-limits/scheduler.js';
+import { MonitorTls } from '../../../../src/net/tls/monitor-tls.js';
+import { TlsAcceptor } from '../../../../src/net/tls/acceptor.js';
 import type { Certificates } from '../../../kit/certificates.js';
 import { createManualTimers, type ManualTimers } from '../../../kit/manual-timers.js';
 import { createReception } from '../../../kit/monitor/reception.js';
 
 /** The port, another monitor, and two other clients. */
-export const [HOST, PEER, STRANGER, ORDINARY] = ['127.72.6.1', '127.72.6.2', '127.72.6.3', '127.72.6.4'];
+export const [HOST, PEER, CLIENT, ORDINARY] = ['127.72.6.1', '127.72.6.2', '127.72.6.3', '127.72.6.4'];
 
 /** A port of a monitor that answers each request with the same text in capitals. */
 export interface PortBed {
   readonly timers: ManualTimers;
   readonly limits: ClientLimits;
   readonly monitorTls: MonitorTls;
-  readonly tls: ServedTls;
+  readonly tls: TlsAcceptor;
   /** The addresses of the connections that were passed on. */
   readonly passed: (string | undefined)[];
   /** The codes of their errors. */
@@ -42,13 +42,13 @@ export async function openPort(certificates: Certificates, acceptsPlain: boolean
   const passed: (string | undefined)[] = [];
   const errors: (string | undefined)[] = [];
   let usedMs = 0;
-  const monitorTls = createMonitorTls(acceptsPlain === null ? null : { ...certificates, acceptsPlain });
+  const monitorTls = new MonitorTls(acceptsPlain === null ? null : { ...certificates, acceptsPlain });
   const processorMs = (): number => (usedMs += cost.perTurnMs);
-  const tls = createServedTls({
+  const tls = new TlsAcceptor({
     tls: monitorTls,
     timers,
     limits,
-    turns: createTurns({ timers, processorMs, onGreedy: () => undefined }),
+    scheduler: new FairScheduler({ timers, processorMs, onThrottled: () => undefined }),
     processorMs,
     isPeerHost: (host) => host === PEER,
   });

@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { readProcStat } from '../../../../tools/local-hosts/proc-stat.js';
-import { ProcessTree, type TreeStart } from '../../../../src/platform/processes/process-tree.js';
+import { ProcessTree, type ProcessTreeOptions } from '../../../../src/platform/processes/process-tree.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 
@@ -30,7 +30,7 @@ describe('a program under a guard', () => {
       .slice(0, -1)
       .map(Number);
   const living = () => pids().filter((pid) => readProcStat(pid) !== null);
-  async function start(mode: TreeStart['mode']): Promise<void> {
+  async function start(mode: ProcessTreeOptions['mode']): Promise<void> {
     const outputs = ['ignore', 'ignore'] as const;
     tree = new ProcessTree({ command: ['sh', '-c', SCRIPT], mode, timeoutMs: null, outputs, directory, timers });
     await waitFor('three processes', () => living().length === 3);
@@ -38,7 +38,7 @@ describe('a program under a guard', () => {
 
   beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'quorate-tree-'))));
   afterEach(async () => {
-    tree.limit(0);
+    tree.killAfter(0);
     await tree.ended;
     rmSync(directory, { recursive: true, force: true });
   });
@@ -47,7 +47,7 @@ describe('a program under a guard', () => {
   for (const mode of ['leased', 'command'] as const) {
     it(`has no process left after its limit, as ${mode}`, async () => {
       await start(mode);
-      tree.limit(30);
+      tree.killAfter(30);
       expect(await tree.ended).to.deep.equal({ kind: 'killed', signal: 9 });
       expect(living()).to.deep.equal([]);
     });
@@ -81,7 +81,7 @@ describe('a program under a guard', () => {
     };
     await waitFor('a pipe for each of the three process groups', () => armed() === 3);
     tree.guard.kill('SIGKILL');
-    expect(await tree.ended).to.deep.equal({ kind: 'unfenceable', reason: 'its guard has ended with SIGKILL' });
+    expect(await tree.ended).to.deep.equal({ kind: 'guardLost', reason: 'its guard has ended with SIGKILL' });
     await waitFor('the end of all processes', () => living().length === 0);
   });
 

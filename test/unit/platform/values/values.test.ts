@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { nearest } from 'keepalived-conf/nearest';
 import { endpoint, hostAddress } from '../../../../src/platform/values/address.js';
-import { url } from '../../../../src/platform/values/url.js';
+import { url } from '../../../../src/platform/values/word.js';
 import { duration, size, wholeSeconds } from '../../../../src/platform/values/quantity.js';
 
 describe('values of the configuration', () => {

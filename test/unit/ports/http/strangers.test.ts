@@ -177,7 +177,7 @@ describe('an unknown client on the HTTP port', () => {
   });
 
   it('is told that the monitor is busy if its request does not get its turn', async () => {
-    const busy = await startHttpBed({ turns: { take: () => undefined, close: () => undefined } });
+    const busy = await startHttpBed({ scheduler: { schedule: () => undefined, close: () => undefined } });
     const { status } = await ask(busy, '/healthz');
     await busy.server.close();
     expect(status).to.equal(503);
@@ -188,7 +188,7 @@ describe('an unknown client on the HTTP port', () => {
     for (let n = 0; n < 700; n += 1) connect(`127.71.1.${1 + (n % 20)}`, 'GET /healthz HTTP/1.1\r\nHost:');
     expect((await ask(bed, '/healthz', { from: '127.71.2.1' })).status).to.equal(200);
     expect((await ask(bed, '/metrics', { from: '127.71.1.1' })).status).to.equal(200);
-    expect(bed.reception.limits.counts().get('places')).to.be.above(100);
+    expect(bed.reception.limits.counts().get('connections')).to.be.above(100);
     const areGone = () => sockets.every(({ destroyed }) => destroyed);
     for (const socket of sockets) socket.resume();
     await waitFor('all half heads to be ended', areGone, 10_000);

@@ -14,7 +14,7 @@ function createBed() {
   const supervisor = createFakeSupervisor([sampleSnapshot(), BILLING]);
   const stream = createLiveStream({
     supervisor,
-    turns: { take: (_sender, work) => void work(() => false) },
+    scheduler: { schedule: (_sender, work) => void work(() => false) },
     lag: { lags: () => new Map() },
     timers,
     nowUnixMs: () => NOW_UNIX_MS + timers.nowMs(),

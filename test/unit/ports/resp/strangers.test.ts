@@ -216,7 +216,7 @@ describe('an unknown client on the RESP port', () => {
     expect(await third.ask('PING')).to.equal('+PONG\r\n');
     expect(await first.rest()).to.equal('');
     expect([operator.isClosed, second.isClosed]).to.deep.equal([false, false]);
-    expect(bed.reception.limits.counts().get('places_of_sender')).to.equal(1);
+    expect(bed.reception.limits.counts().get('connections_per_sender')).to.equal(1);
   });
 
   it('cannot take a connection from the links of monitors', async () => {
@@ -229,7 +229,7 @@ describe('an unknown client on the RESP port', () => {
     const [first, second] = [await bed.client(), await bed.client()];
     expect(await first.ask('PING')).to.equal('+PONG\r\n');
     expect(await second.ask('PING')).to.equal('+PONG\r\n');
-    expect([links, bed.reception.limits.counts().get('places')]).to.deep.equal([5, 0]);
+    expect([links, bed.reception.limits.counts().get('connections')]).to.deep.equal([5, 0]);
   });
 });
 

@@ -45,7 +45,7 @@ export async function startTestServer(changes: Partial<RespServerOptions> = {}):
     async close() {
       for (const client of clients) client.close();
       await server.close();
-      reception.turns.close();
+      reception.scheduler.close();
     },
   };
 }

@@ -3,7 +3,7 @@ import * as z from 'zod/mini';
 import { slotOf, type Site } from '../../host/site.js';
 import { firstValue, literal, type Session } from '../../sql/session.js';
 import { lsnOf, offsetOf } from '../../sql/timeline.js';
-import { within } from '../../../../platform/limit.js';
+import { within } from '../../../../platform/timers.js';
 
 /** A backup that the master has begun. It lasts as long as the session. */
 export interface Backup {
@@ -114,7 +114,7 @@ export class BackupSource {
   }
 
   #inTime<T>(work: Promise<T>, timeoutMs = ANSWER_MS): Promise<T> {
-    const onLimit = (): Promise<T> => Promise.reject(new Error('the master does not answer'));
-    return within({ timers: this.#site.timers, timeoutMs, work, onLimit });
+    const onTimeout = (): Promise<T> => Promise.reject(new Error('the master does not answer'));
+    return within({ timers: this.#site.timers, timeoutMs, work, onTimeout });
   }
 }

@@ -7,7 +7,7 @@ import { readerOf } from '../../sql/facts.js';
 import type { Copy } from '../../sql/knock.js';
 import { firstValue } from '../../sql/session.js';
 import type { Log } from '../../../../platform/log.js';
-import { oneByOne } from '../../../../platform/one-by-one.js';
+import { createMutex } from '../../../../platform/mutex.js';
 import { pause } from '../../../../platform/timers.js';
 import type { Transfer } from '../clone/fetch-clone.js';
 import { forgetOwnTimeline } from '../server/own-wal.js';
@@ -38,7 +38,7 @@ export class Rejoin {
   endedAtMs = Number.NEGATIVE_INFINITY;
   readonly #options: RejoinOptions;
   readonly #placeholder: Placeholder;
-  readonly #inTurn = oneByOne();
+  readonly #inTurn = createMutex();
   #job: Job | null = null;
 
   constructor(options: RejoinOptions) {

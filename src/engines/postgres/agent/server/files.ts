@@ -6,7 +6,7 @@ import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import { readOrEmpty, standbySignal } from '../../host/data-directory.js';
 import { slotOf, type Site } from '../../host/site.js';
 import { historyName } from '../../sql/timeline.js';
-import { createDurableFile } from '../../../../platform/files/durable-file.js';
+import { DurableFile } from '../../../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../../../platform/files/file-system.js';
 
 /** Waits until a file or a directory is on disk. */
@@ -22,7 +22,7 @@ export async function flush(path: string): Promise<void> {
 
 /** Replaces a file as a whole. */
 export function replaceFile(file: string, text: string): Promise<void> {
-  return createDurableFile({ fs: nodeFileSystem, file }).replace(text);
+  return new DurableFile({ fs: nodeFileSystem, file }).replace(text);
 }
 
 /** This file exists while a primary is as the agent has found it: no monitor has opened or fenced it yet. */

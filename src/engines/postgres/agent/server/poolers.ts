@@ -5,9 +5,8 @@ import { using } from '../../host/local-session.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
 import { openSession } from '../../sql/session.js';
-import { within } from '../../../../platform/limit.js';
+import { within, pause } from '../../../../platform/timers.js';
 import type { Log } from '../../../../platform/log.js';
-import { pause } from '../../../../platform/timers.js';
 
 interface Means {
   readonly site: Site;
@@ -40,7 +39,9 @@ async function tellAll({ site, log }: Means, command: 'PAUSE' | 'RESUME', timeou
     const port = given ?? 6432;
     const session = openSession({ host, port, ...login, name: AGENT_NAME, database: 'pgbouncer', settings: null });
     const work = session.query(command).then(() => 'done', errorMessage);
-    const result = await using(session, () => within({ timers, timeoutMs, work, onLimit: () => 'no answer in time' }));
+    const result = await using(session, () =>
+      within({ timers, timeoutMs, work, onTimeout: () => 'no answer in time' }),
+    );
     log.info({ pgbouncer: joinAddress(host, port), command, result }, 'pgbouncer');
   });
   await Promise.all(told);

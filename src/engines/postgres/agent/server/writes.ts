@@ -5,9 +5,8 @@ import type { PidFile } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { followedBy, type AgentWord, type Facts } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
-import { within } from '../../../../platform/limit.js';
+import { within, type Cancel } from '../../../../platform/timers.js';
 import type { Log } from '../../../../platform/log.js';
-import type { Cancel } from '../../../../platform/timers.js';
 import { asFoundMarker, linkTo, setOffline, startsAsStandby, wasStartedAsStandby } from './files.js';
 import type { Gate } from './gate.js';
 import { pausePoolers, resumePoolers } from './poolers.js';
@@ -195,13 +194,13 @@ export class Writes {
     await gate.find();
     if ((await sessions.facts()).is_standby || this.fencedMs() !== null) return;
     // After this the shutdown has little to write. No client notices if it takes too long.
-    const onLimit = (): Promise<void> =>
+    const onTimeout = (): Promise<void> =>
       Promise.reject(new Error('is still writing a checkpoint: try again, or raise action_timeout'));
     await within({
       timers: site.timers,
       timeoutMs: leftMs() / 2,
       work: checkpoint(site).catch(() => undefined),
-      onLimit,
+      onTimeout,
     });
     const { identity } = demandWanted();
     this.#drained = null;

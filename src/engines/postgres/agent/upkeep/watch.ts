@@ -3,7 +3,7 @@ import { isDiskFull } from '../../host/data-directory.js';
 import { STANDBY_SILENCE_MS } from '../../settings/keys.js';
 import { agentName, followedBy, hasReadOwnWal, type AgentWord, type Facts } from '../../sql/facts.js';
 import { literal, type Session } from '../../sql/session.js';
-import { within } from '../../../../platform/limit.js';
+import { within } from '../../../../platform/timers.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { hasWalAfter } from '../server/own-wal.js';
 import type { Parts } from './parts.js';
@@ -63,7 +63,7 @@ export class Watch {
     }
     await this.#stuckStart.look(running);
     if (!this.#isAsking && running.status === 'ready')
-      await within({ timers: site.timers, timeoutMs: ANSWER_MS, work: this.#ask(), onLimit: () => undefined });
+      await within({ timers: site.timers, timeoutMs: ANSWER_MS, work: this.#ask(), onTimeout: () => undefined });
     await this.#guard();
   }
 
@@ -153,7 +153,7 @@ export class Watch {
       () => true,
       () => false,
     );
-    const isFenced = await within({ timers: site.timers, timeoutMs: ANSWER_MS, work, onLimit: () => false });
+    const isFenced = await within({ timers: site.timers, timeoutMs: ANSWER_MS, work, onTimeout: () => false });
     if (this.facts === null) return;
     log.warn(
       { server: site.server, isKilled: !isFenced },

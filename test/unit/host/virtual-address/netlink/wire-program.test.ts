@@ -20,8 +20,8 @@ describe('the connection to quorate-wire', () => {
     const heard: WireMessage[] = [];
     const { log } = createLog({ level: 'error', destination: 'stdout', name: 'test', onFault: () => undefined });
     const onMessage = (message: WireMessage) => message.channel === 'I' || heard.push(message);
-    const way = { name: 'quorate-wire', command, socket: null };
-    const wire = openWireProgram({ interfaceName: 'eth0', timers, log, onMessage, way });
+    const launcher = { name: 'quorate-wire', command, socket: null };
+    const wire = openWireProgram({ interfaceName: 'eth0', timers, log, onMessage, launcher });
     opened.push(wire);
     return { wire, heard, timers };
   };

@@ -1,15 +1,15 @@
 import { expect } from 'chai';
 import { createScriptQueue } from '../../../../../src/monitor/drop-in/scripts/script-queue.js';
-import type { CommandEnd } from '../../../../../src/platform/processes/run-command.js';
+import type { CommandResult } from '../../../../../src/platform/processes/run-command.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
-const DONE: CommandEnd = { problem: null, exitCode: 0 };
-const endedWith = (exitCode: number | null): CommandEnd => ({ problem: `ended with ${exitCode}`, exitCode });
+const DONE: CommandResult = { problem: null, exitCode: 0 };
+const endedWith = (exitCode: number | null): CommandResult => ({ problem: `ended with ${exitCode}`, exitCode });
 
 /** A queue whose scripts end when and how the test says. */
 function createQueueBed() {
   const timers = createManualTimers();
-  const running: { readonly name: string; end(how: CommandEnd): Promise<void> }[] = [];
+  const running: { readonly name: string; end(how: CommandResult): Promise<void> }[] = [];
   const started: string[] = [];
   const logged: object[] = [];
   const queue = createScriptQueue({
@@ -27,7 +27,7 @@ function createQueueBed() {
     timers,
     log: { warn: (fields) => void logged.push(fields) },
   });
-  const endNext = (how: CommandEnd): Promise<void> | undefined => running.shift()?.end(how);
+  const endNext = (how: CommandResult): Promise<void> | undefined => running.shift()?.end(how);
   return { timers, started, logged, queue, endNext };
 }
 

@@ -1,8 +1,8 @@
 /** Starts each task when the earlier ones have ended, even if they failed; the first one at once. */
-export type OneByOne = <T>(work: () => Promise<T>) => Promise<T>;
+export type Mutex = <T>(work: () => Promise<T>) => Promise<T>;
 
 /** For tasks that must not overlap. */
-export function oneByOne(): OneByOne {
+export function createMutex(): Mutex {
   let last: Promise<unknown> | null = null;
   return (work) => {
     const next = last === null ? work() : last.then(work, work);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createHandshakeTurns, type HandshakeTurns } from '../../../../src/net/tls/handshake-turns.js';
+import { HandshakeScheduler } from '../../../../src/net/tls/handshake-scheduler.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
 /** Processor time for one part of a handshake. */
@@ -7,15 +7,19 @@ const PART_MS = 2;
 
 describe('tls/handshake-turns', () => {
   let timers: ReturnType<typeof createManualTimers>;
-  let greedy: string[];
+  let throttled: string[];
   let done: string[];
   let usedMs: number;
-  let turns: HandshakeTurns;
+  let scheduler: HandshakeScheduler;
 
   beforeEach(() => {
     timers = createManualTimers();
-    [greedy, done, usedMs] = [[], [], 0];
-    turns = createHandshakeTurns({ timers, processorMs: () => usedMs, onGreedy: (sender) => greedy.push(sender) });
+    [throttled, done, usedMs] = [[], [], 0];
+    scheduler = new HandshakeScheduler({
+      timers,
+      processorMs: () => usedMs,
+      onThrottled: (sender) => throttled.push(sender),
+    });
   });
 
   /** Both parts of a handshake; the client sends the second one when it has the answer to the first. */
@@ -26,9 +30,9 @@ describe('tls/handshake-turns', () => {
       return false;
     };
     const second = part(() => done.push(name));
-    turns.take(
+    scheduler.schedule(
       sender,
-      part(() => void timers.after(1, () => turns.take(sender, second, true))),
+      part(() => void timers.after(1, () => scheduler.schedule(sender, second, true))),
       false,
     );
   };
@@ -37,7 +41,7 @@ describe('tls/handshake-turns', () => {
     for (let n = 0; n < 950; n += 1) shakeHands('flood');
     timers.advance(5000);
     expect(usedMs).to.be.within(450, 550);
-    expect(greedy).to.include('flood');
+    expect(throttled).to.include('flood');
   });
 
   it('let a sender complete what has begun before it begins more', () => {
@@ -59,7 +63,7 @@ describe('tls/handshake-turns', () => {
 
   it('do nothing more after they are closed', () => {
     for (let n = 0; n < 950; n += 1) shakeHands('flood');
-    turns.close();
+    scheduler.close();
     const beforeMs = usedMs;
     timers.advance(1000);
     expect(usedMs).to.equal(beforeMs);

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { createLatestWriter } from '../../../../src/platform/files/latest-writer.js';
+import { CoalescingWriter } from '../../../../src/platform/files/coalescing-writer.js';
 
 /** A disk whose writes end when the test says so. */
 function slowDisk() {
   const written: number[] = [];
   const endings: { resolve: () => void; reject: (error: Error) => void }[] = [];
-  const writer = createLatestWriter((value: number) => {
+  const writer = new CoalescingWriter((value: number) => {
     written.push(value);
     return new Promise<void>((resolve, reject) => endings.push({ resolve, reject }));
   });
@@ -19,7 +19,7 @@ function slowDisk() {
   return { writer, written, end, settle };
 }
 
-describe('createLatestWriter', () => {
+describe('CoalescingWriter', () => {
   it('writes at once if no other write is in progress', async () => {
     const { writer, written, end } = slowDisk();
     const done = writer.write(1);
@@ -62,7 +62,7 @@ describe('createLatestWriter', () => {
   it('never has two writes in progress', async () => {
     let running = 0;
     let most = 0;
-    const writer = createLatestWriter(async () => {
+    const writer = new CoalescingWriter(async () => {
       running += 1;
       most = Math.max(most, running);
       await new Promise<void>((resolve) => setImmediate(resolve));

@@ -1,33 +1,33 @@
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
-export interface RecordGateOptions {
+export interface ThrottledStreamOptions {
   readonly socket: Socket;
   /** Runs this in the client's turn, and again in the next one while it returns true. */
-  readonly waitForTurn: (run: () => boolean) => void;
+  readonly schedule: (run: () => boolean) => void;
   /** Called in the first turn: puts TLS on the gate. */
   readonly begin: () => void;
 }
 
 /** While more bytes than this wait, nothing is read from the socket. The first message of a handshake is smaller. */
-const MAX_HELD_BYTES = 16_384;
+const MAX_BUFFERED_BYTES = 16_384;
 /** Given to TLS in one turn. A client can make TLS work for some ms with it. */
-const MAX_PIECE_BYTES = 8192;
+const MAX_CHUNK_BYTES = 8192;
 const EMPTY = Buffer.alloc(0);
 
 /**
  * Stands between a connection and its TLS, which gets what the client sends only in the client's turn, and then does
  * its work at once.
  */
-export class RecordGate extends Duplex {
-  readonly #options: RecordGateOptions;
-  #held: Buffer = EMPTY;
+export class ThrottledStream extends Duplex {
+  readonly #options: ThrottledStreamOptions;
+  #buffered: Buffer = EMPTY;
   #hasBegun = false;
   #hasEnded = false;
   #isWanted = true;
   #isWaiting = false;
 
-  constructor(options: RecordGateOptions) {
+  constructor(options: ThrottledStreamOptions) {
     super();
     this.#options = options;
     const { socket } = options;
@@ -41,15 +41,15 @@ export class RecordGate extends Duplex {
 
   /** Takes what the client has sent. */
   receive(bytes: Buffer): void {
-    this.#held = this.#held.length === 0 ? bytes : Buffer.concat([this.#held, bytes]);
-    if (this.#held.length > MAX_HELD_BYTES) this.#options.socket.pause();
-    this.#standInLine();
+    this.#buffered = this.#buffered.length === 0 ? bytes : Buffer.concat([this.#buffered, bytes]);
+    if (this.#buffered.length > MAX_BUFFERED_BYTES) this.#options.socket.pause();
+    this.#requestSlice();
   }
 
   /** What is pushed before this returns would reach TLS later, after the turn. */
   override _read(): void {
     this.#isWanted = true;
-    if (this.#held.length > 0) queueMicrotask(() => this.#standInLine());
+    if (this.#buffered.length > 0) queueMicrotask(() => this.#requestSlice());
   }
 
   override _write(bytes: Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
@@ -65,38 +65,38 @@ export class RecordGate extends Duplex {
     done(cause);
   }
 
-  #standInLine(): void {
+  #requestSlice(): void {
     if (this.#isWaiting || !this.#hasMore()) return;
     this.#isWaiting = true;
-    this.#options.waitForTurn(() => {
-      if (!this.destroyed) this.#passOn();
+    this.#options.schedule(() => {
+      if (!this.destroyed) this.#forward();
       this.#isWaiting = this.#hasMore();
       return this.#isWaiting;
     });
   }
 
   #hasMore(): boolean {
-    return this.#isWanted && this.#held.length > 0 && !this.destroyed;
+    return this.#isWanted && this.#buffered.length > 0 && !this.destroyed;
   }
 
-  #passOn(): void {
+  #forward(): void {
     if (!this.#hasBegun) {
       this.#hasBegun = true;
       this.#options.begin();
       // Before its first `read`, a stream passes nothing on at once.
       this.read(0);
     }
-    const piece = this.#held.subarray(0, MAX_PIECE_BYTES);
-    this.#held = this.#held.subarray(MAX_PIECE_BYTES);
-    this.#isWanted = this.push(piece);
-    if (this.#held.length <= MAX_HELD_BYTES) this.#options.socket.resume();
-    if (this.#held.length === 0 && this.#hasEnded) this.push(null);
+    const chunk = this.#buffered.subarray(0, MAX_CHUNK_BYTES);
+    this.#buffered = this.#buffered.subarray(MAX_CHUNK_BYTES);
+    this.#isWanted = this.push(chunk);
+    if (this.#buffered.length <= MAX_BUFFERED_BYTES) this.#options.socket.resume();
+    if (this.#buffered.length === 0 && this.#hasEnded) this.push(null);
   }
 
   #end(): void {
     this.#hasEnded = true;
     // A client that leaves before the first answer cannot complete the handshake.
     if (!this.#hasBegun) this.destroy();
-    else if (this.#held.length === 0) this.push(null);
+    else if (this.#buffered.length === 0) this.push(null);
   }
 }

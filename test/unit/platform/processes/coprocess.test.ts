@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { openAskedProgram, type AskedProgram } from '../../../../src/platform/processes/asked-program.js';
+import { openLineCoprocess, type LineCoprocess } from '../../../../src/platform/processes/coprocess.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
@@ -14,7 +14,7 @@ describe('a program behind a socket', () => {
   let path: string;
   let server: Server;
   let connections: Socket[];
-  let program: AskedProgram;
+  let program: LineCoprocess;
 
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'quorate-socket-'));
@@ -35,7 +35,7 @@ describe('a program behind a socket', () => {
     });
   const open = () => {
     const timers = createManualTimers();
-    program = openAskedProgram({ way: { name: 'quorate-x', command: ['/nothing'], socket: path }, timers });
+    program = openLineCoprocess({ launcher: { name: 'quorate-x', command: ['/nothing'], socket: path }, timers });
     return { timers };
   };
 

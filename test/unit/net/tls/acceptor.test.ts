@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { expect } from 'chai';
 import { makeCertificates, type Certificates } from '../../../kit/certificates.js';
 import { waitFor } from '../../../kit/wait-for.js';
-import { ask, HOST, openPort, ORDINARY, PEER, STRANGER, type PortBed } from './port-bed.js';
+import { ask, HOST, openPort, ORDINARY, PEER, CLIENT, type PortBed } from './port-bed.js';
 
 describe('a port of a monitor', () => {
   let certificates: Certificates;
@@ -73,7 +73,7 @@ describe('a port of a monitor', () => {
   const openBusy = async (): Promise<void> => {
     await open(false);
     port.cost.perTurnMs = 1000;
-    port.connectTls({ socket: port.connect(STRANGER) });
+    port.connectTls({ socket: port.connect(CLIENT) });
     await waitFor('the first client', () => port.passed.length === 1);
   };
 
@@ -83,7 +83,7 @@ describe('a port of a monitor', () => {
     await waitFor('the client', () => port.heard().includes(ORDINARY));
     port.connectTls({ socket: port.connect(PEER) });
     await waitFor('the other monitor', () => port.passed.includes(PEER));
-    expect(port.answered()).to.deep.equal([STRANGER, PEER]);
+    expect(port.answered()).to.deep.equal([CLIENT, PEER]);
     port.cost.perTurnMs = 0;
     port.timers.advance(9000);
     expect(await ask(client)).to.equal('SOME WORDS');
@@ -129,7 +129,7 @@ describe('a port of a monitor', () => {
 
   it('tells of a client that never finishes its handshake', async () => {
     await open(false);
-    port.connect(STRANGER);
+    port.connect(CLIENT);
     await waitFor('the connection', () => port.timers.waiting().length === 1);
     port.timers.advance(10_000);
     expect(port.limits.counts().get('unfinished_request')).to.equal(1);
@@ -138,7 +138,7 @@ describe('a port of a monitor', () => {
   it('allows at most a thousand silent connections, and closes the oldest for a new one', async () => {
     await open(true);
     const connected = async () => {
-      const socket = port.connect(STRANGER).resume();
+      const socket = port.connect(CLIENT).resume();
       await once(socket, 'connect');
       return socket;
     };

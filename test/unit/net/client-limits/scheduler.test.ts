@@ -1,25 +1,29 @@
 import { expect } from 'chai';
-import { createTurns, type Turns } from '../../../../src/net/client-limits/turns.js';
+import { FairScheduler, type Scheduler } from '../../../../src/net/client-limits/scheduler.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
 describe('clients/turns', () => {
   let timers: ReturnType<typeof createManualTimers>;
-  let greedy: string[];
-  let turns: Turns;
+  let throttled: string[];
+  let scheduler: Scheduler;
   /** The processor time used so far. On the manual clock, work takes no other time. */
   let usedMs: number;
 
   beforeEach(() => {
     timers = createManualTimers();
-    greedy = [];
+    throttled = [];
     usedMs = 0;
-    turns = createTurns({ timers, processorMs: () => usedMs, onGreedy: (sender) => greedy.push(sender) });
+    scheduler = new FairScheduler({
+      timers,
+      processorMs: () => usedMs,
+      onThrottled: (sender) => throttled.push(sender),
+    });
   });
 
   /** Requests this many pieces of work with this cost, and counts the finished ones. */
   const ask = (sender: string, pieces: number, costMs: number) => {
     const asked = { done: 0 };
-    turns.take(sender, () => {
+    scheduler.schedule(sender, () => {
       asked.done += 1;
       usedMs += costMs;
       return asked.done < pieces;
@@ -90,15 +94,15 @@ describe('clients/turns', () => {
     ask('flood', 1_000_000, 0.2);
     ask('modest', 1, 0.1);
     timers.advance(900);
-    expect(greedy).to.deep.equal([]);
+    expect(throttled).to.deep.equal([]);
     timers.advance(4000);
-    expect(greedy).to.deep.equal(['flood', 'flood', 'flood', 'flood']);
+    expect(throttled).to.deep.equal(['flood', 'flood', 'flood', 'flood']);
   });
 
   it('also run the work that other work of the same sender starts', () => {
     let left = 3;
     let later = { done: 0 };
-    turns.take('a', () => {
+    scheduler.schedule('a', () => {
       if (left === 3) later = ask('a', 2, 5);
       usedMs += 5;
       left -= 1;
@@ -110,7 +114,7 @@ describe('clients/turns', () => {
 
   it('do nothing more after they are closed', () => {
     const flood = ask('flood', 1_000_000, 0.2);
-    turns.close();
+    scheduler.close();
     const { done } = flood;
     timers.advance(1000);
     expect(flood.done).to.equal(done);

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import { createSharedAnswers } from '../../../../src/net/client-limits/shared-answers.js';
+import { SingleFlightCache } from '../../../../src/net/client-limits/single-flight-cache.js';
 
 describe('clients/shared-answers', () => {
   const setUp = () => {
     const state = { nowMs: 0, made: 0, finish: (_text: string) => undefined as void };
-    const answers = createSharedAnswers({
-      make: (key) => {
+    const answers = new SingleFlightCache({
+      load: (key) => {
         state.made += 1;
         return new Promise<string>((resolve) => {
           state.finish = (text) => resolve(`${key}: ${text}`);
@@ -36,7 +36,7 @@ describe('clients/shared-answers', () => {
     const first = answers.get('a');
     state.finish('first');
     await first;
-    answers.forget('a');
+    answers.invalidate('a');
     void answers.get('a');
     void answers.get('b');
     expect(state.made).to.equal(3);
@@ -44,7 +44,10 @@ describe('clients/shared-answers', () => {
 
   it('report a failure to all clients that asked, and are then tried again', async () => {
     let made = 0;
-    const answers = createSharedAnswers({ make: () => Promise.reject(new Error(`${(made += 1)}`)), nowMs: () => made });
+    const answers = new SingleFlightCache({
+      load: () => Promise.reject(new Error(`${(made += 1)}`)),
+      nowMs: () => made,
+    });
     const messageOf = (answer: Promise<never>) => answer.catch((error: Error) => error.message);
     expect(await Promise.all([messageOf(answers.get('a')), messageOf(answers.get('a'))])).to.deep.equal(['1', '1']);
     expect(await messageOf(answers.get('a'))).to.equal('2');

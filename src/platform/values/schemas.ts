@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
-import { MAX_ANCESTORS, MAX_MEMBERS, type Epoch, type MonitorId, type ServerId } from '../../sentinel/index.js';
-import { readAddress } from '../platform/endpoint/host-port.js';
-import { LAST_UNIX_MS } from '../platform/values/times.js';
+import { MAX_ANCESTORS, MAX_MEMBERS, type Epoch, type MonitorId, type ServerId } from '../../../sentinel/index.js';
+import { readAddress } from '../endpoint/host-port.js';
+import { LAST_UNIX_MS } from './times.js';
 
 /*
  * The valid forms of core values. Messages of peers and the state file are checked by the same forms, so that nothing

@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { oneByOne } from '../../../src/platform/one-by-one.js';
+import { createMutex } from '../../../src/platform/mutex.js';
 
 describe('tasks that run one at a time', () => {
   it('begin in order, each when the one before it has ended or failed', async () => {
-    const inOrder = oneByOne();
+    const inOrder = createMutex();
     const begun: string[] = [];
     const ends: (() => void)[] = [];
     const work = (name: string, fails: boolean) => () => {

@@ -1,0 +1,94 @@
+/** A connection that takes a place. */
+export interface LimitedConnection {
+  readonly sender: string;
+  /** When the connection was last of use to its client; the lowest value is closed first. Null: never closed. */
+  lastActiveMs(): number | null;
+  /** Closes the connection and frees its place for another one. */
+  evict(): void;
+}
+
+/** The connections of one sender, and how many bytes of them wait to be processed here or read by the client. */
+interface SenderUsage {
+  readonly connections: Set<LimitedConnection>;
+  bufferedBytes: number;
+}
+
+export interface ConnectionLimitsOptions {
+  readonly max: number;
+  readonly maxPerSender: number;
+  /** Most bytes that all guests may hold. Above it, senders with more than their share are disconnected. */
+  readonly maxBufferedBytes?: number;
+  /** Called when this sender has so many connections that one is closed or refused. */
+  readonly onFull: (limit: 'connections' | 'connections_per_sender', sender: string) => void;
+}
+
+const MIB = 1_048_576;
+const MAX_BUFFERED_BYTES_PER_SENDER = 8 * MIB;
+const DEFAULT_MAX_BUFFERED_BYTES = 64 * MIB;
+
+export class ConnectionLimits {
+  readonly #options: ConnectionLimitsOptions;
+  readonly #senders = new Map<string, SenderUsage>();
+  readonly #bufferedBy = new Map<LimitedConnection, number>();
+  #bufferedBytes = 0;
+
+  constructor(options: ConnectionLimitsOptions) {
+    this.#options = options;
+  }
+
+  /** Evicts another connection if necessary. Returns false if none can be evicted. */
+  admit(connection: LimitedConnection): boolean {
+    const { max, maxPerSender, onFull } = this.#options;
+    const own = this.#senders.get(connection.sender);
+    const isOwnFull = own !== undefined && own.connections.size >= maxPerSender;
+    if (isOwnFull || this.#bufferedBy.size >= max) {
+      const [sender, usage] = isOwnFull ? [connection.sender, own] : this.#busiestSender();
+      onFull(isOwnFull ? 'connections_per_sender' : 'connections', sender);
+      if (!evictIdlest(usage)) return false;
+    }
+    const usage = this.#senders.get(connection.sender) ?? { connections: new Set(), bufferedBytes: 0 };
+    this.#senders.set(connection.sender, usage);
+    usage.connections.add(connection);
+    this.#bufferedBy.set(connection, 0);
+    return true;
+  }
+
+  release(connection: LimitedConnection): void {
+    const usage = this.#senders.get(connection.sender);
+    if (usage === undefined || !this.#bufferedBy.has(connection)) return;
+    this.setBuffered(connection, 0);
+    this.#bufferedBy.delete(connection);
+    usage.connections.delete(connection);
+    if (usage.connections.size === 0) this.#senders.delete(connection.sender);
+  }
+
+  /** Records how many bytes a connection has buffered. Returns false if its sender is over quota. */
+  setBuffered(connection: LimitedConnection, bytes: number): boolean {
+    const usage = this.#senders.get(connection.sender);
+    const before = this.#bufferedBy.get(connection);
+    if (usage === undefined || before === undefined) return true;
+    this.#bufferedBy.set(connection, bytes);
+    usage.bufferedBytes += bytes - before;
+    this.#bufferedBytes += bytes - before;
+    const { maxBufferedBytes = DEFAULT_MAX_BUFFERED_BYTES } = this.#options;
+    const fairShare =
+      this.#bufferedBytes > maxBufferedBytes ? maxBufferedBytes / this.#senders.size : MAX_BUFFERED_BYTES_PER_SENDER;
+    return usage.bufferedBytes <= Math.min(fairShare, MAX_BUFFERED_BYTES_PER_SENDER);
+  }
+
+  #busiestSender(): readonly [sender: string, crowd: SenderUsage] {
+    let largest: readonly [string, SenderUsage] = ['', { connections: new Set(), bufferedBytes: 0 }];
+    for (const entry of this.#senders) if (entry[1].connections.size > largest[1].connections.size) largest = entry;
+    return largest;
+  }
+}
+
+function evictIdlest({ connections }: SenderUsage): boolean {
+  let chosen: { readonly connection: LimitedConnection; readonly atMs: number } | null = null;
+  for (const connection of connections) {
+    const atMs = connection.lastActiveMs();
+    if (atMs !== null && (chosen === null || atMs < chosen.atMs)) chosen = { connection, atMs };
+  }
+  chosen?.connection.evict();
+  return chosen !== null;
+}

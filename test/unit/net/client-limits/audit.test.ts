@@ -1,0 +1,54 @@
+import { expect } from 'chai';
+import { createAudit, type AuditEntry } from '../../../../src/net/client-limits/audit.js';
+import { RateLimitedLog } from '../../../../src/platform/rate-limited-log.js';
+import { createManualTimers } from '../../../kit/manual-timers.js';
+
+const setUp = () => {
+  const lines: unknown[] = [];
+  const timers = createManualTimers();
+  const write = (fields: object, text: string) => void lines.push({ ...fields, text });
+  const log = { info: write, warn: write };
+  return { lines, timers, log, limitedLog: new RateLimitedLog({ log, timers }) };
+};
+
+describe('clients/audit', () => {
+  const entry: AuditEntry = {
+    port: 'RESP',
+    by: 'password',
+    from: '10.0.0.9:5000',
+    request: 'SENTINEL FAILOVER',
+    group: 'telemetry',
+    given: 'telemetry',
+    outcome: 'done',
+    durationMs: 12,
+  };
+
+  it('writes a line for each request with a right', () => {
+    const { lines, log, limitedLog } = setUp();
+    const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
+    audit.write(entry);
+    audit.write(entry);
+    expect(lines).to.deep.equal([
+      { ...entry, text: 'request' },
+      { ...entry, text: 'request' },
+    ]);
+  });
+
+  it('counts the refusals of each address separately', () => {
+    const { lines, log, limitedLog } = setUp();
+    const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
+    const refused = { ...entry, by: null, outcome: 'NOPERM' };
+    for (const from of ['10.0.0.9:5000', '10.0.0.9:5001', '[fd00::9]:5000']) audit.write({ ...refused, from });
+    expect(lines).to.deep.equal([
+      { ...refused, text: 'request refused' },
+      { ...refused, from: '[fd00::9]:5000', text: 'request refused' },
+    ]);
+  });
+
+  it('counts all addresses of one IPv6 network as one address', () => {
+    const { lines, log, limitedLog } = setUp();
+    const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
+    for (let n = 1; n < 9; n += 1) audit.write({ ...entry, by: null, from: `[fd00::${n}]:5000` });
+    expect(lines).to.have.length(1);
+  });
+});
