@@ -42,29 +42,6 @@ export const OPTIONS = {
   monitors: { flags: '--monitors <count>', summary: 'how many monitors each world has, 2 to 7' },
   servers: { flags: '--servers <count>', summary: 'how many servers each world has' },
   mixed: { flags: '--mixed', summary: 'all kinds of worlds in turn' },
-  arbiters: { flags: '--arbiters', summary: 'some monitors have no server' },
-  foreign: { flags: '--foreign', summary: 'some monitors speak only the Sentinel protocol' },
-  members: { flags: '--members', summary: 'hosts are added and removed' },
-  sync: { flags: '--sync', summary: 'commits wait for replicas, as with PostgreSQL' },
-  policies: { flags: '--policies', summary: 'confirm_delay, manual rejoin, pauses, drains, wrong clocks' },
-  tokens: { flags: '--tokens', summary: 'masters get fencing tokens, as applications do' },
-  leases: { flags: '--leases <yes|no>', summary: 'with leases and fences, or without; default yes' },
-  clocks: {
-    flags: '--clocks <within|beyond>',
-    summary: 'rates within the margin of leases, or beyond; default within',
-  },
-  acts: {
-    flags: '--acts <anywhere|own-host>',
-    summary: "promotions by any monitor, or only by the one on the server's host; default anywhere",
-  },
-  fence: {
-    flags: '--fence <none|watchdog|power>',
-    summary: 'what stops a master whose monitor is dead; default none',
-  },
-  without: { flags: '--without <rule...>', summary: 'switch rules off, to test the checkers' },
-  exhaustive: { flags: '--exhaustive', summary: 'all interleavings of a small world instead of seeds' },
-  budget: { flags: '--budget <states>', summary: 'how many states the exhaustive run may see; default 100000' },
-  stop: { flags: '--stop', summary: 'end with the first seed that breaks a rule' },
   trace: { flags: '--trace', summary: 'print all that happens in the last world' },
 } as const;
 

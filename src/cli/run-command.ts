@@ -1,3 +1,4 @@
+import type { SimulateFlags } from './commands/simulate/simulate.js';
 import { EXIT } from '../platform/errors.js';
 import type { GiveUpOptions } from './commands/lost/lost-give-up.js';
 import type { CommandName } from './command-list.js';
@@ -14,7 +15,6 @@ import type {
   ReplaceOptions,
   RequestOptions,
   ShowServerOptions,
-  SimulateWords,
   WatchOptions,
 } from './client/options.js';
 import type { LostRowsOptions } from './commands/host/lost-rows.js';
@@ -38,7 +38,7 @@ export interface Invocation {
     ShowServerOptions &
     WatchOptions &
     RequestOptions &
-    SimulateWords;
+    SimulateFlags;
 }
 
 /** Runs one command and returns its exit code. Each command loads its own modules, so that `ts` starts fast. */

@@ -38,33 +38,6 @@ export interface CheckOptions {
   readonly offline?: boolean;
 }
 
-/** The words of `ts simulate`, as they stood on the command line. */
-export interface SimulateWords {
-  readonly seeds?: string;
-  readonly from?: string;
-  readonly seed?: string;
-  readonly jobs?: string;
-  readonly monitors?: string;
-  readonly servers?: string;
-  readonly mixed?: boolean;
-  readonly arbiters?: boolean;
-  readonly foreign?: boolean;
-  readonly members?: boolean;
-  readonly sync?: boolean;
-  readonly policies?: boolean;
-  readonly tokens?: boolean;
-  readonly leases?: string;
-  readonly clocks?: string;
-  readonly acts?: string;
-  readonly fence?: string;
-  readonly without?: readonly string[];
-  readonly exhaustive?: boolean;
-  readonly budget?: string;
-  readonly stop?: boolean;
-  readonly trace?: boolean;
-  readonly json?: boolean;
-}
-
 export interface ReplaceOptions extends ShowOptions {
   readonly wait?: string;
 }

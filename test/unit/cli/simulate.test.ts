@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { runSimulator } from '../../../tools/simulate/run.js';
 import { runTs } from '../../kit/run-ts.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
@@ -9,17 +10,6 @@ describe('ts simulate', () => {
     expect(stdout).to.match(
       /^3 seeds; \d+ failovers; 0 violations; .* seeds\/s; .* failovers\/s\n( {2}excused .*\n)*$/,
     );
-  });
-
-  it('reports a broken rule with the seed, the command that repeats it and the end of the trace, and exits with 1', async () => {
-    const words = ['--without', 'persist-before-send', '--monitors', '3', '--from', '7'];
-    const { code, stderr } = await simulate('--seeds', '2', ...words);
-    expect(code).to.equal(1);
-    const [head = '', repeat = '', ...trace] = stderr.trim().split('\n');
-    expect(trace.pop()).to.equal('broken: 7 (disk-before-word), 8 (disk-before-word)');
-    expect(head).to.match(/^seed 7 breaks disk-before-word: m\d: /);
-    expect(repeat).to.equal('repeat it with: ts simulate --seed 7 --monitors 3 --without persist-before-send --trace');
-    expect(trace.length).to.be.within(5, 61);
   });
 
   it('repeats a seed and prints all its events', async () => {
@@ -36,49 +26,82 @@ describe('ts simulate', () => {
     expect(document).to.have.property('failoversPerSecond');
   });
 
+  it('rejects --mixed together with a cluster size', async () => {
+    const { code, stderr } = await simulate('--mixed', '--servers', '3');
+    expect(code).to.equal(64);
+    expect(stderr).to.include('--mixed and --servers cannot be used together');
+  });
+});
+
+describe('npm run simulate', () => {
+  it('reports a broken rule with the seed, the command that repeats it and the end of the trace, and exits with 1', async () => {
+    const words = ['--without', 'persist-before-send', '--monitors', '3', '--from', '7'];
+    const { code, stderr } = await tool('--seeds', '2', ...words);
+    expect(code).to.equal(1);
+    const [head = '', repeat = '', ...trace] = stderr.trim().split('\n');
+    expect(trace.pop()).to.equal('broken: 7 (disk-before-word), 8 (disk-before-word)');
+    expect(head).to.match(/^seed 7 breaks disk-before-word: m\d: /);
+    expect(repeat).to.equal(
+      'repeat it with: npm run simulate -- --seed 7 --monitors 3 --without persist-before-send --trace',
+    );
+    expect(trace.length).to.be.within(5, 61);
+  });
+
+  it('prints a replay command with every option that shapes the world', async () => {
+    const first = await tool('--seed', '7', '--fence', 'watchdog', '--sync', '--without', 'persist-before-send');
+    const args = /^repeat it with: npm run simulate -- (.*)$/m.exec(first.stderr)?.[1] ?? '';
+    expect(args).to.equal('--seed 7 --sync --fence watchdog --without persist-before-send --trace');
+    const again = await tool(...args.split(' '));
+    expect(again.stderr.split('\n')[0]).to.equal(first.stderr.split('\n')[0]);
+  });
+
   it('counts the cases that the checkers excuse by their reason, as text and as JSON', async () => {
     const words = ['--seeds', '3', '--leases', 'no', '--monitors', '3'];
     const [, total, cases] =
-      /; (\d+) cases excused;.*\n {2}excused one-writer\/leases-off: (\d+)/.exec((await simulate(...words)).stdout) ??
-      [];
+      /; (\d+) cases excused;.*\n {2}excused one-writer\/leases-off: (\d+)/.exec((await tool(...words)).stdout) ?? [];
     expect(Number(cases)).to.be.within(1, Number(total));
-    const document: unknown = JSON.parse((await simulate(...words, '--json')).stdout);
+    const document: unknown = JSON.parse((await tool(...words, '--json')).stdout);
     expect(document).to.have.nested.property('excused.one-writer/leases-off.cases', Number(cases));
   });
 
   it('explores a small world state by state', async () => {
-    const { code, stdout } = await simulate('--exhaustive', '--budget', '3000');
+    const { code, stdout } = await tool('--exhaustive', '--budget', '3000');
     expect(code).to.equal(0);
     expect(stdout).to.match(/^host cut off, one delay: \d+ states, complete, \d+ moves deep, \d+ states\/s$/m);
   });
 
   it('finds a violation that the test has planted in the small world, and shows the steps that lead to it', async () => {
-    const { code, stdout } = await simulate('--exhaustive', '--budget', '1200', '--without', 'group-state-on-majority');
+    const { code, stdout } = await tool('--exhaustive', '--budget', '1200', '--without', 'group-state-on-majority');
     expect(code).to.equal(1);
     expect(stdout)
-      .to.include('breaks table-before-promotion: m6 promotes s6')
+      .to.include('breaks group-state-before-promotion: m6 promotes s6')
       .and.to.include('\n  m6>m7 voteRequest\n');
   });
 
   for (const [words, says] of [
     [['--seeds', 'many'], '--seeds needs a whole number from 1 to 10000000, not "many"'],
     [['--monitors', '8'], '--monitors needs a whole number from 2 to 7, not "8"'],
-    [['--leases', 'maybe'], '--leases needs yes or no, not "maybe"'],
-    [['--acts', 'own-host', '--foreign'], '--acts own-host and --foreign cannot be used together'],
+    [['--leases', 'maybe'], 'Allowed choices are yes, no'],
     [['--members', '--leases', 'no'], '--members needs leases'],
     [['--without', 'gravity'], 'there is no rule "gravity"'],
     [['--mixed', '--members'], '--mixed and --members cannot be used together'],
     [['--arbiters', '--monitors', '3', '--servers', '3'], '--arbiters needs more monitors than servers'],
   ] as const) {
     it(`refuses ${words.join(' ')}`, async () => {
-      const { code, stderr } = await simulate(...words);
+      const { code, stderr } = await tool(...words);
       expect(code).to.equal(64);
       expect(stderr).to.include(says);
     });
   }
 });
 
-async function simulate(...words: readonly string[]): Promise<{ code: number; stdout: string; stderr: string }> {
+const simulate = (...words: string[]) => capture(runTs, ['simulate', ...words]);
+const tool = (...words: string[]) => capture(runSimulator, words);
+
+async function capture(
+  run: typeof runSimulator,
+  words: readonly string[],
+): Promise<{ code: number; stdout: string; stderr: string }> {
   let [stdout, stderr] = ['', ''];
   const io = {
     stdout: { write: (text: string) => (stdout += text) },
@@ -87,6 +110,6 @@ async function simulate(...words: readonly string[]): Promise<{ code: number; st
     // No time passes, so no progress is printed.
     timers: createManualTimers(),
   };
-  const code = await runTs(['simulate', ...words], io);
+  const code = await run(words, io);
   return { code, stdout, stderr };
 }

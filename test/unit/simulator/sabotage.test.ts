@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { RULES } from '../../../src/simulator/rule-names.js';
+import { RULES } from '../../../tools/simulate/rules.js';
 import { runSeed } from '../../../src/simulator/run-seed.js';
 import { drawScenario, type ScenarioOptions } from '../../../src/simulator/scenario/scenario.js';
 import type { BreakableRule } from '../../../src/simulator/model/site.js';

@@ -1,4 +1,5 @@
-import type { PlanResult } from '../../../simulator/exhaustive/plans.js';
+// Formats the results of a simulation as text and as JSON.
+
 import type { SeedResult } from '../../../simulator/run-seed.js';
 import type { Totals } from '../../../simulator/simulate.js';
 import { renderTrace, shorten } from '../../../simulator/trace-text.js';
@@ -52,30 +53,11 @@ export function renderViolation(
   return `${head}\n${renderTrace(log, options.lines)}`;
 }
 
-/** One line per plan of the exhaustive run, and the steps to a violation. */
-export function renderPlans(results: readonly PlanResult[]): string {
-  return results.map(renderPlan).join('\n');
-}
-
-/** The same as data. */
-export function plansDocument(results: readonly PlanResult[]): object {
-  return { plans: results.map((result) => ({ ...result, statesPerSecond: rate(result.states, result.ms) })) };
-}
-
-function renderPlan(result: PlanResult): string {
-  const { name, states, isComplete, deepest, ms, violation } = result;
-  const extent = isComplete ? 'complete' : 'not complete';
-  const speed = `${rate(states, ms).toFixed(0)} states/s`;
-  const line = `${name}: ${states} states, ${extent}, ${deepest} moves deep, ${speed}`;
-  if (violation === null) return line;
-  const way = violation.way.map((label) => `  ${shorten(label)}`).join('\n');
-  return `${line}\nbreaks ${violation.rule}: ${shorten(violation.text)}, in this way:\n${way}`;
-}
-
 function ratesOf({ seeds, failovers, tookMs }: Totals): { seedsPerSecond: number; failoversPerSecond: number } {
   return { seedsPerSecond: rate(seeds, tookMs), failoversPerSecond: rate(failovers, tookMs) };
 }
 
-function rate(count: number, ms: number): number {
+/** Per second, to one decimal place. */
+export function rate(count: number, ms: number): number {
   return Math.round((count * 10_000) / Math.max(1, ms)) / 10;
 }

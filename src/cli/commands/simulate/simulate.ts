@@ -1,131 +1,140 @@
+// `ts simulate`: runs the voting core in simulated clusters and reports safety violations. The developers' version in
+// tools/simulate adds its own options on top of these functions.
+
 import { availableParallelism } from 'node:os';
-import { EXIT } from '../../../platform/errors.js';
-import type { SeedResult } from '../../../simulator/run-seed.js';
-import type { Totals } from '../../../simulator/simulate.js';
-import { renderTrace } from '../../../simulator/trace-text.js';
+import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
+import { BATCH_SEEDS, replay, simulate, type SimulateOptions, type Totals } from '../../../simulator/simulate.js';
+import { renderTrace } from '../../../simulator/trace-text.js';
+import { ownRunner, startRunner } from '../../../simulator/workers.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
-import type { SimulateWords } from '../../client/options.js';
-import { readSimulateOptions, type SimulateSettings } from './simulate-options.js';
-import {
-  plansDocument,
-  renderBroken,
-  renderPlans,
-  renderTotals,
-  renderViolation,
-  totalsDocument,
-} from './simulate-report.js';
+import { renderBroken, renderTotals, renderViolation, totalsDocument } from './simulate-report.js';
 
-/** Lines of the trace that are shown for a run that broke a rule. */
+/** The options as given on the command line. */
+export interface SimulateFlags {
+  readonly seeds?: string;
+  readonly from?: string;
+  readonly seed?: string;
+  readonly jobs?: string;
+  readonly monitors?: string;
+  readonly servers?: string;
+  readonly mixed?: boolean;
+  readonly trace?: boolean;
+  readonly json?: boolean;
+}
+
+export interface Simulation extends Omit<SimulateOptions, 'nowMs' | 'runners' | 'onSeed'> {
+  readonly jobs: number;
+  /** The compiled program of the worker threads, if this code itself runs from source. */
+  readonly worker?: URL;
+  readonly isTraced: boolean;
+  readonly isJson: boolean;
+  /** For the replay command: a seed produces the same world only with the same options. */
+  readonly program: string;
+  readonly worldArgs: readonly string[];
+}
+
+/** How much of the trace is shown for a violation without `--trace`. */
 const TRACE_LINES = 60;
+const PROGRESS_INTERVAL_MS = 5000;
+const UNLIMITED = Number.MAX_SAFE_INTEGER;
 
-const EVERYTHING = Number.MAX_SAFE_INTEGER;
-
-/** Time between two progress messages of a long run, in ms. */
-const PROGRESS_MS = 5000;
-
-/** The longest time of an exhaustive run, in ms. */
-const EXHAUSTIVE_MS = 600_000;
-
-/** `ts simulate`: runs the voting core in worlds that exist only in memory, and tries to break its rules. */
-export async function runSimulation(io: Io, words: SimulateWords): Promise<number> {
-  const settings = readSimulateOptions(words);
-  return settings.isExhaustive ? goThroughAll(io, settings) : playSeeds(io, settings, words);
+export async function runSimulation(io: Io, flags: SimulateFlags): Promise<number> {
+  return runSeeds(io, parseSimulation(flags));
 }
 
-async function playSeeds(io: Io, settings: SimulateSettings, words: SimulateWords): Promise<number> {
-  const { replay } = await import('../../../simulator/simulate.js');
-  const totals = await playAll(io, settings);
-  const { first } = totals;
-  const { scenario, rules } = settings;
-  const lastSeed = settings.from + settings.seeds - 1;
-  if (settings.isJson) io.stdout.write(renderJson(totalsDocument(totals)));
-  else io.stdout.write(`${renderTotals(totals)}\n`);
-  if (first !== null) io.stderr.write(`${brokenText(replay(first.seed, scenario, rules), settings, words)}\n`);
-  const broken = settings.isJson ? null : renderBroken(totals);
+/** Throws E_USAGE. */
+export function parseSimulation(flags: SimulateFlags): Simulation {
+  const seed = parseInteger('--seed', flags.seed, [0, UNLIMITED]);
+  const monitors = parseInteger('--monitors', flags.monitors, [2, 7]);
+  const servers = parseInteger('--servers', flags.servers, [2, monitors ?? 7]);
+  const isMixed = flags.mixed === true;
+  const size = toArgs({ monitors: flags.monitors, servers: flags.servers });
+  if (isMixed) rejectWithMixed(size);
+  return {
+    from: seed ?? parseInteger('--from', flags.from, [0, UNLIMITED]) ?? 1,
+    seeds: seed === null ? (parseInteger('--seeds', flags.seeds, [1, 10_000_000]) ?? 100) : 1,
+    jobs: parseInteger('--jobs', flags.jobs, [1, 64]) ?? availableParallelism(),
+    scenario: {
+      monitors,
+      servers,
+      isMixed,
+      hasArbiters: false,
+      hasForeign: false,
+      hasLeases: true,
+      hasWildClocks: false,
+    },
+    rules: new Set(),
+    isStopping: false,
+    isTraced: flags.trace === true,
+    isJson: flags.json === true,
+    program: 'ts simulate',
+    worldArgs: isMixed ? ['--mixed'] : size,
+  };
+}
+
+export function parseInteger(name: string, text: string | undefined, [min, max]: [number, number]): number | null {
+  if (text === undefined) return null;
+  const value = Number(text);
+  if (/^\d+$/.test(text) && value >= min && value <= max) return value;
+  const range = max === UNLIMITED ? `of at least ${min}` : `from ${min} to ${max}`;
+  throw new AppError('E_USAGE', `${name} needs a whole number ${range}, not "${text}"`, { hint: 'See --help.' });
+}
+
+/** Turns parsed options back into command-line arguments. */
+export function toArgs(flags: Readonly<Record<string, string | true | string[] | undefined>>): string[] {
+  return Object.entries(flags).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`].concat(value === true ? [] : value),
+  );
+}
+
+export function rejectWithMixed([option]: readonly string[]): void {
+  if (option === undefined) return;
+  const hint = 'With --mixed, the seed determines the kind of world.';
+  throw new AppError('E_USAGE', `--mixed and ${option} cannot be used together`, { hint });
+}
+
+/** Prints the report and returns the exit code. */
+export async function runSeeds(io: Io, simulation: Simulation): Promise<number> {
+  const { from, seeds, scenario, rules, isJson, isTraced } = simulation;
+  const totals = await runInThreads(io, simulation);
+  io.stdout.write(isJson ? renderJson(totalsDocument(totals)) : `${renderTotals(totals)}\n`);
+  if (totals.first === null) {
+    if (isTraced) io.stderr.write(`${renderTrace(replay(from + seeds - 1, scenario, rules).log, UNLIMITED)}\n`);
+    return EXIT.ok;
+  }
+  const { seed } = totals.first;
+  const command = [simulation.program, '--seed', seed, ...simulation.worldArgs, '--trace'].join(' ');
+  const lines = isTraced ? UNLIMITED : TRACE_LINES;
+  io.stderr.write(`${renderViolation(replay(seed, scenario, rules), { command, lines })}\n`);
+  const broken = isJson ? null : renderBroken(totals);
   if (broken !== null) io.stderr.write(`${broken}\n`);
-  if (first === null && settings.isTraced)
-    io.stderr.write(`${renderTrace(replay(lastSeed, scenario, rules).log, EVERYTHING)}\n`);
-  return first === null ? EXIT.ok : EXIT.failed;
+  return EXIT.failed;
 }
 
-/** Starts no more threads than there is work for, because each start takes time. */
-async function playAll(io: Io, settings: SimulateSettings): Promise<Totals> {
-  const { BATCH_SEEDS, simulate } = await import('../../../simulator/simulate.js');
-  const { ownRunner, startRunner } = await import('../../../simulator/workers.js');
-  const count = Math.min(settings.jobs ?? availableParallelism(), Math.ceil(settings.seeds / BATCH_SEEDS));
-  const runners = count > 1 ? Array.from({ length: count }, () => startRunner()) : [ownRunner()];
-  const tell = progressTeller(io);
+async function runInThreads(io: Io, simulation: Simulation): Promise<Totals> {
+  // Threads are slow to start, so start no more than there are batches.
+  const count = Math.min(simulation.jobs, Math.ceil(simulation.seeds / BATCH_SEEDS));
+  const runners = count > 1 ? Array.from({ length: count }, () => startRunner(simulation.worker)) : [ownRunner()];
+  const { nowMs, report } = createProgress(io);
+  const onSeed = ({ seeds, violations }: Totals): void =>
+    report(`${seeds} of ${simulation.seeds} seeds; ${violations} violations`);
   try {
-    const onSeed = ({ seeds, violations }: Totals): void =>
-      tell(() => `${seeds} of ${settings.seeds} seeds; ${violations} violations`);
-    return await simulate({ ...settings, nowMs: nowOf(io), runners, onSeed });
+    return await simulate({ ...simulation, nowMs, runners, onSeed });
   } finally {
     await Promise.all(runners.map((runner) => runner.close()));
   }
 }
 
-async function goThroughAll(io: Io, settings: SimulateSettings): Promise<number> {
-  const { runExhaustively } = await import('../../../simulator/exhaustive/plans.js');
-  const tell = progressTeller(io);
-  const results = runExhaustively({
-    ...settings,
-    timeoutMs: EXHAUSTIVE_MS,
-    nowMs: nowOf(io),
-    onProgress: (name, states) => tell(() => `${name}: ${states} states`),
-  });
-  io.stdout.write(settings.isJson ? renderJson(plansDocument(results)) : `${renderPlans(results)}\n`);
-  return results.some(({ violation }) => violation !== null) ? EXIT.failed : EXIT.ok;
-}
-
-function brokenText(result: SeedResult, { isTraced }: SimulateSettings, words: SimulateWords): string {
-  const lines = isTraced ? EVERYTHING : TRACE_LINES;
-  return renderViolation(result, { command: commandFor(result.seed, words), lines });
-}
-
-/** The command that repeats a run: a seed gives the same world only with the same options. */
-function commandFor(seed: number, words: SimulateWords): string {
-  const {
-    monitors,
-    servers,
-    mixed,
-    arbiters,
-    foreign,
-    members,
-    sync,
-    policies,
-    tokens,
-    leases,
-    clocks,
-    acts,
-    without,
-  } = words;
-  const valued = Object.entries({ monitors, servers, leases, clocks, acts }).filter(([, value]) => value !== undefined);
-  const flags = Object.entries({ mixed, arbiters, foreign, members, sync, policies, tokens }).filter(
-    ([, isSet]) => isSet === true,
-  );
-  return [
-    `ts simulate --seed ${seed}`,
-    ...valued.map(([name, value]) => `--${name} ${String(value)}`),
-    ...flags.map(([name]) => `--${name}`),
-    ...(without ?? []).map((rule) => `--without ${rule}`),
-    '--trace',
-  ].join(' ');
-}
-
-/** Reports the progress of a run on stderr, now and then. */
-function progressTeller(io: Io): (text: () => string) => void {
-  const nowMs = nowOf(io);
-  let nextMs = nowMs() + PROGRESS_MS;
-  return (text) => {
+/** The clock of a run, and rate-limited progress messages on stderr. */
+export function createProgress(io: Io): { nowMs: () => number; report: (text: string) => void } {
+  const nowMs = (): number => (io.timers ?? systemTimers).nowMs();
+  let nextMs = nowMs() + PROGRESS_INTERVAL_MS;
+  const report = (text: string): void => {
     if (nowMs() < nextMs) return;
-    nextMs = nowMs() + PROGRESS_MS;
-    io.stderr.write(`${text()}\n`);
+    nextMs = nowMs() + PROGRESS_INTERVAL_MS;
+    io.stderr.write(`${text}\n`);
   };
-}
-
-function nowOf(io: Io): () => number {
-  const timers = io.timers ?? systemTimers;
-  return () => timers.nowMs();
+  return { nowMs, report };
 }

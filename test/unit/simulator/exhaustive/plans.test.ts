@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { beginSmallWorld } from '../../../../src/simulator/exhaustive/initial-world.js';
-import { explore, type Exploration } from '../../../../src/simulator/exhaustive/explore.js';
-import { runExhaustively } from '../../../../src/simulator/exhaustive/plans.js';
+import { beginSmallWorld } from '../../../../tools/simulate/exhaustive/initial-world.js';
+import { explore, type Exploration } from '../../../../tools/simulate/exhaustive/explore.js';
+import { runExhaustively } from '../../../../tools/simulate/exhaustive/plans.js';
 import type { BreakableRule } from '../../../../src/simulator/model/site.js';
 
 describe('a run through all interleavings', () => {

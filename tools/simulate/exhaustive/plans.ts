@@ -1,4 +1,4 @@
-import type { BreakableRule } from '../model/site.js';
+import type { BreakableRule } from '../../../src/simulator/model/site.js';
 import { beginSmallWorld, type Loss } from './initial-world.js';
 import { explore, type Exploration } from './explore.js';
 import type { FaultBudget } from './small-world.js';

@@ -1,4 +1,4 @@
-import type { BreakableRule } from './model/site.js';
+import type { BreakableRule } from '../../src/simulator/model/site.js';
 
 /** The rules that can be switched off, in short. docs/internals/simulator.md explains them. */
 export const RULES: Readonly<Record<BreakableRule, string>> = {

@@ -11,7 +11,7 @@ import {
   type ServerId,
   type GroupState,
 } from '../../../sentinel/index.js';
-import type { BreakableRule } from '../model/site.js';
+import type { BreakableRule } from '../../../src/simulator/model/site.js';
 import { passTime, start } from './run-monitors.js';
 import type { SmallServer } from './small-server.js';
 import type { FaultBudget, SmallMonitor, SmallWorld } from './small-world.js';

@@ -1,5 +1,5 @@
 import type { DurableRecord, Effect, MonitorId } from '../../../sentinel/index.js';
-import { Violation } from '../model/violation.js';
+import { Violation } from '../../../src/simulator/model/violation.js';
 
 /** What was written and sent so far, as far as the rules need it. Each key has one content. */
 export type Facts = ReadonlyMap<string, string>;

@@ -15,8 +15,8 @@ import {
   type Performer,
   type ServerId,
 } from '../../../sentinel/index.js';
-import { unbacked } from '../checkers/claims.js';
-import { Violation } from '../model/violation.js';
+import { unbacked } from '../../../src/simulator/checkers/claims.js';
+import { Violation } from '../../../src/simulator/model/violation.js';
 import { copiesOf, withEffect, withRecord } from './facts.js';
 import { carryOut, isWritable, reportOf, type SmallAction } from './small-server.js';
 import type { SmallMonitor, SmallWorld } from './small-world.js';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { InvariantError } from '../../../sentinel/index.js';
-import { Violation } from '../model/violation.js';
+import { Violation } from '../../../src/simulator/model/violation.js';
 import type { InitialWorld } from './initial-world.js';
 import { movesOf } from './moves.js';
 import { fingerprint, type SmallWorld } from './small-world.js';

@@ -1,5 +1,5 @@
 import type { DurableRecord, Effect, MonitorId, Pipeline, ServerId, State } from '../../../sentinel/index.js';
-import type { BreakableRule } from '../model/site.js';
+import type { BreakableRule } from '../../../src/simulator/model/site.js';
 import { copyState } from './copy.js';
 import type { Facts } from './facts.js';
 import type { SmallAction, SmallServer } from './small-server.js';

@@ -1,0 +1,5 @@
+// The entry point of `npm run simulate`.
+
+import { runSimulator } from './run.js';
+
+process.exitCode = await runSimulator(process.argv.slice(2), process);

@@ -1,0 +1,134 @@
+// `ts simulate` plus the options for working on the core: choosing one kind of world, disabling safety rules to test
+// the checkers, and exhaustive search.
+
+import { Command, CommanderError, Option } from '@commander-js/extra-typings';
+import { rate } from '../../src/cli/commands/simulate/simulate-report.js';
+import {
+  createProgress,
+  parseInteger,
+  parseSimulation,
+  rejectWithMixed,
+  runSeeds,
+  toArgs,
+  type Simulation,
+} from '../../src/cli/commands/simulate/simulate.js';
+import type { Io } from '../../src/cli/terminal/io.js';
+import { renderJson } from '../../src/cli/terminal/json-output.js';
+import { AppError, EXIT } from '../../src/platform/errors.js';
+import type { BreakableRule } from '../../src/simulator/model/site.js';
+import { FENCES } from '../../src/simulator/scenario/fences.js';
+import { shorten } from '../../src/simulator/trace-text.js';
+import { runExhaustively, type PlanResult } from './exhaustive/plans.js';
+import { RULES, isRule } from './rules.js';
+
+const PROGRAM = 'npm run simulate --';
+const EXHAUSTIVE_TIMEOUT_MS = 600_000;
+
+/** Returns the exit code. */
+export async function runSimulator(args: readonly string[], io: Io): Promise<number> {
+  try {
+    const flags = parseFlags(args, io);
+    const simulation = toSimulation(flags);
+    const budget = parseInteger('--budget', flags.budget, [100, 10_000_000]) ?? 100_000;
+    return flags.exhaustive === true ? search(io, simulation, budget) : await runSeeds(io, simulation);
+  } catch (error) {
+    if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
+    if (!(error instanceof AppError) || error.code !== 'E_USAGE') throw error;
+    io.stderr.write(`error: ${error.message}\n`);
+    return EXIT.usage;
+  }
+}
+
+type Flags = ReturnType<typeof parseFlags>;
+
+function parseFlags(args: readonly string[], io: Io) {
+  return new Command(PROGRAM)
+    .option('--seeds <count>', 'number of worlds (default: 100)')
+    .option('--from <seed>', 'first seed (default: 1)')
+    .option('--seed <seed>', 'run only this seed')
+    .option('--jobs <count>', 'number of threads (default: one per core)')
+    .option('--monitors <count>', 'monitors per world, 2 to 7')
+    .option('--servers <count>', 'servers per world')
+    .option('--mixed', 'cycle through all kinds of worlds')
+    .option('--arbiters', 'leave some monitors without a server')
+    .option('--members', 'add and remove hosts')
+    .option('--sync', 'use synchronous commits')
+    .option('--policies', 'use confirm_delay, manual rejoin, pauses, drains and clock jumps')
+    .option('--tokens', 'issue fencing tokens')
+    .addOption(new Option('--leases <enabled>', 'use leases and fencing').choices(['yes', 'no']))
+    .addOption(new Option('--clocks <drift>', 'drift relative to the lease margin').choices(['within', 'beyond']))
+    .addOption(new Option('--acts <where>', 'where a server can be changed from').choices(['anywhere', 'own-host']))
+    .addOption(new Option('--fence <method>', 'what stops a master whose monitor is dead').choices(FENCES))
+    .option('--without <rule...>', 'disable safety rules, to test the checkers')
+    .option('--stop', 'stop at the first violation')
+    .option('--exhaustive', 'explore all interleavings of a small world')
+    .option('--budget <states>', 'maximum number of states to explore (default: 100000)')
+    .option('--trace', 'print the full trace of the last world')
+    .option('--json', 'print JSON')
+    .configureOutput({ writeOut: (text) => io.stdout.write(text), writeErr: (text) => io.stderr.write(text) })
+    .exitOverride()
+    .parse(args, { from: 'user' })
+    .opts();
+}
+
+function toSimulation(flags: Flags): Simulation {
+  const { arbiters, members, sync, policies, tokens, leases, acts, fence, clocks, without } = flags;
+  const base = parseSimulation(flags);
+  const kind = toArgs({ arbiters, members, sync, policies, tokens, leases, acts, fence });
+  if (flags.mixed === true) rejectWithMixed(kind);
+  const conflict = findConflict(flags);
+  if (conflict !== null) throw new AppError('E_USAGE', conflict);
+  return {
+    ...base,
+    scenario: {
+      ...base.scenario,
+      hasArbiters: arbiters === true,
+      hasMemberChanges: members === true,
+      isSynchronous: sync === true,
+      hasPolicies: policies === true,
+      hasTokens: tokens === true,
+      hasLeases: leases !== 'no',
+      isActedOnAtHome: acts === 'own-host',
+      fence: fence ?? 'none',
+      hasWildClocks: clocks === 'beyond',
+    },
+    rules: new Set(without?.map(parseRule)),
+    isStopping: flags.stop === true,
+    worker: new URL('../../dist/src/simulator/seed-worker.js', import.meta.url),
+    program: PROGRAM,
+    worldArgs: [...base.worldArgs, ...kind, ...toArgs({ clocks, without })],
+  };
+}
+
+function findConflict(flags: Flags): string | null {
+  const { arbiters, monitors = 7, servers = 0, members, sync, tokens, fence } = flags;
+  if (arbiters === true && Number(servers) >= Number(monitors)) return '--arbiters needs more monitors than servers';
+  const [leased] = toArgs({ members, sync, tokens, fence: fence === 'none' ? undefined : fence });
+  if (leased !== undefined && flags.leases === 'no') return `${leased} needs leases`;
+  const [local] = toArgs({ sync, tokens });
+  return local !== undefined && flags.acts === 'anywhere' ? `${local} needs --acts own-host` : null;
+}
+
+function parseRule(name: string): BreakableRule {
+  if (isRule(name)) return name;
+  throw new AppError('E_USAGE', `there is no rule "${name}"; the rules are ${Object.keys(RULES).join(', ')}`);
+}
+
+function search(io: Io, { rules, isJson }: Simulation, budget: number): number {
+  const { nowMs, report } = createProgress(io);
+  const onProgress = (name: string, states: number): void => report(`${name}: ${states} states`);
+  const results = runExhaustively({ rules, budget, timeoutMs: EXHAUSTIVE_TIMEOUT_MS, nowMs, onProgress });
+  const plans = results.map((result) => ({ ...result, statesPerSecond: rate(result.states, result.ms) }));
+  io.stdout.write(isJson ? renderJson({ plans }) : `${results.map(renderPlan).join('\n')}\n`);
+  return results.some(({ violation }) => violation !== null) ? EXIT.failed : EXIT.ok;
+}
+
+function renderPlan(result: PlanResult): string {
+  const { name, states, isComplete, deepest, ms, violation } = result;
+  const extent = isComplete ? 'complete' : 'not complete';
+  const speed = `${rate(states, ms).toFixed(0)} states/s`;
+  const line = `${name}: ${states} states, ${extent}, ${deepest} moves deep, ${speed}`;
+  if (violation === null) return line;
+  const way = violation.way.map((label) => `  ${shorten(label)}`).join('\n');
+  return `${line}\nbreaks ${violation.rule}: ${shorten(violation.text)}, in this way:\n${way}`;
+}
