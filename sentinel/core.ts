@@ -47,10 +47,10 @@ import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } 
 import { onDivergedWritesDiscarded, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
 import { maybeSavePause } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
-import { announce, type State } from './state/state.js';
+import { emitEvent, type State } from './state/state.js';
 import { maybeTilt } from './tilt.js';
 import { judgeAll, onConnectionLost, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
-import { announceLasting } from './show/lasting-events.js';
+import { reportLastingEvents } from './show/lasting-events.js';
 import { isImpossible } from './consensus/epoch-check.js';
 
 /** What a monitor starts with: the seed of its random numbers, the time, and the record on its disk. */
@@ -88,10 +88,10 @@ export function create(config: CoreConfig, start: Start): State {
     leadership: { state: 'idle' },
     standDownUntilMs: start.now,
     unfenceableSinceMs: null,
-    untoldSwitch: null,
+    unreportedSwitch: null,
     isOdown: false,
-    isToldOdown: false,
-    toldOdownAtMs: 0,
+    isOdownReported: false,
+    odownReportedAtMs: 0,
     isDrained: false,
     pauseBeganMs: start.now - (record.pausedMs ?? 0),
     lasting: { lookedAtMs: start.now, refusal: null, isPaused: false },
@@ -219,7 +219,7 @@ function applyDecisions(state: State): void {
 /** Comes last: a request that succeeded in this step does not expire, and one heartbeat carries all changes. */
 function communicate(state: State): void {
   expireRequests(state);
-  announceLasting(state);
+  reportLastingEvents(state);
   probeDue(state);
   maybeBeat(state);
 }
@@ -246,8 +246,8 @@ function onInput(state: State, input: Input): void {
       return onDivergedWritesDiscarded(state, input.server);
     case 'virtualAddressMoved':
       return onAddressed(state, input.action, input.result);
-    case 'virtualAddressConflict':
-    case 'virtualAddressRepaired':
+    case 'addressConflict':
+    case 'addressRepaired':
       return onVirtualAddressIncident(state, input);
     case 'virtualAddressDoubt':
       return onVirtualAddressDoubt(state, input.text);
@@ -327,7 +327,7 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
 function onLinked(state: State, monitor: MonitorId): void {
   if (!isMember(state, monitor) && !state.peers.has(monitor)) return;
   const peer = state.peers.get(monitor) ?? newPeer();
-  state.peers.set(monitor, { ...peer, isLinked: true, hasClosed: false, linkTurnedAtMs: state.now, toldVersion: null });
+  state.peers.set(monitor, { ...peer, isLinked: true, hasClosed: false, linkTurnedAtMs: state.now, sentVersion: null });
   state.isHeartbeatDue = true;
 }
 
@@ -338,7 +338,7 @@ function onUnlinked(state: State, monitor: MonitorId, isClosed: boolean): void {
   const { heartbeat, kept, trips } = peer;
   const known = { heartbeat, kept, trips };
   state.peers.set(monitor, { ...newPeer(), ...known, hasClosed: isClosed, linkTurnedAtMs: state.now });
-  announce(state, { kind: 'monitorLost', monitor });
+  emitEvent(state, { kind: 'monitorDisconnected', monitor });
   const isLeader = (peer.heartbeat?.leads ?? null) !== null || state.record.votedFor === monitor;
   if (isLeader) state.standDownUntilMs = Math.min(state.standDownUntilMs, state.now);
 }

@@ -25,7 +25,7 @@ export function nextDeadline(state: State): number {
   consider(state.standDownUntilMs);
   consider(state.pace.restUntilMs);
   consider(state.startedAtMs + state.periods.electionMs);
-  if (state.untoldSwitch !== null) consider(state.untoldSwitch.sinceMs + TELL_TIMEOUT_MS);
+  if (state.unreportedSwitch !== null) consider(state.unreportedSwitch.sinceMs + TELL_TIMEOUT_MS);
   if (state.lease.heldUntilMs > state.now) consider(leaseEndMs(state));
   consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);

@@ -1,6 +1,6 @@
 /** The public interface of the voting core: everything that the shell may use of it. */
 export type { Action, ActionResult, AskedAction, Asker, ServerAction } from './model/action.js';
-export type { Announcement, FailoverSummary, Happening, Removal } from './model/announcement.js';
+export type { GroupEvent, FailoverSummary, EventData, Removal } from './model/event.js';
 export type { CoreConfig, LeaseLength } from './model/config.js';
 export type { Backoff } from './detection/confirmation.js';
 export type { Effect } from './model/effect.js';

@@ -1,7 +1,7 @@
 import { forgetSilence } from './state/detector.js';
 import { endRequests } from './failover/request-answers.js';
 import { majorityTripMs } from './members/pace.js';
-import { announce, type State } from './state/state.js';
+import { emitEvent, type State } from './state/state.js';
 
 /**
  * A step that comes much too late means that this process, or its machine, was paused. Silence during the pause says
@@ -10,7 +10,7 @@ import { announce, type State } from './state/state.js';
 export function maybeTilt(state: State, before: number): void {
   const gapMs = state.now - before;
   if (gapMs < state.periods.tiltTriggerMs) return;
-  announce(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
+  emitEvent(state, { kind: 'monitorPaused', pauseMs: Math.round(gapMs) });
   for (const health of state.serverHealth.values()) forgetSilence(health, state.now);
   for (const peer of state.peers.values()) if (peer.heardAtMs !== null) peer.heardAtMs = state.now;
   // Another leader may have been elected during the pause. A leader that goes on with its old group state would undo the
@@ -28,5 +28,5 @@ export function maybeTilt(state: State, before: number): void {
   // from leading.
   state.standDownUntilMs = state.now + state.periods.patienceMs + 3 * majorityTripMs(state);
   state.isHeartbeatDue = true;
-  announce(state, { kind: 'monitorResumed' });
+  emitEvent(state, { kind: 'monitorResumed' });
 }

@@ -20,7 +20,7 @@ import { agreementMs, candidateStepMs, isRestOver, patienceMs, voteDelayMs } fro
 import { roll } from '../state/random.js';
 import { isUseless, loneWitness } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 import {
   canServe,
   isReachable,
@@ -214,11 +214,11 @@ function isAcceptable(state: State, server: ServerId): boolean {
   });
 }
 
-/** Announces once that no server can be promoted. The monitor keeps looking for one. */
+/** Reports once that no server can be promoted. The monitor keeps looking for one. */
 function despair(state: State, leadership: Looking): void {
   if (leadership.hasDespaired) return;
   leadership.hasDespaired = true;
-  announce(state, { kind: 'noSuccessor' });
+  emitEvent(state, { kind: 'noSuccessor' });
 }
 
 /**

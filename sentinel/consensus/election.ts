@@ -18,7 +18,7 @@ import { isFencedHere } from '../fencing/guard.js';
 import { patienceMs, voteDelayMs } from '../members/pace.js';
 import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, save, send, sendAll, type State } from '../state/state.js';
+import { emitEvent, save, send, sendAll, type State } from '../state/state.js';
 import { pauseLeftMs } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 
@@ -29,9 +29,9 @@ import { healthOf } from '../state/server-health.js';
 export function campaign(state: State, intent: Intent): Campaigning {
   const epoch = (highestKnown(state) + 1) as Epoch;
   save(state, { promised: epoch, votedFor: state.config.self });
-  announce(state, { kind: 'epochPromised', epoch });
-  announce(state, { kind: 'electionStarted', epoch });
-  announce(state, { kind: 'voteGiven', epoch, monitor: state.config.self });
+  emitEvent(state, { kind: 'epochPromised', epoch });
+  emitEvent(state, { kind: 'electionStarted', epoch });
+  emitEvent(state, { kind: 'voteGranted', epoch, monitor: state.config.self });
   const own = answer(state, epoch, null);
   const votes = new Map([[state.config.self, own]]);
   const asked = { electorates: electorates(state), votes, sinceMs: state.now, askedAtMs: state.now };
@@ -190,8 +190,8 @@ function grant(state: State, to: MonitorId, epoch: Epoch): void {
   if (!isNew) state.standDownUntilMs = state.now + patienceMs(state);
   else {
     save(state, { promised: epoch, votedFor: to });
-    announce(state, { kind: 'epochPromised', epoch });
-    announce(state, { kind: 'voteGiven', epoch, monitor: to });
+    emitEvent(state, { kind: 'epochPromised', epoch });
+    emitEvent(state, { kind: 'voteGranted', epoch, monitor: to });
     state.isHeartbeatDue = true;
   }
 }

@@ -2,7 +2,7 @@ import type { Epoch, MonitorId } from '../model/ids.js';
 import { votersOf } from '../members/members.js';
 import { witnessesNeeded } from '../model/quorum.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 
 /**
  * How far an epoch may be above every known one before it counts as a mistake. Failed elections follow each other more
@@ -18,13 +18,13 @@ export function isImpossible(state: State, epoch: Epoch): boolean {
   return known > 0 && epoch > known + IMPOSSIBLE_LEAP && isRuleOn(state.config, 'impossible-epoch');
 }
 
-/** Announces that a peer speaks of an impossible epoch. Several in a row are announced once. */
+/** Reports that a peer speaks of an impossible epoch. Several in a row are reported once. */
 export function tellImpossible(
   state: State,
   { from, before, epoch }: { from: MonitorId; before: Epoch | null; epoch: Epoch },
 ): void {
   if (before !== null && isImpossible(state, before)) return;
-  announce(state, { kind: 'epochIgnored', monitor: from, epoch, promised: state.record.promised });
+  emitEvent(state, { kind: 'epochIgnored', monitor: from, epoch, promised: state.record.promised });
 }
 
 /** The highest epoch that this monitor knows of. */

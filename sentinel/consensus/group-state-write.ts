@@ -5,14 +5,19 @@ import { isFounded } from '../fencing/guard.js';
 import { dropLease, onSameGroupState } from '../lease/lease.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { isEnough, isMember, isPresent, promiseLack, serversOf, settledVoters } from '../members/members.js';
-import { announceMembers, isBoundByFormerVoters, isSameElectorate, maybeTellRemoval } from '../members/membership.js';
+import {
+  reportMemberChanges,
+  isBoundByFormerVoters,
+  isSameElectorate,
+  maybeTellRemoval,
+} from '../members/membership.js';
 import type { Written } from '../model/message.js';
 import { patienceMs } from '../members/pace.js';
 import type { DurableRecord } from '../model/record.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, save, send, sendAll, type State } from '../state/state.js';
+import { emitEvent, save, send, sendAll, type State } from '../state/state.js';
 import { currentPause, noteNewPause } from '../state/pause.js';
 import { recentLosses } from '../state/failures.js';
 import { newReign } from '../state/reign.js';
@@ -216,7 +221,7 @@ function isForeign(state: State, from: MonitorId, { voters, next, former }: Grou
   return true;
 }
 
-/** Stores `groupState` as this monitor's own, and announces what is new in it. */
+/** Stores `groupState` as this monitor's own, and reports what is new in it. */
 function adopt(state: State, groupState: GroupState, from: MonitorId | null, extra: Partial<DurableRecord> = {}): void {
   const before = state.record.groupState;
   const isNewMaster = before !== null && before.master !== groupState.master;
@@ -233,21 +238,25 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
   // Only a new group waits for its first lease. A monitor that lost its disk has had that time since its start.
   if (before === null && !isFounded(state)) state.groupStateSinceMs = state.now;
   state.corrections.clear();
-  announceMembers(state, before, groupState);
+  reportMemberChanges(state, before, groupState);
   maybeTellRemoval(state, before);
   wantReports(state);
   if (isNewReign(before, groupState)) probeSoon(state, groupState.master);
   if (isNewMaster) {
     state.isOdown = false;
-    state.isToldOdown = false;
+    state.isOdownReported = false;
     state.reignSinceMs = state.now;
     state.reign = newReign();
     dropLease(state);
     if (from !== null) onSameGroupState(state, from);
-    if (from !== null) announce(state, { kind: 'groupStateReceived', monitor: from });
-    state.untoldSwitch = { from: state.untoldSwitch?.from ?? before.master, sinceMs: state.now, version: groupState };
+    if (from !== null) emitEvent(state, { kind: 'groupStateReceived', monitor: from });
+    state.unreportedSwitch = {
+      from: state.unreportedSwitch?.from ?? before.master,
+      sinceMs: state.now,
+      version: groupState,
+    };
   } else if (before !== null && !isSameOrder(before.order, groupState.order)) {
-    announce(state, { kind: 'orderChanged', order: groupState.order });
+    emitEvent(state, { kind: 'orderChanged', order: groupState.order });
   }
 }
 

@@ -22,7 +22,7 @@ import { openFailureHere } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
 import { masterFence } from '../detection/witnesses.js';
 import { healthOf, viewOf } from '../state/server-health.js';
-import { announce, emit, send, type Peer, type State } from '../state/state.js';
+import { emit, emitEvent, send, type Peer, type State } from '../state/state.js';
 import { compareGroupStates, isAtRest } from '../model/group-state.js';
 import { obstacleHere } from '../fencing/write-stop.js';
 
@@ -109,7 +109,7 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   noteLeader(state, beat);
   raiseTimeline(state, beat.highestTimeline ?? 0);
   if (!wasLive) {
-    announce(state, { kind: 'monitorHeard', monitor: from });
+    emitEvent(state, { kind: 'monitorConnected', monitor: from });
     peer.linkTurnedAtMs = state.now;
     // Leaders pass over the server of a local monitor that hears no majority.
     state.isHeartbeatDue = true;
@@ -181,8 +181,8 @@ function tellNewerGroupState(state: State, to: MonitorId, peer: Peer): void {
   const { groupState } = state.record;
   if (groupState === null) return;
   const known = peer.heartbeat?.version ?? null;
-  const isTold = compareGroupStates(groupState, peer.toldVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noMemory';
+  const isTold = compareGroupStates(groupState, peer.sentVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noMemory';
   if (compareGroupStates(groupState, known) <= 0 || isTold) return;
-  peer.toldVersion = { epoch: groupState.epoch, version: groupState.version };
+  peer.sentVersion = { epoch: groupState.epoch, version: groupState.version };
   send(state, to, { kind: 'groupState', groupState });
 }

@@ -5,7 +5,7 @@ import type { Heartbeat } from '../model/message.js';
 import { electionMs, noteWritten, patienceMs } from '../members/pace.js';
 import { majorityOf, witnessesNeeded } from '../model/quorum.js';
 import type { DurableRecord } from '../model/record.js';
-import { announce, save, writeDown, type State } from '../state/state.js';
+import { emitEvent, save, writeDown, type State } from '../state/state.js';
 import { compareGroupStates } from '../model/group-state.js';
 
 /** How long a monitor that cannot write waits before it tries its disk again, in ms. */
@@ -25,7 +25,7 @@ export function maybeRemember(state: State): void {
   const beats = heard.flatMap((voter) => state.peers.get(voter)?.heartbeat ?? []);
   const promised = Math.max(
     state.record.promised,
-    ...beats.map((beat) => Math.max(beat.promised, toldBefore(state, beat))),
+    ...beats.map((beat) => Math.max(beat.promised, reportedBefore(state, beat))),
   );
   // A candidate that got this monitor's vote just before the loss of memory may still be collecting votes.
   if (promised > 0 && state.now - state.startedAtMs < electionMs(state)) return;
@@ -57,12 +57,12 @@ function isWitness(state: State, voter: MonitorId): boolean {
 export function checkMemory(state: State, from: MonitorId, beat: Heartbeat): void {
   const { master, version } = beat;
   const { config, record } = state;
-  const told = toldBefore(state, beat);
+  const told = reportedBefore(state, beat);
   if (told > record.promised && !state.isBlank) {
     state.isBlank = true;
     state.isHeartbeatDue = true;
     const epochs = { remembered: told, promised: record.promised };
-    announce(state, { kind: 'memoryOutdated', monitor: config.self, by: from, ...epochs });
+    emitEvent(state, { kind: 'stateOutdated', monitor: config.self, by: from, ...epochs });
   }
   if (
     compareGroupStates(record.groupState, version) === 0 &&
@@ -74,7 +74,7 @@ export function checkMemory(state: State, from: MonitorId, beat: Heartbeat): voi
 }
 
 /** The highest epoch that this monitor told the peer it had promised and had on disk. */
-function toldBefore(state: State, { echoes }: Heartbeat): number {
+function reportedBefore(state: State, { echoes }: Heartbeat): number {
   const told = echoes.find(({ monitor }) => monitor === state.config.self)?.kept ?? (0 as Epoch);
   return isImpossible(state, told) ? 0 : told;
 }
@@ -84,7 +84,7 @@ export function onPersistFailed(state: State, reason: string): void {
   const cause = { kind: 'diskFailed', reason } as const;
   if (state.muted === null) {
     state.isHeartbeatDue = true;
-    announce(state, { kind: 'monitorMuted', monitor: state.config.self, cause });
+    emitEvent(state, { kind: 'monitorMuted', monitor: state.config.self, cause });
   }
   noteWritten(state, null);
   state.muted = cause;
@@ -105,7 +105,7 @@ export function onPersisted(state: State, written: DurableRecord): void {
   state.muted = null;
   state.nextPersistAtMs = null;
   state.isHeartbeatDue = true;
-  announce(state, { kind: 'monitorUnmuted', monitor: state.config.self });
+  emitEvent(state, { kind: 'monitorUnmuted', monitor: state.config.self });
 }
 
 /** Tries the disk again from time to time. */

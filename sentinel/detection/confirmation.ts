@@ -18,9 +18,9 @@ export function isFailoverAllowed(state: State): boolean {
  * crash loop counts as one loss, from its first crash on.
  */
 export function isLossUnconfirmed(state: State): boolean {
-  const { config, isOdown, toldOdownAtMs, now, record, reign } = state;
+  const { config, isOdown, odownReportedAtMs, now, record, reign } = state;
   const confirmedMs = now - (config.confirmDelayMs ?? 0);
-  if (!isOdown || record.groupState === null || toldOdownAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay'))
+  if (!isOdown || record.groupState === null || odownReportedAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay'))
     return false;
   const { master } = record.groupState;
   if (isRepeated(reign.crashes, confirmedMs) || localVerdict(state, master) !== null) return false;

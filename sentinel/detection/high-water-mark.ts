@@ -5,7 +5,7 @@ import { borneOut, furthest, hasLeft, lagBehind, reachIn } from '../model/positi
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
 import { healthOf } from '../state/server-health.js';
-import { announce, save, type State } from '../state/state.js';
+import { emitEvent, save, type State } from '../state/state.js';
 import { hasLostData, hasRestarted, isAlone } from './lost-data.js';
 import { lacksData } from './successor.js';
 import { viewsOf } from './verdict.js';
@@ -31,7 +31,7 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
   const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.highWaterMark;
   const position = isAlone(state) ? report.position : borneOut(known, report.position, state.config.maxLagBytes);
   if (position !== report.position) health.isReportWanted = true;
-  if (isBelowHighWaterMark(state, position)) maybeAnnounceLoss(state, health.server, [position]);
+  if (isBelowHighWaterMark(state, position)) maybeReportLoss(state, health.server, [position]);
   remember(state, isAlone(state) ? position : nextHighWaterMark(state.record.highWaterMark, position));
 }
 
@@ -103,7 +103,7 @@ export function maybeAcceptLoss(state: State, health: ServerHealth): void {
   if (!isBest && !isOutvoted && waitedMs <= state.config.rebootAfterMs) return;
   health.isRestarted = false;
   if (!isBest || health.report?.hasData === false || isBelowHighWaterMark(state, position)) {
-    maybeAnnounceLoss(state, health.server, [position]);
+    maybeReportLoss(state, health.server, [position]);
   }
   save(state, { highWaterMark: position });
 }
@@ -113,14 +113,14 @@ function isBelowHighWaterMark({ record: { highWaterMark } }: State, position: Po
   return highWaterMark !== null && hasLeft(position, highWaterMark) && lagBehind(highWaterMark, position) !== null;
 }
 
-/** Before the high-water mark moves to a new master: announces what the best of its positions lacks of the old one. */
-export function maybeAnnounceLoss(state: State, server: ServerId, positions: readonly (Position | null)[]): void {
+/** Before the high-water mark moves to a new master: reports what the best of its positions lacks of the old one. */
+export function maybeReportLoss(state: State, server: ServerId, positions: readonly (Position | null)[]): void {
   const highWaterMark = state.votedHighWaterMark?.highWaterMark ?? state.record.highWaterMark;
   const known = positions.filter((position) => position !== null);
   if (highWaterMark === null || highWaterMark.offset === 0 || known.length === 0) return;
   const lags = known.flatMap((position) => lagBehind(highWaterMark, position) ?? []);
   const bytes = lags.length === 0 ? null : Math.min(...lags);
-  if (bytes !== 0) announce(state, { kind: 'writesLost', server, bytes });
+  if (bytes !== 0) emitEvent(state, { kind: 'writesLost', server, bytes });
 }
 
 /** Whether so many voters have nothing against the master's present lineage that the others cannot elect a leader. */

@@ -14,7 +14,7 @@ import { holdsLease, keptMaster } from '../lease/lease.js';
 import { firstLeaseMs, probePeriodMs, usualMs } from '../members/pace.js';
 import { isLinkedTo, type ProbeResult, type ServerReport } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
-import { announce, emit, sendAll, type State } from '../state/state.js';
+import { emit, emitEvent, sendAll, type State } from '../state/state.js';
 
 /** Takes in the result of a probe. */
 export function onProbeResult(state: State, server: ServerId, told: ProbeResult): void {
@@ -145,14 +145,14 @@ function isAsInGroupState({ record: { groupState } }: State, { report, server }:
 }
 
 /** Whether no change is under way, and the server on this host is being neither fenced nor opened. */
-function isAtRest({ corrections, leadership, guard, isBlank, record, requests, untoldSwitch }: State): boolean {
+function isAtRest({ corrections, leadership, guard, isBlank, record, requests, unreportedSwitch }: State): boolean {
   const isIdle = leadership.state === 'idle' || leadership.state === 'leading';
   const isGuardStill = guard.state !== 'fencing' && guard.state !== 'opening';
-  const isCalm = untoldSwitch === null && corrections.size === 0 && requests.size === 0;
+  const isCalm = unreportedSwitch === null && corrections.size === 0 && requests.size === 0;
   return isIdle && isGuardStill && isCalm && !isBlank && record.groupState?.phase === 'stable';
 }
 
-/** Judges anew whether each server is down, and announces what has changed. */
+/** Judges anew whether each server is down, and reports what has changed. */
 export function judgeAll(state: State): void {
   for (const health of state.serverHealth.values()) {
     maybeAcceptLoss(state, health);
@@ -167,8 +167,8 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   if (before !== null && before.instance !== report.instance) onRestarted(state, health, before);
   if (before !== null && before.role !== report.role) {
     const isAsInGroupState = (report.role === 'master') === (state.record.groupState?.master === health.server);
-    announce(state, {
-      kind: isAsInGroupState ? 'roleMatches' : 'roleDiffers',
+    emitEvent(state, {
+      kind: isAsInGroupState ? 'roleMatches' : 'roleMismatch',
       server: health.server,
       role: report.role,
     });
@@ -193,7 +193,7 @@ function isKeepingUp(state: State, report: ServerReport): boolean {
 
 /** A master may be back from an old snapshot. The replicas are asked what they have, before they copy its data. */
 function onRestarted(state: State, health: ServerHealth, before: ServerReport): void {
-  announce(state, { kind: 'serverRestarted', server: health.server });
+  emitEvent(state, { kind: 'serverRestarted', server: health.server });
   const isAgain = state.now - (health.restarts?.lastAtMs ?? state.now) < STABLE_MS;
   health.restarts = extended(isAgain ? health.restarts : null, state.now);
   const isMaster = before.role === 'master' && health.report?.role === 'master';
@@ -241,9 +241,9 @@ function leaseOf(state: State, localMonitor: MonitorId | null): Standpoint['leas
 
 function maybeTellHealth(state: State, health: ServerHealth): void {
   const { server, isDown, evidence } = health;
-  if (isDown === (health.toldDownAtMs !== null) || (!isDown && health.isForgotten)) return;
-  health.toldDownAtMs = isDown ? state.now : null;
-  announce(
+  if (isDown === (health.downReportedAtMs !== null) || (!isDown && health.isForgotten)) return;
+  health.downReportedAtMs = isDown ? state.now : null;
+  emitEvent(
     state,
     isDown ? { kind: 'serverDown', server, evidence: evidence ?? 'silent' } : { kind: 'serverUp', server },
   );

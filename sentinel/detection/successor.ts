@@ -306,7 +306,7 @@ function rulesOf(state: State, allowance: Allowance): Rules {
   const isChoosing = 'epoch' in state.leadership && state.leadership.state !== 'leading';
   const { groupState, highWaterMark } = isChoosing ? { ...state.record, ...state.votedHighWaterMark } : state.record;
   const allowedBytes = Math.max(state.config.maxLagBytes, allowance.acceptLossBytes);
-  const lostAtMs = groupState === null ? null : state.serverHealth.get(groupState.master)?.toldDownAtMs;
+  const lostAtMs = groupState === null ? null : state.serverHealth.get(groupState.master)?.downReportedAtMs;
   const linkDownMs = LINK_DOWN_FACTOR * state.config.downAfterMs + state.now - (lostAtMs ?? state.now);
   return {
     highWaterMark,

@@ -3,7 +3,7 @@ import { isEnough, isLive, isNewlyLinked, localMonitorOf, quorumOf, votersOf } f
 import type { Evidence, View } from '../model/message.js';
 import { healthOf, viewOf } from '../state/server-health.js';
 import { currentPause } from '../state/pause.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 
 /** How each monitor that is present sees the server; this monitor's own view comes first. */
 export function viewsOf(state: State, server: ServerId): readonly { monitor: MonitorId; view: View }[] {
@@ -84,15 +84,15 @@ export function judgeMaster(state: State): void {
   const master = state.record.groupState?.master ?? null;
   if (master === null) return;
   state.isOdown = isServerOdown(state, master);
-  if (state.isOdown === state.isToldOdown) return;
-  const { toldDownAtMs, answeredAtMs } = healthOf(state, master);
+  if (state.isOdown === state.isOdownReported) return;
+  const { downReportedAtMs, answeredAtMs } = healthOf(state, master);
   // A quorum that falls apart, or a monitor that was paused, does not bring the master back.
-  if (!state.isOdown && toldDownAtMs !== null) return;
-  state.isToldOdown = state.isOdown;
-  if (!state.isOdown) return announce(state, { kind: 'masterUp', server: master });
-  state.toldOdownAtMs = state.now;
+  if (!state.isOdown && downReportedAtMs !== null) return;
+  state.isOdownReported = state.isOdown;
+  if (!state.isOdown) return emitEvent(state, { kind: 'masterUp', server: master });
+  state.odownReportedAtMs = state.now;
   const { confirmDelayMs = 0 } = state.config;
-  announce(state, {
+  emitEvent(state, {
     kind: 'masterDown',
     server: master,
     agreeing: countAgreeing(state, master),

@@ -11,7 +11,7 @@ import { nextGroupState, startWrite, type GroupStateChange } from '../consensus/
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { leavingServer } from './data-quorum.js';
 import { endRequests } from './request-answers.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 import {
   canServe,
   chooseSuccessor,
@@ -32,7 +32,7 @@ import { isRefusing } from '../detection/selection.js';
  * begins its own.
  */
 export function takeOffice(state: State, leadership: Campaigning): Leadership {
-  announce(state, { kind: 'leaderElected', epoch: leadership.epoch });
+  emitEvent(state, { kind: 'leaderElected', epoch: leadership.epoch });
   adoptHighWaterMarks(state, leadership);
   const { groupState } = state.record;
   const trail = [{ phase: 'election', durationMs: state.now - leadership.sinceMs }];
@@ -56,8 +56,8 @@ export function begin(state: State, epoch: Epoch, given: Pick<Underway, 'task' |
     return { ...lead, state: 'returning', write: null };
   }
   if (given.task.kind === 'failover') {
-    announce(state, { kind: 'successorSought', epoch });
-    announce(state, { kind: 'successorChosen', server: given.task.target });
+    emitEvent(state, { kind: 'selectionStarted', epoch });
+    emitEvent(state, { kind: 'successorSelected', server: given.task.target });
   }
   const write = startWrite(state, nextGroupState(state, epoch, planOf(state, given.task)));
   return { ...lead, state: 'recording', write };
@@ -176,7 +176,7 @@ function relieveBy(state: State, target: ServerId): Task | null {
   const { master: former, order } = groupState;
   const health = healthOf(state, former);
   const refusal = isRefusing(health) ? health.report?.refusal : null;
-  announce(state, { kind: 'autoSwitchoverStarted', server: former, cause: refusal ?? 'monitor-late' });
+  emitEvent(state, { kind: 'autoSwitchoverStarted', server: former, cause: refusal ?? 'monitor-late' });
   return { kind: 'switchover', former, target, order, mark: null, held: null, request: null };
 }
 
@@ -201,7 +201,7 @@ function confirmedMaster(state: State): ServerId | null {
 
 function failoverTo(state: State, target: ServerId | null, cause: 'master-down' | 'resumed'): Task | null {
   if (target === null) {
-    announce(state, { kind: 'noSuccessor' });
+    emitEvent(state, { kind: 'noSuccessor' });
     return null;
   }
   return { ...lostMasterTask(target), cause };

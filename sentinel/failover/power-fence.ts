@@ -7,7 +7,7 @@ import type { ServerId } from '../model/ids.js';
 import type { Setback } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Idle, Underway } from '../state/leadership.js';
-import { announce, emit, type State } from '../state/state.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 import { endRequests } from './request-answers.js';
 import { masterAfter, proceed, proceedPromoting } from './underway.js';
 
@@ -29,21 +29,21 @@ export function confirmByMs(state: State, leadership: Underway): number {
 /** Nobody has confirmed the fence in time. */
 export function powerOff(state: State, leadership: Underway): Underway {
   const server = lostMaster(state, leadership);
-  announce(state, { kind: 'powerFenceStarted', server });
+  emitEvent(state, { kind: 'powerFenceStarted', server });
   emit(state, { kind: 'powerOff', server });
   return proceed(state, leadership, 'fencing');
 }
 
 /** The host of the lost master is off. */
 export function onPoweredOff(state: State, leadership: Underway): Underway {
-  announce(state, { kind: 'powerFenceDone', server: lostMaster(state, leadership) });
+  emitEvent(state, { kind: 'powerFenceDone', server: lostMaster(state, leadership) });
   return proceedPromoting(state, leadership, masterAfter(leadership.task));
 }
 
 /** The plan stays in the group state, so the next leader tries again. */
 export function onPowerFenceFailed(state: State, leadership: Underway, { setback }: { setback: Setback }): Idle {
   const failure = { server: lostMaster(state, leadership), target: masterAfter(leadership.task), setback };
-  announce(state, { kind: 'powerFenceFailed', ...failure });
+  emitEvent(state, { kind: 'powerFenceFailed', ...failure });
   endRequests(state, { kind: 'powerFenceFailed', ...failure });
   restAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };

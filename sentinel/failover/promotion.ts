@@ -8,13 +8,13 @@ import type { Setback } from '../model/outcome.js';
 import { sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
 import { endRequests, finishRequests } from './request-answers.js';
-import { announce, emit, type State } from '../state/state.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 import { chooseSuccessor, isSeenPromoted, presentMaster } from '../detection/successor.js';
 import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
-import { maybeAnnounceLoss } from '../detection/high-water-mark.js';
+import { maybeReportLoss } from '../detection/high-water-mark.js';
 import { probeNow } from '../detection/probe.js';
-import type { FailoverSummary } from '../model/announcement.js';
+import type { FailoverSummary } from '../model/event.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 
 /** How often the promotion of one server is tried while it is not down. */
@@ -42,12 +42,12 @@ function enterMembers(state: State, leadership: Underway, task: Extract<Task, { 
 export function onPromoted(state: State, leadership: Underway, event: { position: Position | null }): Underway {
   const { task } = leadership;
   const target = masterAfter(task);
-  announce(state, { kind: 'serverPromoted', server: target });
+  emitEvent(state, { kind: 'serverPromoted', server: target });
   // PostgreSQL drops an incomplete record in its promotion, so the position before it counts, too.
   const before = healthOf(state, target).report?.position ?? null;
   const isSame = before !== null && event.position !== null && sharedLineage(before, event.position) !== null;
-  if (task.kind === 'failover') maybeAnnounceLoss(state, target, [event.position, isSame ? before : null]);
-  announce(state, { kind: 'redirectionStarted', server: target });
+  if (task.kind === 'failover') maybeReportLoss(state, target, [event.position, isSame ? before : null]);
+  emitEvent(state, { kind: 'reconfigurationStarted', server: target });
   const order = 'order' in task && task.order !== null ? { order: task.order } : {};
   const groupState = nextGroupState(state, leadership.epoch, {
     phase: 'stable',
@@ -93,21 +93,21 @@ export function openUnkept(state: State, leadership: Underway): Underway {
 
 /** The master takes writes. */
 export function onOpened(state: State, leadership: Underway): Leading {
-  announce(state, { kind: 'serverOpened', server: masterAfter(leadership.task) });
+  emitEvent(state, { kind: 'serverUnfenced', server: masterAfter(leadership.task) });
   return finish(state, leadership);
 }
 
-/** The task is done: announces that, answers its requests, and goes back to `leading`. */
+/** The task is done: reports that, answers its requests, and goes back to `leading`. */
 export function finish(state: State, leadership: Underway): Leading {
   const { task } = leadership;
   if (task.kind === 'switchover') {
-    announceEnd(state, leadership, {
+    reportEnd(state, leadership, {
       cause: task.request === null ? 'auto-switchover' : 'switchover',
       outcome: 'done',
     });
   }
-  if (task.kind === 'failover') announceEnd(state, leadership, { cause: task.cause, outcome: 'done' });
-  if (task.kind === 'return') announceEnd(state, leadership, { cause: 'switchover', outcome: 'went-back' });
+  if (task.kind === 'failover') reportEnd(state, leadership, { cause: task.cause, outcome: 'done' });
+  if (task.kind === 'return') reportEnd(state, leadership, { cause: 'switchover', outcome: 'went-back' });
   // A failed move that no operator asked for is tried again, but less and less often.
   if (task.kind === 'return' && task.request === null) restAfterFailure(state, state.periods.retryMs);
   else noteSuccess(state);
@@ -126,7 +126,7 @@ function promoteNext(state: State, leadership: Underway, task: Extract<Task, { k
     const setback = { kind: 'notPromoted', server: task.target } as const;
     return begin(state, epoch, { task: { kind: 'return', master: former, setback, request: task.request }, trail });
   }
-  announce(state, { kind: 'promotionFailed', server: task.target });
+  emitEvent(state, { kind: 'promotionFailed', server: task.target });
   endRequests(state, { kind: 'promotionFailed', server: task.target });
   restAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };
@@ -138,7 +138,7 @@ function releaseWriters(state: State, task: Task): void {
   if (task.kind === 'switchover') emit(state, { kind: 'resume', server: task.former, dismissesClients: true });
 }
 
-function announceEnd(state: State, leadership: Underway, end: Omit<FailoverSummary, 'phases'>): void {
+function reportEnd(state: State, leadership: Underway, end: Omit<FailoverSummary, 'phases'>): void {
   const phases = [...leadership.trail, { phase: leadership.state, durationMs: state.now - leadership.sinceMs }];
-  announce(state, { kind: 'failoverEnded', epoch: leadership.epoch, failover: { ...end, phases } });
+  emitEvent(state, { kind: 'failoverEnded', epoch: leadership.epoch, failover: { ...end, phases } });
 }

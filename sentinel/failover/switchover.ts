@@ -8,7 +8,7 @@ import { nextGroupState } from '../consensus/group-state-write.js';
 import type { Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests } from './request-answers.js';
-import { announce, emit, type State } from '../state/state.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 import { canServe, chooseSuccessor } from '../detection/successor.js';
 import { emitPromote, masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
 import { healthOf } from '../state/server-health.js';
@@ -120,7 +120,7 @@ export function goBack(state: State, leadership: Underway, event: { setback: Set
 function undo(state: State, leadership: Underway, setback: Setback): Leadership {
   const { task } = leadership;
   if (task.kind !== 'switchover') return leadership;
-  announce(state, { kind: 'switchoverUndone', server: task.target, setback });
+  emitEvent(state, { kind: 'switchoverRolledBack', server: task.target, setback });
   emitPromote(state, task.former);
   const back: Task = { kind: 'return', master: task.former, setback, request: task.request };
   return proceed(state, leadership, 'returning', { task: back });
@@ -146,7 +146,7 @@ export function onReturnFailed(state: State, leadership: Underway): Underway | I
   const { request } = task;
   const target = chooseSuccessor(state, []);
   if (target === null) {
-    announce(state, { kind: 'noSuccessor' });
+    emitEvent(state, { kind: 'noSuccessor' });
     endRequests(state, { kind: 'noReplicaLeft' });
     restAfterFailure(state, state.periods.retryMs);
     return { state: 'idle' };
@@ -173,7 +173,7 @@ function returnAgain(state: State, leadership: Underway, task: Return): Underway
  * waits until the lease has ended.
  */
 function leaveToElection(state: State, leadership: Underway, { master }: Return): Idle {
-  announce(state, { kind: 'returnFailed', epoch: leadership.epoch, former: master });
+  emitEvent(state, { kind: 'rollbackFailed', epoch: leadership.epoch, former: master });
   endRequests(state, { kind: 'returnLate', master });
   if (!healthOf(state, master).isDown) restAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };

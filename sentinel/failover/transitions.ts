@@ -42,7 +42,7 @@ import { isStoredByMajority, resendWrite } from '../consensus/group-state-write.
 import type { RefusedVote, Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
 import { endRequests, postponeRequests } from './request-answers.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 import { probeNow } from '../detection/probe.js';
 
 /** What can happen to a monitor's leadership. */
@@ -253,7 +253,7 @@ function serveRequest(state: State, leadership: Leading, event: On<'asked'>): Le
 
 function loseElection(state: State, leadership: Campaigning, event: On<'notElected'>): Idle {
   const waitMs = promisesLeftMs(state, leadership);
-  announce(state, { kind: 'electionLost', epoch: leadership.epoch, refusals: event.refusals });
+  emitEvent(state, { kind: 'electionLost', epoch: leadership.epoch, refusals: event.refusals });
   if (waitMs > 0) postponeRequests(state, waitMs);
   else endRequests(state, { kind: 'notElected', refusals: event.refusals });
   if (waitMs > 0) state.standDownUntilMs = state.now + waitMs;
@@ -281,7 +281,7 @@ function giveUpPlan(state: State, leadership: Underway): Underway | Idle {
 }
 
 function giveUp(state: State, leadership: Underway): Idle {
-  announce(state, { kind: 'leadershipLost', epoch: leadership.epoch, phase: leadership.state });
+  emitEvent(state, { kind: 'leadershipLost', epoch: leadership.epoch, phase: leadership.state });
   endRequests(state, { kind: 'majorityLost' });
   return { state: 'idle' };
 }

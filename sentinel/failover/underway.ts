@@ -3,7 +3,7 @@ import type { ServerId } from '../model/ids.js';
 import type { Action } from '../model/action.js';
 import { startWrite } from '../consensus/group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, emit, type State } from '../state/state.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 import type { GroupState } from '../model/group-state.js';
 import { isLossAccepted, neededWitnesses } from '../detection/witnesses.js';
 
@@ -30,10 +30,10 @@ export function proceedWriting(
 
 /** Goes on to a state that waits until `server` says that it is a master. */
 export function proceedPromoting(state: State, leadership: Underway, server: ServerId): Underway {
-  announce(state, { kind: 'promotionStarted', server });
+  emitEvent(state, { kind: 'promotionStarted', server });
   const isLost = leadership.task.kind === 'failover' && leadership.task.isForced !== true && !isLossAccepted(state);
   emitPromote(state, server, isLost ? neededWitnesses(state) : 0);
-  announce(state, { kind: 'promotionAwaited', server });
+  emitEvent(state, { kind: 'promotionPending', server });
   return proceed(state, leadership, 'promoting');
 }
 

@@ -13,7 +13,7 @@ import { isComparisonDue } from '../detection/lost-data.js';
 import { isUseless } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentPause } from '../state/pause.js';
-import { announce, emit, type State } from '../state/state.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
 /**
@@ -119,7 +119,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
   if (action === 'fence' && state.guard.state === 'fencing') {
     state.guard = { ...state.guard, failures: isDone ? 0 : state.guard.failures + 1 };
     become(state, isDone ? 'fenced' : 'unknown');
-    if (isDone) announceGuard(state, 'serverFenced');
+    if (isDone) reportGuard(state, 'serverFenced');
   }
   if (action === 'unfence' && state.guard.state === 'opening') {
     state.guard = { ...state.guard, obstacle: obstacleIn(result) };
@@ -128,7 +128,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
     // A server that can be opened does not refuse connections: it has been started again since.
     if (isDone && isGone(state, server))
       Object.assign(healthOf(state, server), { refusals: 0, nextProbeAtMs: state.now });
-    if (isDone) announceGuard(state, 'serverOpened');
+    if (isDone) reportGuard(state, 'serverUnfenced');
   } else if (action === 'unfence' && !isDone) state.guard = { ...state.guard, minReplicas: null };
 }
 
@@ -305,9 +305,9 @@ function noteProcess(state: State, server: ServerId): void {
   state.guard = { ...newGuard(state.guard.instance === null ? state.guard.sinceMs : state.now), instance };
 }
 
-function announceGuard(state: State, kind: 'serverFenced' | 'serverOpened'): void {
+function reportGuard(state: State, kind: 'serverFenced' | 'serverUnfenced'): void {
   const server = keptServer(state);
-  if (server !== null) announce(state, { kind, server });
+  if (server !== null) emitEvent(state, { kind, server });
 }
 
 function become(state: State, next: Guard['state']): void {

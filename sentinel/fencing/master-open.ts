@@ -4,7 +4,7 @@ import type { MonitorId, ServerId } from '../model/ids.js';
 import { isLinkedTo } from '../model/report.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 
 /** Whether clients can write to the master of the group state, as far as this monitor knows. */
 export function isMasterOpen(state: State): boolean {
@@ -48,13 +48,13 @@ export const TELL_TIMEOUT_MS = 1000;
 
 /** Sends clients to the new master when it takes writes, or after `TELL_TIMEOUT_MS`. */
 export function maybeTellSwitch(state: State): void {
-  const { untoldSwitch } = state;
+  const { unreportedSwitch } = state;
   const master = state.record.groupState?.master;
-  if (untoldSwitch === null || master === undefined) return;
-  if (!isMasterOpen(state) && state.now - untoldSwitch.sinceMs < TELL_TIMEOUT_MS) return;
-  state.untoldSwitch = null;
-  if (untoldSwitch.from === master) return;
-  announce(state, { kind: 'masterChanged', former: untoldSwitch.from, master }, untoldSwitch.version);
+  if (unreportedSwitch === null || master === undefined) return;
+  if (!isMasterOpen(state) && state.now - unreportedSwitch.sinceMs < TELL_TIMEOUT_MS) return;
+  state.unreportedSwitch = null;
+  if (unreportedSwitch.from === master) return;
+  emitEvent(state, { kind: 'masterChanged', former: unreportedSwitch.from, master }, unreportedSwitch.version);
 }
 
 function isOpenBy(state: State, localMonitor: MonitorId, groupState: GroupState): boolean {
@@ -70,7 +70,7 @@ function isOpenBy(state: State, localMonitor: MonitorId, groupState: GroupState)
  * followed the successor before it: only reports since then count.
  */
 function hasReplicas(state: State, groupState: GroupState): boolean {
-  const sinceMs = state.untoldSwitch?.sinceMs ?? Number.NEGATIVE_INFINITY;
+  const sinceMs = state.unreportedSwitch?.sinceMs ?? Number.NEGATIVE_INFINITY;
   const reachable = serversOf(state).filter(
     (server) => server !== groupState.master && !healthOf(state, server).isDown,
   );

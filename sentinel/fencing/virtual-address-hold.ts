@@ -6,7 +6,7 @@ import { holdsLease, isRegaining, leaseEndMs } from '../lease/lease.js';
 import { isKeptHere } from '../members/members.js';
 import type { Position } from '../model/report.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import { announce, emit, type State } from '../state/state.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 
 /** Time from a failed release to the next attempt, in ms. */
 const RELEASE_RETRY_MS = 50;
@@ -47,7 +47,7 @@ export function onAddressed(
   if (action === 'claimVirtualAddress') return onClaimed(state, result);
   if (address.state !== 'releasing') return;
   if (result.isDone) {
-    if (address.untilMs > Number.NEGATIVE_INFINITY) announce(state, { kind: 'virtualAddressReleased' });
+    if (address.untilMs > Number.NEGATIVE_INFINITY) emitEvent(state, { kind: 'addressReleased' });
     const { incident, doubt, isExpected } = address;
     state.virtualAddress = { ...newVirtualAddressHold(false, state.now), incident, doubt, isExpected };
     return;
@@ -103,7 +103,7 @@ function onClaimed(state: State, result: VirtualAddressResult): void {
     if (address.state === 'held') return;
     become(state, { state: 'held', problem: null });
     state.isHeartbeatDue = true;
-    announce(state, { kind: 'virtualAddressTaken' });
+    emitEvent(state, { kind: 'addressAcquired' });
     return;
   }
   // Some of the addresses may be on this host all the same. The next claim tries the missing ones again.
@@ -121,7 +121,7 @@ function noteProblem(state: State, reason: string): void {
   if (state.virtualAddress.problem === reason) return;
   state.virtualAddress = { ...state.virtualAddress, problem: reason };
   state.isHeartbeatDue = true;
-  announce(state, { kind: 'virtualAddressProblem', text: reason });
+  emitEvent(state, { kind: 'addressError', text: reason });
 }
 
 function become(state: State, change: Partial<VirtualAddressHold> & Pick<VirtualAddressHold, 'state'>): void {

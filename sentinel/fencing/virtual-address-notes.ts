@@ -1,17 +1,17 @@
 import { hostOf } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 
 /** Notes that another machine or program has interfered with an address of this group. */
 export function onVirtualAddressIncident(state: State, { kind, text }: AddressIncident): void {
   state.virtualAddress = { ...state.virtualAddress, incident: { text, atMs: state.now } };
   state.isHeartbeatDue = true;
-  announce(state, { kind, text });
+  emitEvent(state, { kind, text });
 }
 
 /** Another machine has the address, or the address was wrong and has been repaired. */
 interface AddressIncident {
-  readonly kind: 'virtualAddressConflict' | 'virtualAddressRepaired';
+  readonly kind: 'addressConflict' | 'addressRepaired';
   readonly text: string;
 }
 
@@ -20,7 +20,7 @@ export function onVirtualAddressDoubt(state: State, text: string | null): void {
   if (state.virtualAddress.doubt === text) return;
   state.virtualAddress = { ...state.virtualAddress, doubt: text };
   state.isHeartbeatDue = true;
-  announce(state, text === null ? { kind: 'virtualAddressDoubtEnded' } : { kind: 'virtualAddressDoubt', text });
+  emitEvent(state, text === null ? { kind: 'addressWarningCleared' } : { kind: 'addressWarning', text });
 }
 
 /** How long an incident is shown, in ms. */

@@ -8,7 +8,7 @@ import type { VoteRefusal } from '../model/outcome.js';
 import { maxLateMs } from '../members/pace.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { healthOf, viewOf } from '../state/server-health.js';
-import { announce, send, sendAll, type State } from '../state/state.js';
+import { emitEvent, send, sendAll, type State } from '../state/state.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { lacksToken } from './token.js';
 import { isBlind, unfenceableUntilMs } from './unfenceable.js';
@@ -165,7 +165,7 @@ export function releaseLease(state: State): void {
   dropLease(state);
   if (lease.given?.localMonitor === state.config.self) lease.given = null;
   if (!hadAsked) return;
-  announce(state, { kind: 'leaseReleased' });
+  emitEvent(state, { kind: 'leaseReleased' });
   sendAll(state, { kind: 'release' });
 }
 

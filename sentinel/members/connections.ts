@@ -21,7 +21,7 @@ export function newPeer(): Peer {
     claimed: null,
     kept: 0 as Epoch,
     goneAtMs: null,
-    toldVersion: null,
+    sentVersion: null,
   };
 }
 

@@ -4,7 +4,7 @@ import type { MonitorId } from '../model/ids.js';
 import { isPresent, serversOf, settledVoters } from './members.js';
 import type { DurableRecord } from '../model/record.js';
 import type { ServerReport } from '../model/report.js';
-import { announce, save, type State } from '../state/state.js';
+import { emitEvent, save, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 import { MAX_MEMBERS } from '../model/group-state.js';
 import type { ServerHealth } from '../state/detector.js';
@@ -28,7 +28,7 @@ export function onDiscovered(state: State, monitor: MonitorId, former: MonitorId
   save(state, { discovered: { servers, monitors: [...others, monitor] } });
   if (former !== null) state.peers.delete(former);
   if (!state.peers.has(monitor)) state.peers.set(monitor, newPeer());
-  announce(state, { kind: 'monitorFound', monitor });
+  emitEvent(state, { kind: 'monitorFound', monitor });
 }
 
 /** Drop-in mode: the replicas that the master reports belong to the group. */
@@ -41,7 +41,7 @@ export function maybeAdopt(state: State, { server }: ServerHealth, report: Serve
   const found = unknown.slice(0, Math.max(0, MAX_MEMBERS - known.size));
   if (found.length === 0) return;
   save(state, { discovered: { ...discovered, servers: [...discovered.servers, ...found] } });
-  for (const replica of found) announce(state, { kind: 'replicaFound', server: replica });
+  for (const replica of found) emitEvent(state, { kind: 'replicaFound', server: replica });
 }
 
 /** Drop-in mode: monitors and replicas that do not answer are forgotten; those that come back are found again. */
@@ -53,5 +53,5 @@ export function onReset(state: State): void {
   for (const monitor of monitors) if (!left.includes(monitor)) state.peers.delete(monitor);
   const answering = servers.filter((server) => server === master || !healthOf(state, server).isDown);
   save(state, { discovered: { servers: answering, monitors: left } });
-  announce(state, { kind: 'groupReset' });
+  emitEvent(state, { kind: 'groupReset' });
 }

@@ -1,8 +1,8 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { ownRemoval, serversOf, settledVoters } from './members.js';
-import type { Removal } from '../model/announcement.js';
+import type { Removal } from '../model/event.js';
 import type { Change } from '../model/request.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 import { MAX_FORMER, isSameOrder, type Former, type Membership, type GroupState } from '../model/group-state.js';
 
 /** A change of the members of a group. */
@@ -39,20 +39,20 @@ export function isBoundByFormerVoters(state: State, groupState: GroupState): boo
   );
 }
 
-/** Announces which members were added and which were removed. */
-export function announceMembers(state: State, before: GroupState | null, after: GroupState): void {
+/** Reports which members were added and which were removed. */
+export function reportMemberChanges(state: State, before: GroupState | null, after: GroupState): void {
   if (before === null || before.order === after.order) return;
-  for (const monitor of missing(after.voters, before.voters)) announce(state, { kind: 'memberAdded', monitor });
-  for (const monitor of missing(before.voters, after.voters)) announce(state, { kind: 'memberRemoved', monitor });
-  for (const server of missing(after.order, before.order)) announce(state, { kind: 'memberAdded', server });
-  for (const server of missing(before.order, after.order)) announce(state, { kind: 'memberRemoved', server });
+  for (const monitor of missing(after.voters, before.voters)) emitEvent(state, { kind: 'memberAdded', monitor });
+  for (const monitor of missing(before.voters, after.voters)) emitEvent(state, { kind: 'memberRemoved', monitor });
+  for (const server of missing(after.order, before.order)) emitEvent(state, { kind: 'memberAdded', server });
+  for (const server of missing(before.order, after.order)) emitEvent(state, { kind: 'memberRemoved', server });
 }
 
-/** Announces once that this host was removed, as soon as this monitor hears of it. */
+/** Reports once that this host was removed, as soon as this monitor hears of it. */
 export function maybeTellRemoval(state: State, before: GroupState | null): void {
   const removal = ownRemoval(state);
   if (removal === null || before?.former.some(({ monitor }) => monitor === removal.monitor) === true) return;
-  announce(state, { kind: 'hostRemoved', monitor: state.config.self, removal: removalOf(state, removal) });
+  emitEvent(state, { kind: 'hostRemoved', monitor: state.config.self, removal: removalOf(state, removal) });
 }
 
 /** The removal of this monitor's host, as people are told of it. */

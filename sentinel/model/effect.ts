@@ -1,5 +1,5 @@
 import type { AskedAction, Asker, ServerAction } from './action.js';
-import type { Announcement } from './announcement.js';
+import type { GroupEvent } from './event.js';
 import type { MonitorId, ServerId } from './ids.js';
 import type { Message } from './message.js';
 import type { DurableRecord } from './record.js';
@@ -51,5 +51,5 @@ export type Effect =
    * `virtualAddressMoved`.
    */
   | { readonly kind: 'releaseVirtualAddress'; readonly timeoutMs: number }
-  | { readonly kind: 'announce'; readonly announcement: Announcement }
+  | { readonly kind: 'event'; readonly event: GroupEvent }
   | { readonly kind: 'answer'; readonly id: string; readonly outcome: Outcome };

@@ -37,9 +37,9 @@ export type Input =
       readonly result: VirtualAddressResult;
     }
   /** Another machine was seen to have a virtual address of this group. */
-  | { readonly kind: 'virtualAddressConflict'; readonly text: string }
+  | { readonly kind: 'addressConflict'; readonly text: string }
   /** A virtual address on this host was wrong, and has been repaired. */
-  | { readonly kind: 'virtualAddressRepaired'; readonly text: string }
+  | { readonly kind: 'addressRepaired'; readonly text: string }
   /** Why the virtual addresses do not work on this host, or may not come to it; null when the problem is gone. */
   | { readonly kind: 'virtualAddressDoubt'; readonly text: string | null }
   /** An operator asks for a change; answered by exactly one `answer` effect with the same id. */

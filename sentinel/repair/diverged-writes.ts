@@ -5,7 +5,7 @@ import type { ActionResult } from '../model/action.js';
 import { isKeptHere, localMonitorOf } from '../members/members.js';
 import type { ServerReport } from '../model/report.js';
 import type { Divergence } from '../state/divergence.js';
-import { announce, emit, type State } from '../state/state.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
 /** Time between two attempts to keep a lineage, in ms. */
@@ -61,13 +61,13 @@ export function onSaveResult(state: State, server: ServerId, result: ActionResul
   state.isHeartbeatDue = true;
   if (result.isDone) {
     state.divergences.set(server, { ...known, state: 'kept', sinceMs: state.now, percent: null, reason: '' });
-    if (result.text !== undefined) announce(state, { kind: 'divergedWritesSaved', server, text: result.text });
+    if (result.text !== undefined) emitEvent(state, { kind: 'divergedWritesSaved', server, text: result.text });
     return;
   }
   const isNews = known.reason !== result.reason;
   const { reason } = result;
   state.divergences.set(server, { ...known, state: 'failed', sinceMs: state.now, percent: null, reason });
-  if (isNews) announce(state, { kind: 'divergedWritesNotSaved', server, text: reason });
+  if (isNews) emitEvent(state, { kind: 'divergedWritesNotSaved', server, text: reason });
 }
 
 /** Notes how far the attempt is, in percent. */
@@ -83,7 +83,7 @@ export function onDivergedWritesDiscarded(state: State, server: ServerId): void 
   const known = state.divergences.get(server);
   if (known?.state !== 'failed') return;
   state.divergences.set(server, { ...known, state: 'givenUp', sinceMs: state.now });
-  announce(state, { kind: 'divergedWritesDiscarded', server, text: known.reason });
+  emitEvent(state, { kind: 'divergedWritesDiscarded', server, text: known.reason });
 }
 
 /** The server is as the group state says: forgets what was known of its lost history. */

@@ -15,7 +15,7 @@ import {
 import { holdsLease } from '../lease/lease.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { forgetDivergence, mayDiscard, mayFollow, mayHoldMore } from './diverged-writes.js';
-import { announce, emit, type State } from '../state/state.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 import { compareGroupStates, type GroupState } from '../model/group-state.js';
 import { hasLostData } from '../detection/lost-data.js';
 import { isReachable } from '../detection/successor.js';
@@ -103,7 +103,7 @@ function noteAgreement(state: State, server: ServerId): void {
   forgetDivergence(state, server);
   const correction = state.corrections.get(server);
   if (correction === undefined || healthOf(state, server).report?.upstream?.isLinked !== true) return;
-  if (correction.orderedAtMs !== null) announce(state, { kind: 'replicaFollows', server });
+  if (correction.orderedAtMs !== null) emitEvent(state, { kind: 'replicaConnected', server });
   state.corrections.delete(server);
 }
 
@@ -118,7 +118,7 @@ function correct(state: State, server: ServerId, groupState: GroupState): void {
   if (countUnderway(state) >= state.config.parallelSyncs) return;
   if (isRuleOn(state.config, 'save-before-follow') && !mayFollow(state, server, groupState.master)) return;
   correction.orderedAtMs = state.now;
-  announceCorrection(state, server);
+  reportCorrection(state, server);
   const follow = { kind: 'follow', server, master: groupState.master, keepsClients: false } as const;
   emit(state, mayDiscard(state, server) ? { ...follow, mayDiscard: true } : follow);
 }
@@ -162,8 +162,8 @@ function countUnderway(state: State): number {
   return count;
 }
 
-function announceCorrection(state: State, server: ServerId): void {
+function reportCorrection(state: State, server: ServerId): void {
   const { report } = healthOf(state, server);
-  if (isLeader(state)) announce(state, { kind: 'replicaRedirected', server });
-  else announce(state, { kind: report?.role === 'master' ? 'serverDemoted' : 'replicaCorrected', server });
+  if (isLeader(state)) emitEvent(state, { kind: 'replicaReconfigured', server });
+  else emitEvent(state, { kind: report?.role === 'master' ? 'serverDemoted' : 'replicaCorrected', server });
 }

@@ -32,7 +32,7 @@ export function snapshot(state: State): GroupSnapshot {
     version: groupState?.version ?? 0,
     phase: groupState?.phase ?? 'unsettled',
     master: groupState?.master ?? null,
-    clientMaster: state.untoldSwitch?.from ?? groupState?.master ?? null,
+    clientMaster: state.unreportedSwitch?.from ?? groupState?.master ?? null,
     target: groupState?.target ?? null,
     order: serversOf(state),
     sinceUnixMs: groupState?.sinceUnixMs ?? null,

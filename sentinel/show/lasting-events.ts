@@ -2,7 +2,7 @@ import { isMasterOpen } from '../fencing/master-open.js';
 import { writeStop } from '../fencing/write-stop.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
-import { announce, type State } from '../state/state.js';
+import { emitEvent, type State } from '../state/state.js';
 
 /** Time between two looks, in ms. They cost too much for every step. */
 const LOOK_MS = 250;
@@ -10,8 +10,8 @@ const LOOK_MS = 250;
 /** Writes are refused for a moment in every change of the master. It is an event when it lasts this long, in ms. */
 const LASTING_MS = 1000;
 
-/** Announces what no single input brings about: that writes stay refused, and that a pause has run out. */
-export function announceLasting(state: State): void {
+/** Reports what no single input brings about: that writes stay refused, and that a pause has run out. */
+export function reportLastingEvents(state: State): void {
   const { lasting, now } = state;
   if (now - lasting.lookedAtMs < LOOK_MS) return;
   lasting.lookedAtMs = now;
@@ -28,21 +28,21 @@ function lookAtWrites(state: State): void {
   const stop = writeStop(state);
   if (stop === null) {
     const isOver = isMasterOpen(state) && healthOf(state, server).evidence === null;
-    if (lasting.refusal?.isTold === true && !isOver) return;
-    if (lasting.refusal?.isTold === true) announce(state, { kind: 'writesResumed', server });
+    if (lasting.refusal?.isReported === true && !isOver) return;
+    if (lasting.refusal?.isReported === true) emitEvent(state, { kind: 'writesResumed', server });
     lasting.refusal = null;
     return;
   }
-  lasting.refusal ??= { server, sinceMs: now, isTold: false };
-  if (lasting.refusal.isTold || now - lasting.refusal.sinceMs < LASTING_MS) return;
-  lasting.refusal.isTold = true;
-  announce(state, { kind: 'writesRefused', server, cause: stop.cause });
+  lasting.refusal ??= { server, sinceMs: now, isReported: false };
+  if (lasting.refusal.isReported || now - lasting.refusal.sinceMs < LASTING_MS) return;
+  lasting.refusal.isReported = true;
+  emitEvent(state, { kind: 'writesRefused', server, cause: stop.cause });
 }
 
 /** If an operator ends the pause, the group state has none any more, and the request is the event. */
 function lookAtPause(state: State): void {
   const { lasting, record } = state;
   const isPaused = currentPause(state) !== null;
-  if (lasting.isPaused && !isPaused && record.groupState?.pause !== null) announce(state, { kind: 'pauseEnded' });
+  if (lasting.isPaused && !isPaused && record.groupState?.pause !== null) emitEvent(state, { kind: 'pauseEnded' });
   lasting.isPaused = isPaused;
 }

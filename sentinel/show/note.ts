@@ -1,6 +1,6 @@
 import type { Backoff } from '../detection/confirmation.js';
 import type { WriteStop } from '../fencing/write-stop.js';
-import type { Removal } from '../model/announcement.js';
+import type { Removal } from '../model/event.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { VirtualAddressNote } from '../model/message.js';
 import type { JudgedReplica, MuteCause } from '../model/outcome.js';

@@ -53,8 +53,8 @@ export interface ServerHealth {
   downSinceMs: number | null;
   /** Whether this monitor was paused, and has had no answer since. If the server is not down, that means nothing then. */
   isForgotten: boolean;
-  /** When it was announced as down; null if it has been up since. A pause of this monitor does not change that. */
-  toldDownAtMs: number | null;
+  /** When it was reported as down; null if it has been up since. A pause of this monitor does not change that. */
+  downReportedAtMs: number | null;
 }
 
 /** A server that was never probed; the first probe is due at once. */
@@ -87,7 +87,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
     isDown: false,
     downSinceMs: null,
     isForgotten: false,
-    toldDownAtMs: null,
+    downReportedAtMs: null,
   };
 }
 

@@ -1,6 +1,6 @@
 import type { VirtualAddressHold } from './virtual-address-state.js';
 import type { AskedActions } from './asked-actions.js';
-import type { Happening } from '../model/announcement.js';
+import type { EventData } from '../model/event.js';
 import type { CoreConfig, Periods } from '../model/config.js';
 import type { Leadership } from './leadership.js';
 import type { ServerHealth } from './detector.js';
@@ -61,13 +61,13 @@ export interface State {
   /** Since when the master has served without a local monitor that could fence it; null while it has one. */
   unfenceableSinceMs: number | null;
   /** A new master that clients were not told of yet, because it does not take writes yet; null when there is none. */
-  untoldSwitch: UntoldSwitch | null;
+  unreportedSwitch: UnreportedSwitch | null;
   /** Whether the quorum finds the master down. */
   isOdown: boolean;
-  /** Whether the last announcement said so. */
-  isToldOdown: boolean;
-  /** When that was last announced. */
-  toldOdownAtMs: number;
+  /** Whether the last event said so. */
+  isOdownReported: boolean;
+  /** When that was last reported. */
+  odownReportedAtMs: number;
   /** Whether an operator is about to restart this host. */
   isDrained: boolean;
   /** When the pause in the group state began at the latest. */
@@ -148,7 +148,7 @@ export interface Peer {
   /** When it first said that the process of the server on its host is gone; null when it does not say so. */
   goneAtMs: number | null;
   /** The version of the group state that was last sent to it unasked. */
-  toldVersion: Version | null;
+  sentVersion: Version | null;
 }
 
 /** An operator's request that was accepted here and is not answered yet. */
@@ -172,13 +172,13 @@ export interface PendingRequest {
 /** What `show/lasting-events.ts` saw at its last look. */
 interface Lasting {
   lookedAtMs: number;
-  /** Since when the master refuses writes, and whether that was announced; null while it takes them. */
-  refusal: { readonly server: ServerId; readonly sinceMs: number; isTold: boolean } | null;
+  /** Since when the master refuses writes, and whether that was reported; null while it takes them. */
+  refusal: { readonly server: ServerId; readonly sinceMs: number; isReported: boolean } | null;
   isPaused: boolean;
 }
 
 /** A change of the master that clients were not told of yet. */
-interface UntoldSwitch {
+interface UnreportedSwitch {
   /** The master that clients know. */
   readonly from: ServerId;
   readonly sinceMs: number;
@@ -208,14 +208,14 @@ export function sendAll(state: State, message: Message): void {
   for (const [to, peer] of state.peers) if (peer.isLinked) send(state, to, message);
 }
 
-/** Announces an event to people, clients and metrics. It belongs to the present group state, unless another version is given. */
-export function announce(state: State, happening: Happening, given: Version | null = state.record.groupState): void {
+/** Emits an event to people, clients and metrics. It belongs to the present group state, unless another version is given. */
+export function emitEvent(state: State, data: EventData, given: Version | null = state.record.groupState): void {
   const { groupState } = state.record;
   const version = given === null ? null : { epoch: given.epoch, version: given.version };
   const atUnixMs = Math.round(state.now + state.unixOffsetMs);
   emit(state, {
-    kind: 'announce',
-    announcement: { atUnixMs, version, master: groupState?.master ?? null, ...happening },
+    kind: 'event',
+    event: { atUnixMs, version, master: groupState?.master ?? null, ...data },
   });
 }
 

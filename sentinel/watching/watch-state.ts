@@ -20,7 +20,7 @@ export interface Watch {
   isDrained: boolean;
   /** When each server was last found down, or up again: Unix time in ms. */
   readonly changedUnixMs: Map<ServerId, number>;
-  /** The problems of the group that have been announced. */
+  /** The problems of the group that have been reported. */
   problems: readonly string[];
   /** What the peers were told last, and when. */
   told: Observation | null;
@@ -29,7 +29,7 @@ export interface Watch {
 }
 
 /** The effects that are possible in such a group. None of them changes a server. */
-export type WatchEffect = Extract<Effect, { kind: 'probe' | 'send' | 'link' | 'announce' | 'answer' }>;
+export type WatchEffect = Extract<Effect, { kind: 'probe' | 'send' | 'link' | 'event' | 'answer' }>;
 
 /** Only the members and the times count. A group that is only watched has no leases. */
 export type WatchConfig = CoreConfig & { readonly lease: null };

@@ -1,5 +1,5 @@
 import { periodsOf } from '../model/config.js';
-import type { Happening } from '../model/announcement.js';
+import type { EventData } from '../model/event.js';
 import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { Message, Observation, View } from '../model/message.js';
@@ -136,7 +136,7 @@ function judgeServer(watch: Watch, health: ServerHealth): void {
   if (health.isDown === wasDown) return;
   const { evidence, isDown, server } = health;
   watch.changedUnixMs.set(server, Math.round(watch.now + watch.unixOffsetMs));
-  announce(
+  emitEvent(
     watch,
     isDown ? { kind: 'serverDown', server, evidence: evidence ?? 'silent' } : { kind: 'serverUp', server },
   );
@@ -160,15 +160,15 @@ function findMaster(watch: Watch): void {
   if (server === undefined) return;
   const isDown = isAgreedDown(observations, server);
   if (former !== null && former !== server) {
-    announce(watch, { kind: 'masterChanged', former, master: server });
+    emitEvent(watch, { kind: 'masterChanged', former, master: server });
   } else if (isDown !== watch.isMasterDown) {
     const down = { kind: 'masterDown', server, ...agreementOnDown(observations, server) } as const;
-    announce(watch, isDown ? down : { kind: 'masterUp', server });
+    emitEvent(watch, isDown ? down : { kind: 'masterUp', server });
   }
   watch.isMasterDown = isDown;
 }
 
-/** All monitors keep the list, and the first one announces its changes. */
+/** All monitors keep the list, and the first one reports its changes. */
 function tellProblems(watch: Watch): void {
   const observations = freshObservations(watch);
   const views = observations.flatMap((each) => each.views);
@@ -177,8 +177,8 @@ function tellProblems(watch: Watch): void {
   const [before, present] = [watch.problems, [...new Set([...faults, ...concerns])]];
   watch.problems = present;
   if (observations[0]?.monitor !== watch.config.self) return;
-  for (const text of before) if (!present.includes(text)) announce(watch, { kind: 'problemEnded', text });
-  for (const text of present) if (!before.includes(text)) announce(watch, { kind: 'problemFound', text });
+  for (const text of before) if (!present.includes(text)) emitEvent(watch, { kind: 'problemResolved', text });
+  for (const text of present) if (!before.includes(text)) emitEvent(watch, { kind: 'problemDetected', text });
 }
 
 function maybeProbe(watch: Watch, health: ServerHealth): void {
@@ -206,12 +206,12 @@ function isNews(told: Observation | null, { master, views }: Observation): boole
 
 const NEWS: readonly (keyof View)[] = ['role', 'evidence', 'isDown', 'fault', 'refusal', 'follows', 'isLinked'];
 
-function announce(watch: Watch, happening: Happening): void {
+function emitEvent(watch: Watch, data: EventData): void {
   const { master, now, unixOffsetMs } = watch;
   const version = master === null ? null : { epoch: NO_EPOCH, version: master.version };
   const atUnixMs = Math.round(now + unixOffsetMs);
-  const announcement = { atUnixMs, version, master: master?.server ?? null, ...happening };
-  watch.effects.push({ kind: 'announce', announcement });
+  const event = { atUnixMs, version, master: master?.server ?? null, ...data };
+  watch.effects.push({ kind: 'event', event });
 }
 
 /** Monitors of a group that they only watch elect nobody. */

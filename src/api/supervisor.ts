@@ -15,7 +15,7 @@ import type { Caution, MasterChange } from '../engines/contract/engine.js';
 import type { ChannelDocument, ChannelTest } from './documents/events/notifications.js';
 import type { Answer } from '../texts/refusals.js';
 import type { EventDocument } from './documents/events/event.js';
-import type { ToldEvent } from './documents/events/told-event.js';
+import type { ReportedEvent } from './documents/events/event-id.js';
 import type { HostDocument } from './documents/forecast/host.js';
 import type { Labels } from '../texts/status-text.js';
 
@@ -50,7 +50,7 @@ export interface Supervisor {
   /** Drop-in mode: forgets the monitors and replicas of a group that do not answer at this moment. */
   reset(group: string): void;
   /** Calls back for every event of every group, in order. Returns a function that stops listening. */
-  listen(listener: (group: string, event: ToldEvent) => void): () => void;
+  listen(listener: (group: string, event: ReportedEvent) => void): () => void;
   /** What happened to the group, as all its monitors report it, oldest first. */
   events(group: string): readonly EventDocument[];
   /** The state of each channel on which the events of the group are sent. */

@@ -131,7 +131,7 @@ class RunningDaemon implements Daemon {
 
   reportVirtualAddress(group: string, { kind, text }: VirtualAddressFinding): void {
     if (kind === 'problem') return;
-    const incident = kind === 'conflict' ? 'virtualAddressConflict' : 'virtualAddressRepaired';
+    const incident = kind === 'conflict' ? 'addressConflict' : 'addressRepaired';
     this.#groups.get(group)?.feed({ kind: incident, text });
   }
 
@@ -155,7 +155,7 @@ class RunningDaemon implements Daemon {
       timers,
       send: (to, message) => this.links.send(to, group.name, message),
       link: (peer, isFormer) => this.#link(group.name, peer, isFormer),
-      announce: (event) => this.#events.announce(group.name, event, remarkOn(event, this.#groups.get(group.name))),
+      emitEvent: (event) => this.#events.emitEvent(group.name, event, remarkOn(event, this.#groups.get(group.name))),
       answer: (id, outcome) => this.#requests.settle(id, outcome),
     };
     if ('watched' in parts) return watchGroup({ ...surroundings, engine: parts.watched });

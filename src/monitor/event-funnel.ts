@@ -1,7 +1,7 @@
-import type { Announcement, MonitorId } from '../../sentinel/index.js';
+import type { GroupEvent, MonitorId } from '../../sentinel/index.js';
 import { eventDocument, type EventRemark } from '../api/documents/events/event.js';
 import type { CrashPoint, Supervisor } from '../api/supervisor.js';
-import { createEventIds } from '../api/documents/events/told-event.js';
+import { createEventIds } from '../api/documents/events/event-id.js';
 import type { EventFile } from '../events/history/event-file.js';
 import { createEventHistory, type EventHistory } from '../events/history/event-history.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
@@ -16,7 +16,7 @@ import type { Timers } from '../platform/timers.js';
  * which the notifications are sent.
  */
 export interface EventFunnel extends Pick<Supervisor, 'listen' | 'simulateFailure'> {
-  announce(group: string, announcement: Announcement, remark: EventRemark | null): void;
+  emitEvent(group: string, event: GroupEvent, remark: EventRemark | null): void;
   readonly history: EventHistory;
   readonly notifier: Notifier;
   /** To be called when there is a new link to this monitor. */
@@ -41,7 +41,7 @@ export interface EventFunnelOptions {
   readonly crash: () => void;
 }
 
-const CRASH_POINTS = new Map<Announcement['kind'], CrashPoint>([
+const CRASH_POINTS = new Map<GroupEvent['kind'], CrashPoint>([
   ['leaderElected', 'crash-after-election'],
   ['serverPromoted', 'crash-after-promotion'],
 ]);
@@ -66,11 +66,11 @@ export function createEventFunnel(options: EventFunnelOptions): EventFunnel {
   return {
     history,
     notifier,
-    announce: (group, announcement, remark) => {
-      const event = withId(group, announcement);
-      for (const listener of listeners) listener(group, event);
-      history.add(eventDocument(group, event, monitor, remark));
-      const point = CRASH_POINTS.get(announcement.kind);
+    emitEvent: (group, event, remark) => {
+      const reported = withId(group, event);
+      for (const listener of listeners) listener(group, reported);
+      history.add(eventDocument(group, reported, monitor, remark));
+      const point = CRASH_POINTS.get(event.kind);
       if (point !== undefined && crashPoints.includes(point)) crash();
     },
     listen: (listener) => {

@@ -1,9 +1,9 @@
-import type { ToldEvent } from '../api/documents/events/told-event.js';
+import type { ReportedEvent } from '../api/documents/events/event-id.js';
 import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import type { Log } from '../platform/log.js';
 import type { Supervisor } from '../api/supervisor.js';
 import type { Timers } from '../platform/timers.js';
-import { announcementText } from '../texts/announcement-text.js';
+import { eventDetail } from '../texts/announcement-text.js';
 import { eventName } from '../texts/event-names.js';
 
 export interface EventLogOptions {
@@ -30,7 +30,7 @@ export function logEvents({ supervisor, log, timers }: EventLogOptions): () => v
 }
 
 /** The name of the event, its data, and its sentence. In every line `monitor` is the one that writes the log. */
-function fieldsOf(event: ToldEvent) {
+function fieldsOf(event: ReportedEvent) {
   const { kind, id, monitor: aboutMonitor, ...data } = { monitor: undefined, ...event };
-  return { event: eventName({ kind }), id, ...data, aboutMonitor, text: announcementText(event) };
+  return { event: eventName({ kind }), id, ...data, aboutMonitor, text: eventDetail(event) };
 }

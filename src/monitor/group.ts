@@ -19,7 +19,7 @@ import {
   watchdogOrder,
   type Action,
   type ActionResult,
-  type Announcement,
+  type GroupEvent,
   type CoreConfig,
   type DurableRecord,
   type Effect,
@@ -72,7 +72,7 @@ export interface GroupOptions {
   readonly link: (peer: MonitorId, isFormer: boolean) => void;
   readonly unlink: (peer: MonitorId) => void;
   readonly knock: (peer: MonitorId) => void;
-  readonly announce: (announcement: Announcement) => void;
+  readonly emitEvent: (event: GroupEvent) => void;
   readonly answer: (id: string, outcome: Outcome) => void;
 }
 
@@ -224,8 +224,8 @@ class RunningGroup implements Group {
     switch (effect.kind) {
       case 'send':
         return this.#options.send(effect.to, effect.message);
-      case 'announce':
-        return this.#options.announce(effect.announcement);
+      case 'event':
+        return this.#options.emitEvent(effect.event);
       case 'answer':
         return this.#options.answer(effect.id, effect.outcome);
       case 'link':

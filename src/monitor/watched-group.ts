@@ -16,7 +16,7 @@ import type { Group, GroupOptions } from './group.js';
 /** What every group needs, however its master is elected. */
 export type GroupSurroundings = Pick<
   GroupOptions,
-  'config' | 'unixOffsetMs' | 'timers' | 'send' | 'link' | 'announce' | 'answer'
+  'config' | 'unixOffsetMs' | 'timers' | 'send' | 'link' | 'emitEvent' | 'answer'
 >;
 
 export interface WatchedGroupOptions extends GroupSurroundings {
@@ -96,8 +96,8 @@ class WatchedGroup implements Group {
         return this.#options.send(effect.to, effect.message);
       case 'link':
         return this.#options.link(effect.peer, effect.isFormer);
-      case 'announce':
-        return this.#options.announce(effect.announcement);
+      case 'event':
+        return this.#options.emitEvent(effect.event);
       case 'answer':
         return this.#options.answer(effect.id, effect.outcome);
     }

@@ -203,8 +203,8 @@ function settle({ world, ledger }: Run, lateAnswerMs = 0): Ending {
 function countFailovers(counts: Run['counts']): Observer {
   return {
     onEffect: (_host, effect) => {
-      if (effect.kind !== 'announce' || effect.announcement.kind !== 'failoverEnded') return;
-      if (effect.announcement.failover.outcome === 'done') counts.failovers += 1;
+      if (effect.kind !== 'event' || effect.event.kind !== 'failoverEnded') return;
+      if (effect.event.failover.outcome === 'done') counts.failovers += 1;
     },
   };
 }

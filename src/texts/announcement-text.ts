@@ -1,16 +1,16 @@
-import type { Happening, Removal } from '../../sentinel/index.js';
+import type { EventData, Removal } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { isoTime } from '../platform/values/times.js';
 import { setbackText } from './refusals.js';
 import { muteText, refusedVotesText } from './vote-refusal-text.js';
 
 /** The explanation of an event for an operator; undefined where its name says everything. */
-export function announcementText(event: Happening): string | undefined {
+export function eventDetail(event: EventData): string | undefined {
   switch (event.kind) {
     case 'serverDown':
       return event.evidence;
     case 'roleMatches':
-    case 'roleDiffers':
+    case 'roleMismatch':
       return `new reported role is ${event.role}`;
     case 'orderChanged':
       return event.order.join(' ');
@@ -18,7 +18,7 @@ export function announcementText(event: Happening): string | undefined {
       return removalText(event.removal);
     case 'monitorMuted':
       return muteText(event.cause);
-    case 'memoryOutdated':
+    case 'stateOutdated':
       return `its state is older than its promises: ${event.by} remembers epoch ${event.remembered}, and it only ${event.promised}`;
     case 'monitorPaused':
       return `this monitor was paused for ${event.pauseMs} ms`;
@@ -31,7 +31,7 @@ export function announcementText(event: Happening): string | undefined {
   }
 }
 
-function leadershipText(event: Happening): string | undefined {
+function leadershipText(event: EventData): string | undefined {
   switch (event.kind) {
     case 'epochIgnored':
       return `${event.monitor} sent epoch ${event.epoch}, far above ${event.promised}: ignored`;
@@ -39,11 +39,11 @@ function leadershipText(event: Happening): string | undefined {
       return refusedVotesText(event.refusals);
     case 'leadershipLost':
       return `gave up in state ${event.phase}`;
-    case 'returnFailed':
+    case 'rollbackFailed':
       return `${event.former} did not get its role back in time`;
     case 'noSuccessor':
       return 'no replica can be promoted';
-    case 'switchoverUndone':
+    case 'switchoverRolledBack':
       return setbackText(event.setback);
     default:
       return 'text' in event ? event.text : undefined;

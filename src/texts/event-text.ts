@@ -1,25 +1,25 @@
-import type { FailoverSummary, Happening } from '../../sentinel/index.js';
-import { announcementText } from './announcement-text.js';
+import type { FailoverSummary, EventData } from '../../sentinel/index.js';
+import { eventDetail } from './announcement-text.js';
 import { powerFenceText } from './refusals.js';
 import { causeText } from './write-stop-text.js';
 import { durationText } from '../platform/values/measure-text.js';
 
-type Kind = Happening['kind'];
+type Kind = EventData['kind'];
 
 /** The event of this kind; some kinds share one shape. */
-type HappeningOf<K extends Kind, Each = Happening> = Each extends { readonly kind: infer Kinds }
+type EventOf<K extends Kind, Each = EventData> = Each extends { readonly kind: infer Kinds }
   ? K extends Kinds
     ? Each
     : never
   : never;
 
 /** One sentence about an event, without a full stop. `by` is the monitor that reports it. */
-export function eventText<K extends Kind>(event: HappeningOf<K> & { readonly kind: K }, by: string): string {
-  const text: (event: HappeningOf<K>, by: string) => string = TEXTS[event.kind];
+export function eventText<K extends Kind>(event: EventOf<K> & { readonly kind: K }, by: string): string {
+  const text: (event: EventOf<K>, by: string) => string = TEXTS[event.kind];
   return text(event, by);
 }
 
-const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => string } = {
+const TEXTS: { readonly [K in Kind]: (event: EventOf<K>, by: string) => string } = {
   masterChanged: ({ master, former }) => `${master} is the master now, in the place of ${former}`,
   orderChanged: ({ order }) => `the order of the servers is now ${order.join(', ')}`,
   memberAdded: (event) => `${memberOf(event)} was added to the group`,
@@ -29,8 +29,8 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   groupReset: (_event, by) => `${by} has forgotten the servers and monitors that do not answer`,
 
   serverDown: ({ server, evidence }, by) => `${by} finds ${server} down (${evidence})`,
-  problemFound: ({ text }) => text,
-  problemEnded: ({ text }) => `this is over: ${text}`,
+  problemDetected: ({ text }) => text,
+  problemResolved: ({ text }) => `this is over: ${text}`,
   serverUp: ({ server }, by) => `${by} finds ${server} up again`,
   masterDown: ({ server, agreeing, quorum, confirmMs }) =>
     `the master ${server} is down (monitors that agree: ${agreeing}, needed: ${quorum})` +
@@ -42,21 +42,21 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
     `${server} is the master without ${bytes === null ? 'the data' : `the last ${bytes} bytes`} that the group had before: writes may be lost`,
   serverRestarted: ({ server }) => `${server} was restarted`,
   roleMatches: ({ server, role }) => `${server} is ${role} now, as the group state says`,
-  roleDiffers: ({ server, role }) => `${server} is ${role} now, but the group state says otherwise`,
+  roleMismatch: ({ server, role }) => `${server} is ${role} now, but the group state says otherwise`,
   replicaFound: ({ server }) => `a new replica was found: ${server}`,
   serverDemoted: ({ server }) => `${server} said that it was master, and was made a replica`,
   replicaCorrected: ({ server }) => `${server} followed the wrong server, and was told to follow the master`,
   serverFenced: ({ server }) => `${server} refuses writes now`,
-  serverOpened: ({ server }) => `${server} takes writes now`,
+  serverUnfenced: ({ server }) => `${server} takes writes now`,
   divergedWritesSaved: ({ server, text }) => `writes that only ${server} had were kept: ${text}`,
   divergedWritesNotSaved: ({ server, text }) => `writes that only ${server} has could not be kept: ${text}`,
   divergedWritesDiscarded: ({ server, text }) => `writes that only ${server} had were given up: ${text}`,
 
-  monitorHeard: ({ monitor }, by) => `${by} hears ${monitor}`,
-  monitorLost: ({ monitor }, by) => `${by} does not hear ${monitor} any more`,
+  monitorConnected: ({ monitor }, by) => `${by} hears ${monitor}`,
+  monitorDisconnected: ({ monitor }, by) => `${by} does not hear ${monitor} any more`,
   monitorFound: ({ monitor }) => `a new monitor was found: ${monitor}`,
-  monitorMuted: (event) => `${event.monitor} cannot vote: ${announcementText(event)}`,
-  memoryOutdated: (event) => `${event.monitor} cannot vote: ${announcementText(event)}`,
+  monitorMuted: (event) => `${event.monitor} cannot vote: ${eventDetail(event)}`,
+  stateOutdated: (event) => `${event.monitor} cannot vote: ${eventDetail(event)}`,
   monitorUnmuted: ({ monitor }) => `${monitor} can vote again`,
   monitorPaused: ({ pauseMs }, by) => `${by} was paused for ${pauseMs} ms`,
   monitorResumed: (_event, by) => `${by} works again after a pause`,
@@ -65,22 +65,22 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
 
   epochPromised: ({ epoch }, by) => `${by} promised epoch ${epoch}`,
   electionStarted: ({ epoch }, by) => `${by} stands for election in epoch ${epoch}`,
-  voteGiven: ({ epoch, monitor }, by) => `${by} voted for ${monitor} in epoch ${epoch}`,
+  voteGranted: ({ epoch, monitor }, by) => `${by} voted for ${monitor} in epoch ${epoch}`,
   leaderElected: ({ epoch }, by) => `${by} was elected in epoch ${epoch}`,
-  electionLost: (event, by) => `${by} was not elected in epoch ${event.epoch}: ${announcementText(event)}`,
+  electionLost: (event, by) => `${by} was not elected in epoch ${event.epoch}: ${eventDetail(event)}`,
   leadershipLost: ({ epoch, phase }, by) =>
     `${by} does not lead epoch ${epoch} any more; it gave up in the state ${phase}`,
-  epochIgnored: (event, by) => `${by} ignores an epoch: ${announcementText(event)}`,
+  epochIgnored: (event, by) => `${by} ignores an epoch: ${eventDetail(event)}`,
   groupStateReceived: ({ monitor }, by) => `${by} got the new group state from ${monitor}`,
 
-  successorSought: (_event, by) => `${by} chooses a new master`,
-  successorChosen: ({ server }) => `${server} was chosen as the new master`,
+  selectionStarted: (_event, by) => `${by} chooses a new master`,
+  successorSelected: ({ server }) => `${server} was chosen as the new master`,
   promotionStarted: ({ server }) => `${server} is being promoted`,
-  promotionAwaited: ({ server }, by) => `${by} waits for ${server} to become master`,
+  promotionPending: ({ server }, by) => `${by} waits for ${server} to become master`,
   serverPromoted: ({ server }) => `${server} says that it is master`,
-  redirectionStarted: ({ server }) => `the other servers are told to follow ${server}`,
-  replicaRedirected: ({ server }) => `${server} was told to follow the master`,
-  replicaFollows: ({ server }) => `${server} follows the master`,
+  reconfigurationStarted: ({ server }) => `the other servers are told to follow ${server}`,
+  replicaReconfigured: ({ server }) => `${server} was told to follow the master`,
+  replicaConnected: ({ server }) => `${server} follows the master`,
   failoverEnded: ({ failover }) => failoverText(failover),
   noSuccessor: () => 'no replica can be promoted',
   powerFenceStarted: ({ server }, by) => `${by} switches off the host of ${server}: its fence is not confirmed`,
@@ -88,23 +88,23 @@ const TEXTS: { readonly [K in Kind]: (event: HappeningOf<K>, by: string) => stri
   powerFenceFailed: powerFenceText,
   promotionFailed: ({ server }) => `${server} could not be promoted, and there is no other replica to try`,
   autoSwitchoverStarted: ({ server, cause }) => `the master ${server} gives its role away: ${causeText(cause)}`,
-  switchoverUndone: (event) => `the switchover to ${event.server} was undone: ${announcementText(event)}`,
-  returnFailed: (event) => `a switchover was undone, but ${announcementText(event)}`,
+  switchoverRolledBack: (event) => `the switchover to ${event.server} was undone: ${eventDetail(event)}`,
+  rollbackFailed: (event) => `a switchover was undone, but ${eventDetail(event)}`,
 
-  virtualAddressTaken: (_event, by) => `the virtual addresses are on the host of ${by}`,
-  virtualAddressReleased: (_event, by) => `the virtual addresses were removed from the host of ${by}`,
-  virtualAddressProblem: addressText,
-  virtualAddressDoubt: addressText,
-  virtualAddressConflict: addressText,
-  virtualAddressRepaired: addressText,
-  virtualAddressDoubtEnded: (_event, by) => `the virtual addresses on the host of ${by} are as they should be again`,
+  addressAcquired: (_event, by) => `the virtual addresses are on the host of ${by}`,
+  addressReleased: (_event, by) => `the virtual addresses were removed from the host of ${by}`,
+  addressError: addressText,
+  addressWarning: addressText,
+  addressConflict: addressText,
+  addressRepaired: addressText,
+  addressWarningCleared: (_event, by) => `the virtual addresses on the host of ${by} are as they should be again`,
 };
 
-function addressText({ text }: HappeningOf<'virtualAddressProblem'>, by: string): string {
+function addressText({ text }: EventOf<'addressError'>, by: string): string {
   return `virtual addresses on the host of ${by}: ${text}`;
 }
 
-function memberOf(event: HappeningOf<'memberAdded'>): string {
+function memberOf(event: EventOf<'memberAdded'>): string {
   return 'server' in event ? event.server : `the monitor ${event.monitor}`;
 }
 

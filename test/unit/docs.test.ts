@@ -94,7 +94,7 @@ describe('the documents', () => {
   });
 
   it('explain every event in docs/reference/events.md, and no event that does not exist', () => {
-    const core = listFiles('sentinel', '.ts').filter((path) => path !== 'sentinel/model/announcement.ts');
+    const core = listFiles('sentinel', '.ts').filter((path) => path !== 'sentinel/model/event.ts');
     const source = core.map(readText).join('\n');
     const namesIn = (path: string) =>
       new Map([...readText(path).matchAll(/^ {2}(\w+): '(.+)',$/gm)].map(([, kind = '', name = '']) => [kind, name]));

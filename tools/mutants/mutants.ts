@@ -180,7 +180,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a monitor without memory promises what the others have promised',
     'consensus/memory.ts',
-    'Math.max(beat.promised, toldBefore(state, beat))',
+    'Math.max(beat.promised, reportedBefore(state, beat))',
     '0 * beat.promised',
   ),
   mutant(

@@ -58,7 +58,7 @@ function isFrom(other: EventDocument, { event, reported_by: by }: EventDocument,
 /** The monitor beside the new master opens the server, and then takes the addresses. */
 function addressMs(events: readonly EventDocument[], { epoch, version, master }: EventDocument): number | null {
   const later = events.filter((event) => event.epoch === epoch && event.version === version);
-  const opened = later.find(({ event, data }) => event === 'server-opened' && data['server'] === master);
-  const taken = opened && later.find((event) => isFrom(opened, event, 'address-taken'));
+  const opened = later.find(({ event, data }) => event === 'server-unfenced' && data['server'] === master);
+  const taken = opened && later.find((event) => isFrom(opened, event, 'address-acquired'));
   return opened === undefined || taken === undefined ? null : Date.parse(taken.at) - Date.parse(opened.at);
 }

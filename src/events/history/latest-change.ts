@@ -13,7 +13,7 @@ const BEGINNINGS: ReadonlySet<string> = new Set([
 /** With these it goes on. */
 const STEPS: ReadonlySet<string> = new Set([
   'leader-elected',
-  'successor-chosen',
+  'successor-selected',
   'no-successor',
   'power-fence-started',
   'power-fence-done',
@@ -21,16 +21,16 @@ const STEPS: ReadonlySet<string> = new Set([
   'promotion-started',
   'promotion-failed',
   'server-promoted',
-  'server-opened',
+  'server-unfenced',
   'master-changed',
-  'switchover-undone',
-  'return-failed',
+  'switchover-rolled-back',
+  'rollback-failed',
   'failover-ended',
 ]);
 
 /** After these, another change begins with the choice or the promotion of a server: the leader needs no new election. */
-const ENDS: ReadonlySet<string> = new Set(['master-changed', 'server-opened', 'failover-ended']);
-const CHOICES: ReadonlySet<string> = new Set(['successor-chosen', 'promotion-started']);
+const ENDS: ReadonlySet<string> = new Set(['master-changed', 'server-unfenced', 'failover-ended']);
+const CHOICES: ReadonlySet<string> = new Set(['successor-selected', 'promotion-started']);
 
 /** A pause or a change of members needs an election, too, and has none of these. */
 const MOVES: ReadonlySet<string> = new Set([...STEPS].filter((event) => event !== 'leader-elected'));

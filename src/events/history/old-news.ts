@@ -20,10 +20,10 @@ export function oldNews(events: readonly EventDocument[]): ReadonlySet<EventDocu
         if (isLackKnown) old.add(each);
         isLackKnown = true;
         break;
-      case 'monitor-lost':
+      case 'monitor-disconnected':
         lost.add(pair);
         break;
-      case 'monitor-heard':
+      case 'monitor-connected':
         if (!lost.delete(pair)) old.add(each);
     }
   }

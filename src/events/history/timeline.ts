@@ -10,7 +10,7 @@ import { oldNews } from './old-news.js';
 export const SAME_MS = 10_000;
 
 /** Events that are shown only where they explain another one. */
-const EXPLANATIONS: ReadonlySet<string> = new Set(['master-down', 'master-up', 'failover-ended', 'successor-chosen']);
+const EXPLANATIONS: ReadonlySet<string> = new Set(['master-down', 'master-up', 'failover-ended', 'successor-selected']);
 
 /** Makes a history for people from the events of a group, which are given oldest first; pure. */
 export function timelineOf(events: readonly EventDocument[]): readonly TimelineEntry[] {

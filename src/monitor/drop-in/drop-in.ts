@@ -60,7 +60,7 @@ export function startDropIn({ knownMonitors, config, daemon, timers, log }: Drop
   watchAll(hello, daemon);
   const stopListening = supervisor.listen((group, event) => {
     // The program that comes back at that address may be another one.
-    if (event.kind === 'monitorLost') known.delete(keyOf(group, event.monitor));
+    if (event.kind === 'monitorDisconnected') known.delete(keyOf(group, event.monitor));
     if (event.kind === 'replicaFound' || event.kind === 'masterChanged') watchAll(hello, daemon);
     if (event.kind === 'masterChanged') hello.publishNow(group);
   });

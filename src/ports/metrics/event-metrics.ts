@@ -1,5 +1,5 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
-import type { Announcement } from '../../../sentinel/index.js';
+import type { GroupEvent } from '../../../sentinel/index.js';
 import { eventName, eventNames } from '../../texts/event-names.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { CAUSES, OUTCOMES, PHASES, RESULTS, FENCE_METHODS } from './label-values.js';
@@ -49,10 +49,10 @@ export function registerEventMetrics(supervisor: Supervisor, registry: Registry)
     for (const phase of PHASES) phases.zero({ group, phase });
     for (const method of FENCE_METHODS) for (const result of RESULTS) methods.inc({ group, method, result }, 0);
   }
-  const stopEvents = supervisor.listen((group, announcement: Announcement) => {
-    events.inc({ group, event: eventName(announcement) });
-    if (announcement.kind !== 'failoverEnded') return;
-    const { failover } = announcement;
+  const stopEvents = supervisor.listen((group, event: GroupEvent) => {
+    events.inc({ group, event: eventName(event) });
+    if (event.kind !== 'failoverEnded') return;
+    const { failover } = event;
     failovers.inc({ group, cause: failover.cause, outcome: failover.outcome });
     for (const { phase, durationMs } of failover.phases) phases.observe({ group, phase }, durationMs / 1000);
   });

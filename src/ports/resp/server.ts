@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
-import type { Announcement } from '../../../sentinel/index.js';
+import type { GroupEvent } from '../../../sentinel/index.js';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { Audit } from '../../net/client-limits/audit.js';
 import { Budgets } from '../../net/client-limits/budgets.js';
@@ -99,7 +99,7 @@ export function createRespServer(options: RespServerOptions): RespServer {
         await bind(server, hosts[place] ?? '', options.port);
         server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
       }
-      stopListening = supervisor.listen((group, announcement) => tell(context, group, announcement));
+      stopListening = supervisor.listen((group, event) => tell(context, group, event));
     },
     async close() {
       stopListening();
@@ -171,9 +171,9 @@ function bindError(cause: NodeJS.ErrnoException, address: string): AppError {
   return new AppError('E_LISTEN', `cannot listen on ${address}: ${cause.message}`, { hint, cause });
 }
 
-function tell(context: Context, group: string, announcement: Announcement): void {
+function tell(context: Context, group: string, event: GroupEvent): void {
   const { supervisor, sentinelState, subscriptions } = context;
-  if (announcement.kind === 'monitorPaused') sentinelState.tiltSinceMs.set(group, context.nowMs());
-  if (announcement.kind === 'monitorResumed') sentinelState.tiltSinceMs.delete(group);
-  subscriptions.publish(eventChannel(announcement), eventPayload(group, announcement, runIdOf(supervisor)));
+  if (event.kind === 'monitorPaused') sentinelState.tiltSinceMs.set(group, context.nowMs());
+  if (event.kind === 'monitorResumed') sentinelState.tiltSinceMs.delete(group);
+  subscriptions.publish(eventChannel(event), eventPayload(group, event, runIdOf(supervisor)));
 }

@@ -35,8 +35,8 @@ export function watchBallots(site: Site): Observer {
         countVote(book, { voter: host.monitor, epoch: effect.message.epoch, candidate: effect.to });
       }
       if (effect.kind === 'send' && effect.message.kind === 'voteRequest') book.stood.add(effect.message.epoch);
-      if (effect.kind === 'announce' && effect.announcement.kind === 'leaderElected') {
-        checkLeader(book, host, { epoch: effect.announcement.epoch, site });
+      if (effect.kind === 'event' && effect.event.kind === 'leaderElected') {
+        checkLeader(book, host, { epoch: effect.event.epoch, site });
       }
     },
   };

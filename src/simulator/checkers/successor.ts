@@ -63,8 +63,7 @@ export function watchSuccessors(site: Site): Observer {
       // An open master gets the same action when it needs another number of replicas.
       if (effect.kind === 'unfence' && site.servers.get(effect.server)?.isFenced === true)
         openings.set(effect.server, (openings.get(effect.server) ?? 0) + 1);
-      if (effect.kind === 'announce' && effect.announcement.kind === 'serverOpened')
-        openings.delete(effect.announcement.server);
+      if (effect.kind === 'event' && effect.event.kind === 'serverUnfenced') openings.delete(effect.event.server);
     },
     onWrite: ({ id, lineages, position }) => void reigns.set(id, { lineages, offset: position.offset }),
     onDelivered: (to, from, message) => {

@@ -19,7 +19,7 @@ import {
   type ServerId,
 } from '../../../sentinel/index.js';
 import { moveVirtualAddress } from './virtual-address.js';
-import { announcementLine } from './announcement-line.js';
+import { eventLine } from './event-line.js';
 import { act, probe, type ActionContext } from './actions.js';
 import { ownTime, untilTended, worldTime, type Host } from '../model/host.js';
 import type { ModelServer } from '../model/model-server.js';
@@ -262,8 +262,8 @@ export class Processes {
         return sendMessage(host, effect, this.#context);
       case 'probe':
         return probe(host, effect, this.#context);
-      case 'announce':
-        return site.note(host, () => announcementLine(effect.announcement));
+      case 'event':
+        return site.note(host, () => eventLine(effect.event));
       case 'answer':
         site.note(host, () => `answers ${effect.id}: ${answerOf(effect.outcome).text}`);
         return void site.answers.set(effect.id, answerOf(effect.outcome));

@@ -267,7 +267,7 @@ function coreRules(all: ReadonlySet<BreakableRule>): NonNullable<CoreConfig['sab
 const ABOUT_LINKS: ReadonlySet<string> = new Set(['link', 'unlink', 'knock', 'detach']);
 
 function isNoticed(effect: Effect): boolean {
-  if (effect.kind === 'probe' || effect.kind === 'announce') return false;
+  if (effect.kind === 'probe' || effect.kind === 'event') return false;
   return effect.kind !== 'send' || effect.message.kind !== 'heartbeat';
 }
 

@@ -93,7 +93,7 @@ function startLocalMonitor(engine: Engine, server: ServerId, actionTimeoutMs: nu
     link: () => undefined,
     unlink: () => undefined,
     knock: () => undefined,
-    announce: () => undefined,
+    emitEvent: () => undefined,
     answer: () => undefined,
   });
   group.feed({ kind: 'linked', peer: LEADER });

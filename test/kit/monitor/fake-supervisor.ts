@@ -1,6 +1,6 @@
-import { epoch, type Change, type GroupSnapshot, type Happening, type ServerId } from '../../../sentinel/index.js';
+import { epoch, type Change, type GroupSnapshot, type EventData, type ServerId } from '../../../sentinel/index.js';
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
-import { createEventIds } from '../../../src/api/documents/events/told-event.js';
+import { createEventIds } from '../../../src/api/documents/events/event-id.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 import { NOW_UNIX_MS, sampleSnapshot } from './sample-snapshot.js';
 
@@ -13,7 +13,7 @@ export interface FakeSupervisor extends Supervisor {
   /** How requests end. */
   answer: Answer | Promise<Answer>;
   crashPoints: readonly CrashPoint[];
-  announce(group: string, happening: Happening & { readonly master?: ServerId }): void;
+  emitEvent(group: string, data: EventData & { readonly master?: ServerId }): void;
   readonly listeners: Set<Parameters<Supervisor['listen']>[0]>;
 }
 
@@ -30,9 +30,9 @@ export function createFakeSupervisor(
     answer: { isDone: true, text: 'the order is set' },
     crashPoints: [],
     listeners,
-    announce: (group, happening) => {
+    emitEvent: (group, data) => {
       const version = { epoch: epoch(1), version: 1 };
-      const event = withId(group, { atUnixMs: NOW_UNIX_MS, version, master: null, ...happening });
+      const event = withId(group, { atUnixMs: NOW_UNIX_MS, version, master: null, ...data });
       listeners.forEach((listener) => listener(group, event));
     },
     monitor: sampleSnapshot().self,

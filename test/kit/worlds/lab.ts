@@ -195,8 +195,8 @@ export class Lab {
     return this.#all().filter((effect): effect is Extract<Effect, { kind: K }> => effect.kind === kind);
   }
 
-  announced(): readonly string[] {
-    return this.wanted('announce').map((effect) => effect.announcement.kind);
+  emitted(): readonly string[] {
+    return this.wanted('event').map((effect) => effect.event.kind);
   }
 
   /** The answer to a request, as people read it. */

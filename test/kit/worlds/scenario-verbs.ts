@@ -245,7 +245,7 @@ function doomAfterElection(): Doom {
   let isElected = false;
   return (effect) => {
     const wasElected = isElected;
-    isElected ||= effect.kind === 'announce' && effect.announcement.kind === 'leaderElected';
+    isElected ||= effect.kind === 'event' && effect.event.kind === 'leaderElected';
     return wasElected;
   };
 }

@@ -1,20 +1,20 @@
 import type { Effect, MonitorId } from '../../../sentinel/index.js';
-import { createEventIds, type ToldEvent } from '../../../src/api/documents/events/told-event.js';
+import { createEventIds, type ReportedEvent } from '../../../src/api/documents/events/event-id.js';
 import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 
 /** A world, and the events that each of its monitors has reported. */
 export function createTellingWorld(
   group: string,
   options: WorldOptions = {},
-): { world: World; told: ReadonlyMap<MonitorId, readonly ToldEvent[]> } {
-  const told = new Map<MonitorId, ToldEvent[]>();
+): { world: World; told: ReadonlyMap<MonitorId, readonly ReportedEvent[]> } {
+  const told = new Map<MonitorId, ReportedEvent[]>();
   const idsOf = new Map<MonitorId, ReturnType<typeof createEventIds>>();
   const observe = () => ({
     onEffect: ({ monitor }: { monitor: MonitorId }, effect: Effect) => {
-      if (effect.kind !== 'announce') return;
+      if (effect.kind !== 'event') return;
       const withId = idsOf.get(monitor) ?? createEventIds(monitor);
       idsOf.set(monitor, withId);
-      told.set(monitor, [...(told.get(monitor) ?? []), withId(group, effect.announcement)]);
+      told.set(monitor, [...(told.get(monitor) ?? []), withId(group, effect.event)]);
     },
   });
   return { world: new World({ ...options, watch: [observe] }), told };

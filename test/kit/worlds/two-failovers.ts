@@ -1,9 +1,9 @@
 import type { MonitorId } from '../../../sentinel/index.js';
-import type { ToldEvent } from '../../../src/api/documents/events/told-event.js';
+import type { ReportedEvent } from '../../../src/api/documents/events/event-id.js';
 import { createTellingWorld } from './telling-world.js';
 
 /** The events of three monitors, while their master is lost twice. */
-export function eventsOfTwoFailovers(): ReadonlyMap<MonitorId, readonly ToldEvent[]> {
+export function eventsOfTwoFailovers(): ReadonlyMap<MonitorId, readonly ReportedEvent[]> {
   const { world, told } = createTellingWorld('g');
   world.run(2000);
   for (let failover = 0; failover < 2; failover += 1) {

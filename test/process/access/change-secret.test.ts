@@ -53,7 +53,7 @@ describe('the secret', () => {
     expect(secretOf(1)).to.have.length(44).and.not.equal(OLD);
     expect([secretOf(2), secretOf(3)]).to.deep.equal([secretOf(1), secretOf(1)]);
     for (const n of ALL) {
-      expect(countIn(n, 'monitor-lost')).to.equal(0);
+      expect(countIn(n, 'monitor-disconnected')).to.equal(0);
       expect(countIn(n, 'link lost')).to.equal(0);
     }
     writeFileSync(join(site.dir, 'old'), OLD);

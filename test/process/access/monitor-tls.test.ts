@@ -70,7 +70,7 @@ describe('TLS for monitors', () => {
 
     await reload((tls) => ({ ...tls, plaintext: 'refuse' }));
     expect(await plainAnswer(1)).to.equal('refused');
-    for (const n of ALL) expect([countIn(n, 'link lost'), countIn(n, 'monitor-lost')]).to.deep.equal([0, 0]);
+    for (const n of ALL) expect([countIn(n, 'link lost'), countIn(n, 'monitor-disconnected')]).to.deep.equal([0, 0]);
 
     await site.monitor(2).stop(3000);
     await site.monitor(2).restart();

@@ -67,7 +67,7 @@ describe('resp/server with real clients', () => {
       );
       await replica.cli('REPLICAOF', 'NO', 'ONE');
       bed.supervisor.snapshots = [snapshotOf(replica, master)];
-      bed.supervisor.announce('telemetry', { kind: 'masterChanged', former: master.id, master: replica.id });
+      bed.supervisor.emitEvent('telemetry', { kind: 'masterChanged', former: master.id, master: replica.id });
       await waitFor('ioredis talks to the new master', async () =>
         (await client.info('server')).includes(`process_id:${replica.pid}`),
       );

@@ -1,11 +1,11 @@
 import { expect } from 'chai';
-import type { Announcement, ServerProspect } from '../../../sentinel/index.js';
+import type { GroupEvent, ServerProspect } from '../../../sentinel/index.js';
 import { remarkOn } from '../../../src/api/documents/events/event-remark.js';
 import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { S } from '../../kit/worlds/lab.js';
 
 const circumstances = { atUnixMs: 1, version: null, master: S(5) };
-const promotion: Announcement = { kind: 'promotionStarted', server: S(6), ...circumstances };
+const promotion: GroupEvent = { kind: 'promotionStarted', server: S(6), ...circumstances };
 
 /** The group while server 6 lacks these bytes. */
 function groupWith(lagBytes: number | null, isOdown: boolean) {

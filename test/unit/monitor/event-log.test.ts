@@ -15,7 +15,7 @@ describe('event-log', () => {
     const log = { info: (fields: object) => void lines.push({ ...fields }) };
     const stop = logEvents({ supervisor, log, timers });
     const tell = (kind: 'serverUp' | 'serverRestarted', server = REPLICA) =>
-      supervisor.announce('telemetry', { kind, server, master: MASTER });
+      supervisor.emitEvent('telemetry', { kind, server, master: MASTER });
     return { lines, supervisor, timers, stop, tell };
   };
 
@@ -30,7 +30,7 @@ describe('event-log', () => {
   it('has the data of the event, and distinguishes the monitor in the event from the monitor that writes the log', () => {
     const { lines, supervisor } = setUp();
     const monitor = monitorId('10.0.0.6:26379');
-    supervisor.announce('telemetry', { kind: 'epochIgnored', epoch: epoch(9000), monitor, promised: epoch(3) });
+    supervisor.emitEvent('telemetry', { kind: 'epochIgnored', epoch: epoch(9000), monitor, promised: epoch(3) });
     expect(lines[0]).to.include({
       event: 'epoch-ignored',
       epoch: 9000,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { ToldEvent } from '../../../src/api/documents/events/told-event.js';
+import type { ReportedEvent } from '../../../src/api/documents/events/event-id.js';
 import { putFailoverFirst } from '../../../src/monitor/failover-first.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
@@ -30,7 +30,7 @@ function begin() {
   const timers = createManualTimers();
   const beganAtMs = timers.nowMs();
   const servedAtMs: number[] = [];
-  const listeners = new Set<(group: string, event: ToldEvent) => void>();
+  const listeners = new Set<(group: string, event: ReportedEvent) => void>();
   const turns = putFailoverFirst({
     timers,
     scheduler: { schedule: () => void servedAtMs.push(timers.nowMs() - beganAtMs), close: () => undefined },
@@ -41,6 +41,7 @@ function begin() {
       },
     },
   });
-  const tell = (kind: ToldEvent['kind']): void => listeners.forEach((each) => each('telemetry', { kind } as ToldEvent));
+  const tell = (kind: ReportedEvent['kind']): void =>
+    listeners.forEach((each) => each('telemetry', { kind } as ReportedEvent));
   return { tell, ask: () => turns.schedule('10.0.0.9', () => false), timers, servedAtMs };
 }

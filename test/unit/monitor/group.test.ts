@@ -23,7 +23,7 @@ const IDLE = {
   link: () => undefined,
   unlink: () => undefined,
   knock: () => undefined,
-  announce: () => undefined,
+  emitEvent: () => undefined,
   answer: () => undefined,
 };
 

@@ -76,11 +76,11 @@ describe('the core', () => {
     ]);
   });
 
-  it('announces that a peer is lost, and may stand for election at once if that peer led', () => {
+  it('reports that a peer is lost, and may stand for election at once if that peer led', () => {
     const lab = Lab.well();
     lab.state.standDownUntilMs = lab.now + 400;
     lab.feed({ kind: 'unlinked', peer: M(5), isClosed: true });
-    expect(lab.announced()).to.include('monitorLost');
+    expect(lab.emitted()).to.include('monitorDisconnected');
     expect(lab.state.standDownUntilMs).to.equal(lab.now);
     lab.feed({ kind: 'unlinked', peer: M(9), isClosed: true });
   });
@@ -101,7 +101,7 @@ describe('discovery', () => {
     lab.pass(10).see(5, reportOf('master', { replicas: [S(6), S(7)] }));
     lab.feed({ kind: 'discovered', monitor: M(5), former: null });
     lab.feed({ kind: 'discovered', monitor: M(5), former: null });
-    expect(lab.announced().filter((name) => name === 'replicaFound' || name === 'monitorFound')).to.have.length(3);
+    expect(lab.emitted().filter((name) => name === 'replicaFound' || name === 'monitorFound')).to.have.length(3);
     expect(lab.wanted('persist').at(-1)?.record.discovered).to.deep.equal({
       servers: [S(5), S(6), S(7)],
       monitors: [M(5)],
@@ -130,7 +130,7 @@ describe('discovery', () => {
     expect([servers.length, monitors.length]).to.deep.equal([MAX_MEMBERS, MAX_MEMBERS]);
     expect(lab.notes().join(' ')).to.match(/others are ignored. SENTINEL RESET \S+ forgets/);
     lab.feed({ kind: 'reset' });
-    expect(lab.announced()).to.include('groupReset');
+    expect(lab.emitted()).to.include('groupReset');
     expect(lab.state.record.discovered.monitors.length).to.be.below(MAX_MEMBERS);
   });
 

@@ -12,22 +12,22 @@ describe('a pause of the monitor', () => {
         settings: { downAfterMs, lease: { lengthMs: 15_000, marginMs: 1500, unfenceableMs: 3000 } },
       });
       for (let n = 0; n < 100; n++) tick(lab.state, deadline(lab.state) + 20);
-      expect(lab.announced(), `${downAfterMs}`).not.to.include('monitorPaused');
+      expect(lab.emitted(), `${downAfterMs}`).not.to.include('monitorPaused');
     }
   });
 
   it('is not detected when it is shorter than the limit', () => {
     const lab = Lab.well();
     tick(lab.state, lab.now + 499);
-    expect(lab.announced()).not.to.include('monitorPaused');
+    expect(lab.emitted()).not.to.include('monitorPaused');
   });
 
   it('makes no peer count as absent, and no server as down', () => {
     const lab = Lab.well();
     lab.pass(200);
     tick(lab.state, lab.now + 5000);
-    expect(lab.announced()).to.include.members(['monitorPaused', 'monitorResumed']);
-    expect(lab.announced()).not.to.include('serverDown');
+    expect(lab.emitted()).to.include.members(['monitorPaused', 'monitorResumed']);
+    expect(lab.emitted()).not.to.include('serverDown');
     expect([...lab.state.peers.values()].every((peer) => peer.heardAtMs === lab.now)).to.equal(true);
   });
 

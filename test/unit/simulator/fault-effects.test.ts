@@ -19,7 +19,7 @@ describe('the faults of eighty seeds', () => {
     ['monitors that were paused', / monitor-paused /],
     ['disks that fail', / monitor-muted /],
     ['servers that are stopped because they hang', / stops server /],
-    ['switchovers', / switchover-undone | hold /],
+    ['switchovers', / switchover-rolled-back | hold /],
     ['impossible epochs', / epoch-ignored /],
   ] as const) {
     it(`cause ${what}`, () => expect(log.filter((each) => line.test(each)).length).to.be.above(0));

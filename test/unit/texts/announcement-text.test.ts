@@ -1,12 +1,12 @@
 import { expect } from 'chai';
 import { monitorId } from '../../../sentinel/index.js';
-import { announcementText } from '../../../src/texts/announcement-text.js';
+import { eventDetail } from '../../../src/texts/announcement-text.js';
 
 describe('the explanation of an event', () => {
   const arbiter = { group: 'telemetry', monitor: monitorId('[fd00::7]:26379'), server: null };
 
   const removed = (atUnixMs: number) =>
-    announcementText({ kind: 'hostRemoved', monitor: arbiter.monitor, removal: { ...arbiter, atUnixMs } });
+    eventDetail({ kind: 'hostRemoved', monitor: arbiter.monitor, removal: { ...arbiter, atUnixMs } });
 
   it('says when an arbiter was removed, and how to add it again', () => {
     expect(removed(Date.UTC(2028, 1, 29, 23, 59, 59, 999))).to.equal(
@@ -20,6 +20,6 @@ describe('the explanation of an event', () => {
   });
 
   it('is missing if the name of the event is enough', () => {
-    expect(announcementText({ kind: 'monitorResumed' })).to.equal(undefined);
+    expect(eventDetail({ kind: 'monitorResumed' })).to.equal(undefined);
   });
 });

@@ -22,8 +22,8 @@ export function withEffect(facts: Facts, monitor: MonitorId, effect: Effect): Fa
   if (effect.kind === 'send' && effect.message.kind === 'vote' && effect.message.isGranted) {
     state(told, `vote of ${monitor} in ${effect.message.epoch}`, effect.to);
   }
-  if (effect.kind === 'announce' && effect.announcement.kind === 'leaderElected') {
-    state(told, `leader in ${effect.announcement.epoch ?? 0}`, monitor);
+  if (effect.kind === 'event' && effect.event.kind === 'leaderElected') {
+    state(told, `leader in ${effect.event.epoch ?? 0}`, monitor);
   }
   return told;
 }

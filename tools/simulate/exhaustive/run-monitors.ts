@@ -146,7 +146,7 @@ function perform(world: SmallWorld, monitor: SmallMonitor, effect: OutgoingEffec
     case 'prepareVirtualAddress':
     case 'claimVirtualAddress':
     case 'releaseVirtualAddress':
-    case 'announce':
+    case 'event':
     case 'answer':
   }
 }

@@ -1,4 +1,4 @@
-import type { Announcement, Forecast, GroupSnapshot } from '../../../../sentinel/index.js';
+import type { GroupEvent, Forecast, GroupSnapshot } from '../../../../sentinel/index.js';
 import type { EventRemark } from './event.js';
 import { replicasText } from '../../../texts/exclusion-text.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
@@ -10,7 +10,7 @@ export interface GroupAtEvent {
 }
 
 /** What this monitor knows about an event besides its own fields: why nobody can be promoted, and what a promotion costs. */
-export function remarkOn(event: Announcement, group: GroupAtEvent | undefined): EventRemark | null {
+export function remarkOn(event: GroupEvent, group: GroupAtEvent | undefined): EventRemark | null {
   if (event.kind === 'noSuccessor') {
     const prospects = group?.forecast()?.servers ?? [];
     const replicas = prospects.flatMap((each) => (each.kind === 'excluded' ? each : []));

@@ -1,7 +1,7 @@
 import type { MonitorId } from '../../../../sentinel/index.js';
 import { eventName } from '../../../texts/event-names.js';
 import { eventText } from '../../../texts/event-text.js';
-import type { ToldEvent } from './told-event.js';
+import type { ReportedEvent } from './event-id.js';
 import { isoTime } from '../../../platform/values/times.js';
 import { publicFields } from '../fact.js';
 
@@ -33,7 +33,7 @@ export interface EventRemark {
 /** Makes the public document of an event; pure. */
 export function eventDocument(
   group: string,
-  event: ToldEvent,
+  event: ReportedEvent,
   reportedBy: MonitorId,
   remark: EventRemark | null = null,
 ): EventDocument {

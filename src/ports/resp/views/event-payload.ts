@@ -1,53 +1,53 @@
-import type { Announcement, MonitorId, ServerId } from '../../../../sentinel/index.js';
+import type { GroupEvent, MonitorId, ServerId } from '../../../../sentinel/index.js';
 import { wireAddress } from './wire-address.js';
-import { announcementText } from '../../../texts/announcement-text.js';
+import { eventDetail } from '../../../texts/announcement-text.js';
 
 /** The run ID of a monitor, for the Sentinel protocol; null before its first message. */
 export type RunIdOf = (monitor: MonitorId) => string | null;
 
 /** The payload with which Redis Sentinel publishes the event. */
-export function eventPayload(group: string, event: Announcement, runIdOf: RunIdOf): string {
+export function eventPayload(group: string, event: GroupEvent, runIdOf: RunIdOf): string {
   switch (event.kind) {
     case 'masterChanged':
       return `${group} ${spaced(event.former)} ${spaced(event.master)}`;
     case 'masterDown':
       return `${instance(group, event, runIdOf)} #quorum ${event.agreeing}/${event.quorum}`;
     case 'roleMatches':
-    case 'roleDiffers':
+    case 'roleMismatch':
       return `${instance(group, event, runIdOf)} new reported role is ${event.role === 'master' ? 'master' : 'slave'}`;
     case 'epochPromised':
       return String(event.epoch);
-    case 'voteGiven':
+    case 'voteGranted':
       return `${nameOf(event.monitor, runIdOf)} ${event.epoch}`;
     case 'monitorPaused':
       return '#tilt mode entered';
     case 'monitorResumed':
       return '#tilt mode exited';
     default:
-      return `${instance(group, event, runIdOf)}${EXPLAINED.has(event.kind) ? ` #${announcementText(event)}` : ''}`;
+      return `${instance(group, event, runIdOf)}${EXPLAINED.has(event.kind) ? ` #${eventDetail(event)}` : ''}`;
   }
 }
 
 /** Events that Redis Sentinel does not know, and that need an explanation. */
-const EXPLAINED: ReadonlySet<Announcement['kind']> = new Set<Announcement['kind']>([
+const EXPLAINED: ReadonlySet<GroupEvent['kind']> = new Set<GroupEvent['kind']>([
   'writesLost',
   'divergedWritesSaved',
   'divergedWritesNotSaved',
   'divergedWritesDiscarded',
-  'virtualAddressProblem',
-  'virtualAddressConflict',
-  'virtualAddressRepaired',
-  'virtualAddressDoubt',
+  'addressError',
+  'addressConflict',
+  'addressRepaired',
+  'addressWarning',
   'monitorMuted',
-  'memoryOutdated',
+  'stateOutdated',
   'epochIgnored',
   'orderChanged',
-  'switchoverUndone',
+  'switchoverRolledBack',
   'hostRemoved',
 ]);
 
 /** The server or monitor that the event is about: the whole payload of most events. */
-function instance(group: string, event: Announcement, runIdOf: RunIdOf): string {
+function instance(group: string, event: GroupEvent, runIdOf: RunIdOf): string {
   const { master } = event;
   const where = `@ ${group} ${spaced(master)}`;
   if ('server' in event && event.server !== master) return `slave ${event.server} ${spaced(event.server)} ${where}`;

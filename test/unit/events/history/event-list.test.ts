@@ -34,7 +34,7 @@ describe('the events of a group', () => {
 
   it('lose details first, as soon as half of them are details', () => {
     const list = createEventList(4);
-    for (let number = 1; number <= 3; number += 1) list.add(entry(5, number, { event: 'vote-given' }));
+    for (let number = 1; number <= 3; number += 1) list.add(entry(5, number, { event: 'vote-granted' }));
     for (let number = 4; number <= 6; number += 1) list.add(entry(5, number, { event: 'master-changed' }));
     expect(list.entries().map(({ number }) => number)).to.deep.equal([3, 4, 5, 6]);
     list.add(entry(5, 7, { event: 'master-changed' }));

@@ -22,8 +22,8 @@ describe('the times of the last failover', () => {
     const events = [
       entry(7, 1000, { event: 'master-down' }).event,
       entry(6, 1100, { event: 'master-down' }).event,
-      entry(6, 1600, { event: 'server-opened', data: { server: '10.0.0.6:6379' } }).event,
-      entry(6, 1615, { event: 'address-taken' }).event,
+      entry(6, 1600, { event: 'server-unfenced', data: { server: '10.0.0.6:6379' } }).event,
+      entry(6, 1615, { event: 'address-acquired' }).event,
       ended(1638),
       ended(9000, { cause: 'switchover' }),
       ended(9500, { outcome: 'deposed' }),

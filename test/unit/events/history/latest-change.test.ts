@@ -22,7 +22,7 @@ describe('the latest change of the master', () => {
     'master-down',
     'election-started',
     'leader-elected',
-    'successor-chosen',
+    'successor-selected',
     'promotion-started',
     'server-promoted',
     'master-changed',

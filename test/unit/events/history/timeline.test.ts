@@ -133,12 +133,12 @@ describe('the history for people', () => {
     const told = (n: number, number: number, event: string) =>
       entry(n, number, { event, id: `${number}`, data: { monitor: '10.0.0.7:26379' } }).event;
     const shown = timelineOf([
-      told(5, 1, 'monitor-heard'),
-      told(6, 2, 'monitor-heard'),
-      told(5, 20_000, 'monitor-lost'),
-      told(6, 20_001, 'monitor-lost'),
-      told(5, 60_000, 'monitor-heard'),
-      told(6, 60_001, 'monitor-heard'),
+      told(5, 1, 'monitor-connected'),
+      told(6, 2, 'monitor-connected'),
+      told(5, 20_000, 'monitor-disconnected'),
+      told(6, 20_001, 'monitor-disconnected'),
+      told(5, 60_000, 'monitor-connected'),
+      told(6, 60_001, 'monitor-connected'),
     ]);
     expect(shown.map(({ id }) => id)).to.deep.equal(['20000', '60000']);
   });

@@ -5,7 +5,7 @@ import { entry } from '../history/entries.js';
 import { M } from '../../../kit/worlds/lab.js';
 
 const CHANGE = { event: 'master-changed', id: 'g/3/7/master-changed/10.0.0.6:6379' };
-const heard = (n: number, number: number) => entry(n, number, { event: 'monitor-heard', data: { monitor: M(7) } });
+const heard = (n: number, number: number) => entry(n, number, { event: 'monitor-connected', data: { monitor: M(7) } });
 const LACK = { event: 'no-successor', master: '10.0.0.5:6379' };
 const down = (n: number, number: number) =>
   entry(n, number, { event: 'server-down', data: { server: '10.0.0.5:6379' } });
@@ -38,7 +38,7 @@ describe('the events that wait for a channel', () => {
     ],
     [
       'have every step of every monitor, if steps are wanted',
-      [5, 6].map((n) => entry(n, n, { event: 'vote-given', data: { monitor: M(7) } })),
+      [5, 6].map((n) => entry(n, n, { event: 'vote-granted', data: { monitor: M(7) } })),
       NOTHING,
       [5, 6],
     ],
@@ -50,7 +50,12 @@ describe('the events that wait for a channel', () => {
     ],
     [
       'have the return of a monitor, if its loss was told',
-      [heard(5, 1), entry(5, 2, { event: 'monitor-lost', data: { monitor: M(7) } }), heard(5, 3), heard(5, 20_000)],
+      [
+        heard(5, 1),
+        entry(5, 2, { event: 'monitor-disconnected', data: { monitor: M(7) } }),
+        heard(5, 3),
+        heard(5, 20_000),
+      ],
       { upTo: { [M(5)]: 2 }, since: 0 },
       [3],
     ],

@@ -159,8 +159,8 @@ describe('the metrics', () => {
     const master = serverId('10.0.0.5:6379');
     expect(await valueOf('quorate_failovers_total', { cause: 'master-down', outcome: 'done' })).to.equal(0);
     expect(await valueOf('quorate_failover_phase_duration_seconds', { phase: 'election', le: '+Inf' })).to.equal(0);
-    supervisor.announce('telemetry', { kind: 'masterDown', server: master, agreeing: 2, quorum: 2 });
-    supervisor.announce('telemetry', {
+    supervisor.emitEvent('telemetry', { kind: 'masterDown', server: master, agreeing: 2, quorum: 2 });
+    supervisor.emitEvent('telemetry', {
       kind: 'failoverEnded',
       epoch: epoch(2),
       failover: {

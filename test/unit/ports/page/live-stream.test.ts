@@ -73,8 +73,8 @@ describe('the live stream', () => {
     const viewer = view();
     viewer.read();
     supervisor.snapshots = [sampleSnapshot({ phase: 'promoting' }), BILLING];
-    supervisor.announce('telemetry', { kind: 'monitorHeard', monitor: PEER });
-    supervisor.announce('telemetry', { kind: 'monitorHeard', monitor: PEER });
+    supervisor.emitEvent('telemetry', { kind: 'monitorConnected', monitor: PEER });
+    supervisor.emitEvent('telemetry', { kind: 'monitorConnected', monitor: PEER });
     timers.advance(50);
     expect(viewer.read()).to.deep.equal(['overview telemetry', 'now']);
   });

@@ -180,13 +180,13 @@ describe('resp/commands', () => {
 
   it('INFO shows TILT and simulated failures', async () => {
     const client = await bed.client();
-    bed.supervisor.announce('telemetry', { kind: 'monitorPaused', pauseMs: 3000 });
+    bed.supervisor.emitEvent('telemetry', { kind: 'monitorPaused', pauseMs: 3000 });
     expect(await client.ask('SENTINEL', 'SIMULATE-FAILURE', 'crash-after-promotion')).to.equal('+OK\r\n');
     expect(bed.supervisor.crashPoints).to.deep.equal(['crash-after-promotion']);
     expect(await client.ask('INFO', 'sentinel'))
       .to.include('sentinel_tilt:1\r\nsentinel_tilt_since_seconds:0\r\n')
       .and.include('flags:2\r\n');
-    bed.supervisor.announce('telemetry', { kind: 'monitorResumed' });
+    bed.supervisor.emitEvent('telemetry', { kind: 'monitorResumed' });
     await client.ask('SENTINEL', 'SIMULATE-FAILURE', 'crash-after-election', 'help');
     expect(bed.supervisor.crashPoints).to.deep.equal([]);
     expect(await client.ask('INFO', 'sentinel'))

@@ -181,7 +181,7 @@ describe('resp/commands/sentinel', () => {
     bed.supervisor.snapshots = [groupSnapshot({ servers: lostMaster() })];
     const ask = (): Promise<string> => client.ask('SENTINEL', 'is-master-down-by-addr', '127.0.0.5', '6379', '7', '*');
     expect(await ask()).to.equal('*3\r\n:1\r\n$1\r\n*\r\n:0\r\n');
-    bed.supervisor.announce('telemetry', { kind: 'monitorPaused', pauseMs: 3000 });
+    bed.supervisor.emitEvent('telemetry', { kind: 'monitorPaused', pauseMs: 3000 });
     expect(await ask()).to.equal('*3\r\n:0\r\n$1\r\n*\r\n:0\r\n');
   });
 

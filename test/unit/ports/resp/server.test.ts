@@ -106,8 +106,8 @@ describe('resp/server', () => {
       await client.ask('HELLO', '3');
       await client.ask('SUBSCRIBE', '+switch-master');
       await client.ask('PSUBSCRIBE', '*master');
-      bed.supervisor.announce('telemetry', { kind: 'monitorResumed' });
-      bed.supervisor.announce('telemetry', {
+      bed.supervisor.emitEvent('telemetry', { kind: 'monitorResumed' });
+      bed.supervisor.emitEvent('telemetry', {
         kind: 'masterChanged',
         former: serverId('10.0.0.5:1'),
         master: serverId('10.0.0.6:2'),
@@ -162,7 +162,7 @@ describe('resp/server', () => {
     await client.ask('PSUBSCRIBE', '*');
     client.socket.pause();
     const order = [serverId('x'.repeat(1_048_576))];
-    for (let sent = 0; sent < 40; sent += 1) bed.supervisor.announce('telemetry', { kind: 'orderChanged', order });
+    for (let sent = 0; sent < 40; sent += 1) bed.supervisor.emitEvent('telemetry', { kind: 'orderChanged', order });
     const other = await bed.client();
     expect(await other.ask('CLIENT', 'LIST', 'TYPE', 'pubsub')).to.equal('$0\r\n\r\n');
   });

@@ -248,7 +248,7 @@ describe('a flood on the RESP port', () => {
     flood.socket.removeAllListeners('data').resume();
     for (let n = 0; n < 20; n += 1) flood.write('INFO\r\n'.repeat(4000));
     await (await bed.client('127.71.1.2')).ask('PING');
-    bed.supervisor.announce('telemetry', { kind: 'serverDown', server: serverId('10.0.0.5:1'), evidence: 'silent' });
+    bed.supervisor.emitEvent('telemetry', { kind: 'serverDown', server: serverId('10.0.0.5:1'), evidence: 'silent' });
     expect(await listening.take('*3\r\n$7\r\nmessage\r\n')).to.equal('*3\r\n$7\r\nmessage\r\n');
   });
 });

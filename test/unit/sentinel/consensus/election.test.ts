@@ -105,11 +105,11 @@ describe('a vote', () => {
     expect(kinds.indexOf('persist')).to.be.within(0, kinds.indexOf('vote') - 1);
   });
 
-  it('is neither granted nor refused in an impossible epoch, and this is announced', () => {
+  it('is neither granted nor refused in an impossible epoch, and this is reported', () => {
     const lab = mourning();
     lab.hear(7, request({ epoch: E(1_000_002) }));
     expect(lab.sent('vote')).to.have.length(0);
-    expect(lab.announced()).to.include('epochIgnored');
+    expect(lab.emitted()).to.include('epochIgnored');
     lab.hear(7, request({ epoch: E(1_000_001) }));
     expect(lab.sent('vote')[0]?.isGranted).to.equal(true);
   });
@@ -128,7 +128,7 @@ describe('an election', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
     lab.hear(7, voteOf({ epoch, groupState: groupStateOf({ version: 4, order: [S(7), S(6), S(5)] }) }));
-    expect(lab.announced()).to.include('leaderElected');
+    expect(lab.emitted()).to.include('leaderElected');
     expect(lab.state.record.groupState?.version).to.equal(5);
     expect(lab.leadership).to.equal('recording');
   });
@@ -145,7 +145,7 @@ describe('an election', () => {
     const lab = campaigning();
     const epoch = lab.state.record.promised;
     for (const n of [5, 7]) lab.hear(n, voteOf({ epoch, isGranted: false, refusal: { kind: 'busy' } }));
-    expect(lab.announced()).to.include('electionLost');
+    expect(lab.emitted()).to.include('electionLost');
     expect(lab.state.record.promised).to.equal(epoch);
     expect(lab.state.pace.restUntilMs - lab.now).to.be.within(400, 550);
   });
@@ -168,7 +168,7 @@ describe('an election', () => {
   it('is lost when the votes do not come in time', () => {
     const lab = campaigning();
     lab.pass(400);
-    expect(lab.announced()).to.include('electionLost');
+    expect(lab.emitted()).to.include('electionLost');
   });
 
   it('is repeated in a higher epoch than the refusals name', () => {
@@ -199,18 +199,18 @@ describe('epochs far above all known ones', () => {
   it('are believed when all other monitors report them', () => {
     const lab = Lab.well();
     lab.hear(5, beatOf({ promised: E(5_000_000) }));
-    expect(lab.announced()).to.deep.equal(['epochIgnored']);
+    expect(lab.emitted()).to.deep.equal(['epochIgnored']);
     lab.hear(7, beatOf({ promised: E(5_000_003) }));
     lab.take();
     lab.hear(5, beatOf({ promised: E(5_000_004) }));
-    expect(lab.announced()).to.deep.equal([]);
+    expect(lab.emitted()).to.deep.equal([]);
     expect(lab.state.peers.get(M(5))?.heartbeat?.promised).to.equal(5_000_004);
   });
 
-  it('are announced once while they are not believed', () => {
+  it('are reported once while they are not believed', () => {
     const lab = Lab.well();
     for (let n = 0; n < 5; n++) lab.hear(5, beatOf({ promised: E(5_000_000) }));
-    expect(lab.announced()).to.deep.equal(['epochIgnored']);
+    expect(lab.emitted()).to.deep.equal(['epochIgnored']);
   });
 });
 

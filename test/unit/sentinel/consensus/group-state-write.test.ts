@@ -126,30 +126,30 @@ describe('a group state that a peer sends without a write', () => {
     expect(lab.leadership).to.equal('idle');
   });
 
-  it('with another master is announced, and that master is probed at once', () => {
+  it('with another master is reported, and that master is probed at once', () => {
     const lab = Lab.well();
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), version: 3, master: S(7) }) });
-    expect(lab.announced()).to.include.members(['groupStateReceived', 'masterChanged']);
+    expect(lab.emitted()).to.include.members(['groupStateReceived', 'masterChanged']);
     expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(7));
   });
 
-  it('with another master is announced under its own version, even if a later version has arrived since', () => {
+  it('with another master is reported under its own version, even if a later version has arrived since', () => {
     const lab = Lab.well({ settings: { lease: { lengthMs: 1000, marginMs: 100, unfenceableMs: 0 } } });
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
     lab.hear(7, { kind: 'groupState', groupState });
     lab.hear(7, { kind: 'groupState', groupState: { ...groupState, version: 4, order: [S(7), S(6), S(5)] } });
     lab.pass(1000);
-    const versions = lab.wanted('announce').map(({ announcement: { kind, version } }) => [kind, version?.version]);
+    const versions = lab.wanted('event').map(({ event: { kind, version } }) => [kind, version?.version]);
     expect(versions).to.deep.include.members([
       ['orderChanged', 4],
       ['masterChanged', 3],
     ]);
   });
 
-  it('with another order is announced', () => {
+  it('with another order is reported', () => {
     const lab = Lab.well();
     lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ version: 2, order: [S(5), S(7), S(6)] }) });
-    expect(lab.announced()).to.include('orderChanged');
+    expect(lab.emitted()).to.include('orderChanged');
   });
 
   it('is sent to a peer that has an older version, once on each link', () => {

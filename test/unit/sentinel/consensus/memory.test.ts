@@ -67,9 +67,9 @@ describe('a monitor whose disk fails', () => {
   const FULL = { kind: 'diskFailed', reason: 'ENOSPC' };
   const muted = (): Lab => Lab.well().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
 
-  it('announces this once, and tells the others that it cannot vote', () => {
+  it('reports this once, and tells the others that it cannot vote', () => {
     const lab = muted().feed({ kind: 'persistFailed', reason: 'ENOSPC' });
-    expect(lab.announced().filter((name) => name === 'monitorMuted')).to.have.length(1);
+    expect(lab.emitted().filter((name) => name === 'monitorMuted')).to.have.length(1);
     expect(lab.sent('heartbeat').at(-1)).to.deep.include({ promised: 1, muted: FULL });
   });
 
@@ -84,7 +84,7 @@ describe('a monitor whose disk fails', () => {
     lab.passWell(2100);
     expect(lab.wanted('persist')).to.have.length(2);
     lab.feed({ kind: 'persisted', record: lab.state.record });
-    expect(lab.announced()).to.include('monitorUnmuted');
+    expect(lab.emitted()).to.include('monitorUnmuted');
     expect(lab.state.muted).to.equal(null);
   });
 
@@ -94,7 +94,7 @@ describe('a monitor whose disk fails', () => {
     const groupState = groupStateOf({ epoch: E(2), version: 3, master: S(7) });
     lab.hear(7, { kind: 'groupState', groupState });
     expect(lab.wanted('persist')).to.have.length(0);
-    expect(lab.announced()).to.include('masterChanged');
+    expect(lab.emitted()).to.include('masterChanged');
     lab.passWell(1000);
     expect(lab.wanted('persist')[0]?.record.groupState).to.deep.equal(groupState);
   });

@@ -15,8 +15,7 @@ describe('a master that crashes and is back from its snapshot at once', () => {
   function started(settings: { lease?: typeof lease }): World {
     losses = [];
     const onEffect = (_host: unknown, effect: Effect): void => {
-      if (effect.kind === 'announce' && effect.announcement.kind === 'writesLost')
-        losses.push(effect.announcement.bytes);
+      if (effect.kind === 'event' && effect.event.kind === 'writesLost') losses.push(effect.event.bytes);
     };
     const world = new World({ settings, watch: [() => ({ onEffect })] });
     world.runUntil('first group state', () => isWell(world));

@@ -92,16 +92,16 @@ describe('probing the servers', () => {
 
   const events: readonly [string, (lab: Lab) => void, string][] = [
     ['a server is restarted', (lab) => lab.see(6, reportOf('replica', { instance: 'i2' })), 'serverRestarted'],
-    ['a replica becomes a master by itself', (lab) => lab.see(6, reportOf('master')), 'roleDiffers'],
+    ['a replica becomes a master by itself', (lab) => lab.see(6, reportOf('master')), 'roleMismatch'],
     ['it is a replica again', (lab) => lab.see(6, reportOf('master')).see(6, reportOf('replica')), 'roleMatches'],
     ['a server is down', (lab) => lab.see(6, REFUSED), 'serverDown'],
     ['it is back', (lab) => lab.see(6, REFUSED).see(6, reportOf('replica')), 'serverUp'],
   ];
   for (const [what, act, name] of events) {
-    it(`announces ${name}: ${what}`, () => {
+    it(`reports ${name}: ${what}`, () => {
       const lab = Lab.well();
       act(lab);
-      expect(lab.announced()).to.include(name);
+      expect(lab.emitted()).to.include(name);
     });
   }
 });
@@ -174,9 +174,9 @@ describe('the verdict of the quorum', () => {
     expect(own.state.isOdown, 'only its own').to.equal(false);
     own.meet({ views: down }, {});
     expect(own.state.isOdown).to.equal(true);
-    expect(own.announced()).to.include('masterDown');
+    expect(own.emitted()).to.include('masterDown');
     own.see(5, reportOf('master'));
-    expect(own.announced()).to.include('masterUp');
+    expect(own.emitted()).to.include('masterUp');
   });
 
   it('does not count a monitor that is no longer heard', () => {

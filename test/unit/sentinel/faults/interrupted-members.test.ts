@@ -118,7 +118,7 @@ function isWhole(world: World, { host }: Change): boolean {
 }
 
 function isStep(lost: MonitorId, monitor: MonitorId, effect: Effect): boolean {
-  if (effect.kind === 'probe' || effect.kind === 'announce') return false;
+  if (effect.kind === 'probe' || effect.kind === 'event') return false;
   if (effect.kind === 'send' && effect.message.kind === 'heartbeat') return false;
   return monitor === lost;
 }

@@ -83,7 +83,7 @@ function play(change: Change, fault: Fault, step: number | null): number {
  * Counts effects that others can notice: those of the monitor that dies, or of all monitors if the master's host dies.
  */
 function isStep(world: World, fault: Fault, monitor: MonitorId, effect: Effect): boolean {
-  if (effect.kind === 'probe' || effect.kind === 'announce') return false;
+  if (effect.kind === 'probe' || effect.kind === 'event') return false;
   if (effect.kind === 'send' && effect.message.kind === 'heartbeat') return false;
   return fault === 'host 5' || monitor === world.monitor(Number(fault.split(' ')[1]));
 }

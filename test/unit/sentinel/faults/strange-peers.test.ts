@@ -64,12 +64,12 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
     expect(lab.state.record.groupState).to.include({ version, phase: 'promoting' });
   });
 
-  it('announces a peer only once, even if each of its requests has another impossible epoch', () => {
+  it('reports a peer only once, even if each of its requests has another impossible epoch', () => {
     const lab = Lab.well({ self: 6 });
     lab.take();
     for (let n = 0; n < 10; n++)
       lab.hear(7, { kind: 'voteRequest', epoch: E(9e14 + n), purpose: 'failover', groupState: null });
-    expect(lab.announced()).to.deep.equal(['epochIgnored']);
+    expect(lab.emitted()).to.deep.equal(['epochIgnored']);
   });
 
   it('says which peer it ignores because of an impossible epoch', () => {

@@ -112,7 +112,7 @@ describe('the guard of the own server', () => {
     const lab = open();
     grant(lab);
     tick(lab.state, lab.now + 600);
-    expect(lab.announced()).to.include('monitorPaused');
+    expect(lab.emitted()).to.include('monitorPaused');
     expect(lab.wanted('fence')).to.have.length(0);
   });
 

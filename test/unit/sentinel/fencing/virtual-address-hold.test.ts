@@ -68,12 +68,12 @@ describe('the virtual addresses of a group', () => {
     expect(lab.wanted('prepareVirtualAddress')).to.have.length(1);
   });
 
-  it('are announced when they are on the host', () => {
+  it('are reported when they are on the host', () => {
     const lab = opened(localMonitor());
     expect(inspect(lab.state).virtualAddress).to.equal('claiming');
     addressed(lab, 'claimVirtualAddress');
     expect(inspect(lab.state).virtualAddress).to.equal('held');
-    expect(lab.announced()).to.include('virtualAddressTaken');
+    expect(lab.emitted()).to.include('addressAcquired');
   });
 
   it('are claimed for a longer time whenever the lease is renewed', () => {
@@ -94,7 +94,7 @@ describe('the virtual addresses of a group', () => {
     expect(lab.wanted('releaseVirtualAddress')).to.deep.equal([{ kind: 'releaseVirtualAddress', timeoutMs: 200 }]);
     expect(lab.now).to.be.below(lab.state.lease.heldUntilMs);
     addressed(lab, 'releaseVirtualAddress');
-    expect(lab.announced()).to.include('virtualAddressReleased');
+    expect(lab.emitted()).to.include('addressReleased');
     expect(inspect(lab.state).virtualAddress).to.equal('free');
   });
 
@@ -124,7 +124,7 @@ describe('the virtual addresses of a group', () => {
     const lab = holder();
     lab.see(5, { kind: 'refused' });
     addressed(lab, 'releaseVirtualAddress', false);
-    expect(lab.announced()).to.include('virtualAddressProblem');
+    expect(lab.emitted()).to.include('addressError');
     expect(lab.notes().join()).to.include('no permission');
     lab.take();
     lab.pass(100);
@@ -159,7 +159,7 @@ describe('the virtual addresses of a group', () => {
     addressed(lab, 'releaseVirtualAddress');
     lab.take();
     expect(lab.passWell(600).wanted('releaseVirtualAddress')).to.deep.equal([]);
-    expect(lab.announced()).not.to.include('virtualAddressReleased');
+    expect(lab.emitted()).not.to.include('addressReleased');
   });
 
   it('are neither claimed nor released in a group that has none', () => {
@@ -172,8 +172,8 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('cause a note for a minute when another machine uses one of them', () => {
-    const lab = holder().feed({ kind: 'virtualAddressConflict', text: 'it is claimed by 02:00:00:00:00:09' });
-    expect(lab.announced()).to.include('virtualAddressConflict');
+    const lab = holder().feed({ kind: 'addressConflict', text: 'it is claimed by 02:00:00:00:00:09' });
+    expect(lab.emitted()).to.include('addressConflict');
     expect(lab.notes().join()).to.include('02:00:00:00:00:09');
     lab.passWell(61_000);
     expect(lab.notes().join()).not.to.include('02:00:00:00:00:09');
@@ -182,11 +182,11 @@ describe('the virtual addresses of a group', () => {
   it('cause a note while something is wrong with them on this host, and one event', () => {
     const text = 'k.conf is not the file that was made';
     const lab = holder().feed({ kind: 'virtualAddressDoubt', text }).feed({ kind: 'virtualAddressDoubt', text });
-    expect(lab.announced().filter((name) => name === 'virtualAddressDoubt')).to.have.length(1);
+    expect(lab.emitted().filter((name) => name === 'addressWarning')).to.have.length(1);
     lab.passWell(61_000);
     expect(virtualAddressNotes(lab)).to.deep.equal(['On 10.0.0.5 k.conf is not the file that was made.']);
     lab.feed({ kind: 'virtualAddressDoubt', text: null });
-    expect(lab.announced()).to.include('virtualAddressDoubtEnded');
+    expect(lab.emitted()).to.include('addressWarningCleared');
     expect(virtualAddressNotes(lab)).to.deep.equal([]);
   });
 
@@ -204,8 +204,8 @@ describe('the virtual addresses of a group', () => {
   });
 
   it('cause a note for a minute after they were repaired', () => {
-    const lab = holder().feed({ kind: 'virtualAddressRepaired', text: 'somebody took it away, it is back' });
-    expect(lab.announced()).to.include('virtualAddressRepaired');
+    const lab = holder().feed({ kind: 'addressRepaired', text: 'somebody took it away, it is back' });
+    expect(lab.emitted()).to.include('addressRepaired');
     expect(virtualAddressNotes(lab)).to.deep.equal(['On 10.0.0.5: somebody took it away, it is back.']);
     lab.passWell(61_000);
     expect(virtualAddressNotes(lab)).to.deep.equal([]);

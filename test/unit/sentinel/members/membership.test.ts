@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { isOneStep, isSound, type GroupState } from '../../../../sentinel/model/group-state.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.js';
-import { announcementText } from '../../../../src/texts/announcement-text.js';
+import { eventDetail } from '../../../../src/texts/announcement-text.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
 import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
@@ -76,7 +76,7 @@ describe('a monitor, while the voters change,', () => {
     const lab = Lab.well().hear(5, { kind: 'groupState', groupState: without7() });
     expect(lab.wanted('link').at(-1)).to.deep.equal({ kind: 'link', peer: M(7), isFormer: true });
     expect(lab.wanted('detach')).to.deep.equal([{ kind: 'detach', server: S(7) }]);
-    expect(lab.announced()).to.include('memberRemoved');
+    expect(lab.emitted()).to.include('memberRemoved');
   });
 });
 
@@ -110,7 +110,7 @@ describe('a candidate that learns of other voters', () => {
   };
 
   it('does not lead an epoch in which another monitor was elected and left it as the only voter', () => {
-    expect(learning(2).announced()).not.to.include('leaderElected');
+    expect(learning(2).emitted()).not.to.include('leaderElected');
   });
 
   it('asks those voters, in a new epoch', () => {
@@ -118,7 +118,7 @@ describe('a candidate that learns of other voters', () => {
     expect(lab.leadership).to.equal('idle');
     lab.ask({ kind: 'order', order: [S(5), S(7), S(6)] }).pass(1);
     expect(lab.state.leadership).to.include({ epoch: 3 });
-    expect(lab.announced()).to.include('leaderElected');
+    expect(lab.emitted()).to.include('leaderElected');
   });
 });
 
@@ -214,12 +214,12 @@ describe('a removed host', () => {
   const removed = (settings: Partial<CoreConfig> = {}): Lab =>
     Lab.well({ self: 7, settings: { lease, ...settings } }).hear(5, { kind: 'groupState', groupState: without7() });
 
-  it('announces its removal, and the command that adds it again', () => {
+  it('reports its removal, and the command that adds it again', () => {
     const lab = removed();
-    expect(lab.announced().filter((name) => name === 'hostRemoved')).to.have.length(1);
+    expect(lab.emitted().filter((name) => name === 'hostRemoved')).to.have.length(1);
     const [told] = lab
-      .wanted('announce')
-      .flatMap(({ announcement }) => (announcement.kind === 'hostRemoved' ? [announcementText(announcement)] : []));
+      .wanted('event')
+      .flatMap(({ event }) => (event.kind === 'hostRemoved' ? [eventDetail(event)] : []));
     expect(told)
       .to.include('removed from group telemetry at 2026-01-01T00:00:00Z')
       .and.to.include('ts add host 10.0.0.7');

@@ -42,7 +42,7 @@ describe('keeping the history of a returning server', () => {
     expect(lab.wanted('saveDivergedWrites')).to.have.length(1);
     expect(lab.wanted('follow')).to.deep.equal([]);
     lab.feed(ended(DONE)).passWell(60);
-    expect(lab.announced()).to.include('divergedWritesSaved');
+    expect(lab.emitted()).to.include('divergedWritesSaved');
     expect(lab.wanted('follow')).to.deep.equal([
       { kind: 'follow', server: S(6), master: S(5), keepsClients: false, mayDiscard: true },
     ]);
@@ -148,7 +148,7 @@ describe('keeping the history of a returning server', () => {
     expect(lab.wanted('saveDivergedWrites')).to.deep.equal([]);
   });
 
-  it('a failure is announced once and shown in the status, and the copy is repeated after ten seconds', () => {
+  it('a failure is reported once and shown in the status, and the copy is repeated after ten seconds', () => {
     const lab = comeback(returned(at(1017)))
       .feed(ended(FULL))
       .passWell(9000);
@@ -158,7 +158,7 @@ describe('keeping the history of a returning server', () => {
     lab.passWell(1100);
     expect(lab.wanted('saveDivergedWrites')).to.have.length(2);
     lab.feed(ended(FULL));
-    expect(lab.announced().filter((name) => name === 'divergedWritesNotSaved')).to.have.length(1);
+    expect(lab.emitted().filter((name) => name === 'divergedWritesNotSaved')).to.have.length(1);
     lab.passWell(10_100).feed(ended(DONE)).passWell(100);
     expect(lab.wanted('follow')).to.have.length(1);
   });
@@ -172,7 +172,7 @@ describe('keeping the history of a returning server', () => {
       .feed(ended(FULL))
       .feed({ kind: 'divergedWritesDiscarded', server: S(6) })
       .passWell(100);
-    expect(lab.announced()).to.include('divergedWritesDiscarded');
+    expect(lab.emitted()).to.include('divergedWritesDiscarded');
     expect(lab.wanted('follow')).to.have.length(1);
   });
 

@@ -18,13 +18,13 @@ describe('correcting servers', () => {
     expect(lab.wanted('follow')).to.have.length(0);
     lab.passWell(20);
     expect(lab.wanted('follow')).to.deep.equal([{ kind: 'follow', server: S(6), master: S(5), keepsClients: false }]);
-    expect(lab.announced()).to.include('replicaCorrected');
+    expect(lab.emitted()).to.include('replicaCorrected');
   });
 
   it('an old master that came back is turned into a replica', () => {
     const lab = Lab.well({ self: 6 }).see(6, reportOf('master')).passWell(510);
     expect(lab.wanted('follow')).to.have.length(1);
-    expect(lab.announced()).to.include('serverDemoted');
+    expect(lab.emitted()).to.include('serverDemoted');
   });
 
   it('the other monitors leave this to the local monitor of the server while it is present', () => {
@@ -55,7 +55,7 @@ describe('correcting servers', () => {
   it('ends when the server is linked to the master', () => {
     const lab = stray(6).passWell(600);
     lab.see(6, reportOf('replica'));
-    expect(lab.announced()).to.include('replicaFollows');
+    expect(lab.emitted()).to.include('replicaConnected');
     expect(lab.state.corrections.size).to.equal(0);
   });
 

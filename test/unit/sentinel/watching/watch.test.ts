@@ -36,10 +36,10 @@ describe('a group that is only watched', () => {
         '10.0.0.7 replica ok',
       ]);
     }
-    const switches = site.events.filter(({ announcement }) => announcement.kind === 'masterChanged');
+    const switches = site.events.filter(({ event }) => event.kind === 'masterChanged');
     expect(switches.map(({ by }) => by)).to.have.members([M(5), M(6), M(7)]);
-    for (const { announcement } of switches) {
-      expect(announcement).to.deep.include({ version: { epoch: 0, version: 2 }, former: S(5), master: S(6) });
+    for (const { event } of switches) {
+      expect(event).to.deep.include({ version: { epoch: 0, version: 2 }, former: S(5), master: S(6) });
     }
     expect(new Set([5, 6, 7].map((n) => site.snapshot(n).sinceUnixMs)).size).to.equal(1);
   });

@@ -1,4 +1,4 @@
-import type { Announcement } from '../../../../sentinel/model/announcement.js';
+import type { GroupEvent } from '../../../../sentinel/model/event.js';
 import type { MonitorId, ServerId } from '../../../../sentinel/model/ids.js';
 import type { Input } from '../../../../sentinel/model/input.js';
 import { healthyReport, type ProbeResult } from '../../../../sentinel/model/report.js';
@@ -20,8 +20,8 @@ export class WatchingSite {
     [S(6), { follows: S(5) }],
     [S(7), { follows: S(5) }],
   ]);
-  /** The events, each with the monitor that announced it. */
-  readonly events: { readonly by: MonitorId; readonly announcement: Announcement }[] = [];
+  /** The events, each with the monitor that reported it. */
+  readonly events: { readonly by: MonitorId; readonly event: GroupEvent }[] = [];
   readonly answers: WatchEffect[] = [];
   readonly #watches = new Map<MonitorId, Watch>();
   /** Monitors whose process is paused. */
@@ -72,7 +72,7 @@ export class WatchingSite {
       this.feed(monitor, { kind: 'probed', server: effect.server, result: this.#answer(effect.server) });
     }
     if (effect.kind === 'send') this.feed(effect.to, { kind: 'received', from: monitor, message: effect.message });
-    if (effect.kind === 'announce') this.events.push({ by: monitor, announcement: effect.announcement });
+    if (effect.kind === 'event') this.events.push({ by: monitor, event: effect.event });
     if (effect.kind === 'answer') this.answers.push(effect);
   }
 

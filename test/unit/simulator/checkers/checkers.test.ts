@@ -40,9 +40,8 @@ describe('the checker of ballots', () => {
 
   it('sees a leader without a majority, and two different group states with the same version', () => {
     const { watch, host } = onBallots();
-    const announcement = { kind: 'leaderElected', epoch: E(2), atUnixMs: 0, version: null, master: null } as const;
-    const elect = (disk: DurableRecord) => () =>
-      watch.onEffect?.({ ...host(5), disk }, { kind: 'announce', announcement });
+    const event = { kind: 'leaderElected', epoch: E(2), atUnixMs: 0, version: null, master: null } as const;
+    const elect = (disk: DurableRecord) => () => watch.onEffect?.({ ...host(5), disk }, { kind: 'event', event });
     expect(elect(recordOf({ promised: E(1) }))).to.throw('its own vote is not on its disk');
     expect(elect(recordOf({ promised: E(2), votedFor: M(5) }))).to.throw('with 0 votes');
     watch.onStored?.(host(5), recordOf({ promised: E(1), votedFor: M(5) }));

@@ -22,11 +22,11 @@ describe('the scripts of a group', () => {
 
   it('get what Redis Sentinel tells an administrator', () => {
     const { supervisor, commands, stop } = begin();
-    supervisor.announce('telemetry', { kind: 'serverDown', server: NEW, evidence: 'silent', master: OLD });
-    supervisor.announce('telemetry', { kind: 'replicaFound', server: NEW, master: OLD });
-    supervisor.announce('another', { kind: 'serverUp', server: NEW, master: OLD });
+    supervisor.emitEvent('telemetry', { kind: 'serverDown', server: NEW, evidence: 'silent', master: OLD });
+    supervisor.emitEvent('telemetry', { kind: 'replicaFound', server: NEW, master: OLD });
+    supervisor.emitEvent('another', { kind: 'serverUp', server: NEW, master: OLD });
     stop();
-    supervisor.announce('telemetry', { kind: 'serverUp', server: NEW, master: OLD });
+    supervisor.emitEvent('telemetry', { kind: 'serverUp', server: NEW, master: OLD });
     expect(commands).to.deep.equal([
       ['/notify', '+monitor', 'master telemetry 10.0.0.5 6379 quorum 2'],
       ['/notify', '+sdown', 'slave 10.0.0.6:6379 10.0.0.6 6379 @ telemetry 10.0.0.5 6379'],
@@ -36,10 +36,10 @@ describe('the scripts of a group', () => {
   it('get a new master, from the leader and from the others', () => {
     const { supervisor, commands } = begin();
     const change = { kind: 'masterChanged', former: OLD, master: NEW } as const;
-    supervisor.announce('telemetry', { kind: 'groupStateReceived', monitor: OTHER });
-    supervisor.announce('telemetry', change);
-    supervisor.announce('telemetry', { kind: 'leaderElected', epoch: epoch(3) });
-    supervisor.announce('telemetry', change);
+    supervisor.emitEvent('telemetry', { kind: 'groupStateReceived', monitor: OTHER });
+    supervisor.emitEvent('telemetry', change);
+    supervisor.emitEvent('telemetry', { kind: 'leaderElected', epoch: epoch(3) });
+    supervisor.emitEvent('telemetry', change);
     const address = ['10.0.0.5', '6379', '10.0.0.6', '6379'];
     expect(commands.filter(([script]) => script === '/reconfigure')).to.deep.equal([
       ['/reconfigure', 'telemetry', 'observer', 'start', ...address],

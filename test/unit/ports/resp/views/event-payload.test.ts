@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { epoch, monitorId, serverId, type Happening, type ServerId } from '../../../../../sentinel/index.js';
+import { epoch, monitorId, serverId, type EventData, type ServerId } from '../../../../../sentinel/index.js';
 import { eventChannel } from '../../../../../src/ports/resp/views/event-channel.js';
 import { eventPayload } from '../../../../../src/ports/resp/views/event-payload.js';
 
@@ -14,20 +14,20 @@ const SLAVE = 'slave 10.0.0.6:6379 10.0.0.6 6379 @ g 10.0.0.5 6379';
 const e = epoch(4);
 const later = { former: serverId('[fd00::5]:6379'), master: serverId('[fd00::6]:6379') };
 
-const CASES: readonly [event: Happening & { readonly master?: ServerId | null }, payload: string][] = [
+const CASES: readonly [event: EventData & { readonly master?: ServerId | null }, payload: string][] = [
   [{ kind: 'serverUp', server: master }, 'master g 10.0.0.5 6379'],
   [{ kind: 'serverUp', server: replica }, SLAVE],
-  [{ kind: 'monitorHeard', monitor }, `sentinel ${ID} 10.0.0.6 26379 @ g 10.0.0.5 6379`],
+  [{ kind: 'monitorConnected', monitor }, `sentinel ${ID} 10.0.0.6 26379 @ g 10.0.0.5 6379`],
   [{ kind: 'monitorFound', monitor: unheard }, 'sentinel 10.0.0.7:26379 10.0.0.7 26379 @ g 10.0.0.5 6379'],
   [{ kind: 'masterDown', server: master, agreeing: 2, quorum: 3 }, 'master g 10.0.0.5 6379 #quorum 2/3'],
   [{ kind: 'masterUp', server: master }, 'master g 10.0.0.5 6379'],
   [{ kind: 'electionStarted', epoch: e }, 'master g 10.0.0.5 6379'],
   [{ kind: 'epochPromised', epoch: e }, '4'],
-  [{ kind: 'voteGiven', monitor, epoch: e }, `${ID} 4`],
-  [{ kind: 'successorChosen', server: replica }, SLAVE],
+  [{ kind: 'voteGranted', monitor, epoch: e }, `${ID} 4`],
+  [{ kind: 'successorSelected', server: replica }, SLAVE],
   [{ kind: 'roleMatches', server: replica, role: 'replica' }, `${SLAVE} new reported role is slave`],
-  [{ kind: 'roleDiffers', server: replica, role: 'master' }, `${SLAVE} new reported role is master`],
-  [{ kind: 'roleDiffers', server: master, role: 'replica' }, 'master g 10.0.0.5 6379 new reported role is slave'],
+  [{ kind: 'roleMismatch', server: replica, role: 'master' }, `${SLAVE} new reported role is master`],
+  [{ kind: 'roleMismatch', server: master, role: 'replica' }, 'master g 10.0.0.5 6379 new reported role is slave'],
   [{ kind: 'masterChanged', former: master, master: replica }, 'g 10.0.0.5 6379 10.0.0.6 6379'],
   [{ kind: 'masterChanged', ...later }, 'g fd00::5 6379 fd00::6 6379'],
   [{ kind: 'monitorPaused', pauseMs: 3000 }, '#tilt mode entered'],
@@ -40,8 +40,8 @@ const CASES: readonly [event: Happening & { readonly master?: ServerId | null },
 describe('resp/event-payload', () => {
   for (const [event, payload] of CASES) {
     it(`${eventChannel(event)} is ${JSON.stringify(payload)}`, () => {
-      const announcement = { atUnixMs: 0, version: null, master, ...event };
-      expect(eventPayload('g', announcement, (id) => (id === monitor ? ID : null))).to.equal(payload);
+      const emitted = { atUnixMs: 0, version: null, master, ...event };
+      expect(eventPayload('g', emitted, (id) => (id === monitor ? ID : null))).to.equal(payload);
     });
   }
 });

@@ -5,11 +5,11 @@ import type { Former, Version } from './group-state.js';
 import type { WriteRefusal, WriteStopCause } from './report.js';
 
 /** An event: what happened in a group, when, and under which group state. Log, subscribers and metrics show it in their own way. */
-export type Announcement = Happening & Circumstances;
+export type GroupEvent = EventData & Circumstances;
 
 /** When something happened, and what the group state said at that moment. */
 export interface Circumstances {
-  /** Unix time in ms, by the clock of the monitor that announces the event. */
+  /** Unix time in ms, by the clock of the monitor that reports the event. */
   readonly atUnixMs: number;
   /** The version of the group state that reports the event, or of the current group state; null before the first group state. */
   readonly version: Version | null;
@@ -18,16 +18,16 @@ export interface Circumstances {
 }
 
 /** What happened. `src/texts/event-names.ts` has the names that users see. */
-export type Happening =
+export type EventData =
   | GroupStateEvent
-  | GroupEvent
+  | HealthEvent
   | ServerEvent
   | MonitorEvent
   | ElectionEvent
   | FailoverEvent
   | VirtualAddressEvent;
 
-/** What a new group state says. Every monitor that gets it announces the same; all other events come from one monitor. */
+/** What a new group state says. Every monitor that gets it reports the same; all other events come from one monitor. */
 type GroupStateEvent =
   /** The master of the group state is another one, and takes writes. */
   | { readonly kind: 'masterChanged'; readonly former: ServerId; readonly master: ServerId }
@@ -37,11 +37,11 @@ type GroupStateEvent =
   | { readonly kind: 'memberAdded' | 'memberRemoved'; readonly server: ServerId }
   | { readonly kind: 'memberAdded' | 'memberRemoved'; readonly monitor: MonitorId };
 
-type GroupEvent =
+type HealthEvent =
   /** The host of this monitor was removed. */
   | { readonly kind: 'hostRemoved'; readonly monitor: MonitorId; readonly removal: Removal }
   /** A problem of a watched group has begun, or is over. */
-  | { readonly kind: 'problemFound' | 'problemEnded'; readonly text: string }
+  | { readonly kind: 'problemDetected' | 'problemResolved'; readonly text: string }
   /** Drop-in mode: servers and monitors that do not answer were forgotten. */
   | { readonly kind: 'groupReset' };
 
@@ -71,13 +71,13 @@ type ServerEvent =
   /** The server has a new process. */
   | { readonly kind: 'serverRestarted'; readonly server: ServerId }
   /** The role of the server has changed. Now it agrees with the group state (`roleMatches`), or differs from it. */
-  | { readonly kind: 'roleMatches' | 'roleDiffers'; readonly server: ServerId; readonly role: 'master' | 'replica' }
+  | { readonly kind: 'roleMatches' | 'roleMismatch'; readonly server: ServerId; readonly role: 'master' | 'replica' }
   /** Drop-in mode: the master has a replica that was not known. */
   | { readonly kind: 'replicaFound'; readonly server: ServerId }
   /** A server that differed from the group state was told to follow: it was a master, or followed another server. */
   | { readonly kind: 'serverDemoted' | 'replicaCorrected'; readonly server: ServerId }
   /** The server refuses writes now, or takes them. */
-  | { readonly kind: 'serverFenced' | 'serverOpened'; readonly server: ServerId }
+  | { readonly kind: 'serverFenced' | 'serverUnfenced'; readonly server: ServerId }
   /** The writes that only this server has were kept, could not be kept, or were given up by an operator. */
   | {
       readonly kind: 'divergedWritesSaved' | 'divergedWritesNotSaved' | 'divergedWritesDiscarded';
@@ -87,14 +87,14 @@ type ServerEvent =
 
 type MonitorEvent =
   /** This monitor hears the other one, or has lost the link with it. */
-  | { readonly kind: 'monitorHeard' | 'monitorLost'; readonly monitor: MonitorId }
+  | { readonly kind: 'monitorConnected' | 'monitorDisconnected'; readonly monitor: MonitorId }
   /** Drop-in mode: a monitor was found that was not known. */
   | { readonly kind: 'monitorFound'; readonly monitor: MonitorId }
   /** This monitor cannot vote any more. */
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
   /** This monitor cannot vote: its state is older than its promises, because `by` remembers a later epoch. */
   | {
-      readonly kind: 'memoryOutdated';
+      readonly kind: 'stateOutdated';
       readonly monitor: MonitorId;
       readonly by: MonitorId;
       readonly remembered: number;
@@ -109,7 +109,7 @@ type MonitorEvent =
 
 type ElectionEvent =
   | { readonly kind: 'epochPromised' | 'electionStarted' | 'leaderElected'; readonly epoch: Epoch }
-  | { readonly kind: 'voteGiven'; readonly epoch: Epoch; readonly monitor: MonitorId }
+  | { readonly kind: 'voteGranted'; readonly epoch: Epoch; readonly monitor: MonitorId }
   /** `refusals`: what the voters said; empty when too few of them answered. */
   | { readonly kind: 'electionLost'; readonly epoch: Epoch; readonly refusals: readonly RefusedVote[] }
   /** This monitor lost its majority, or promised a higher epoch, in this phase of a failover. */
@@ -121,21 +121,21 @@ type ElectionEvent =
 
 /** What a leader does; the kinds are in the order of a failover. */
 type FailoverEvent =
-  | { readonly kind: 'successorSought'; readonly epoch: Epoch }
+  | { readonly kind: 'selectionStarted'; readonly epoch: Epoch }
   | {
       readonly kind:
-        | 'successorChosen'
+        | 'successorSelected'
         /** Of the host of this lost master. */
         | 'powerFenceStarted'
         | 'powerFenceDone'
         | 'promotionStarted'
-        | 'promotionAwaited'
+        | 'promotionPending'
         | 'serverPromoted'
         /** The other servers are about to be told to follow this one. */
-        | 'redirectionStarted'
+        | 'reconfigurationStarted'
         /** This server was told to follow the master. */
-        | 'replicaRedirected'
-        | 'replicaFollows';
+        | 'replicaReconfigured'
+        | 'replicaConnected';
       readonly server: ServerId;
     }
   | { readonly kind: 'failoverEnded'; readonly epoch: Epoch; readonly failover: FailoverSummary }
@@ -147,22 +147,18 @@ type FailoverEvent =
   /** The master answers, but gives its role away: it refuses writes, or its local monitor is overloaded. */
   | { readonly kind: 'autoSwitchoverStarted'; readonly server: ServerId; readonly cause: WriteRefusal | 'monitor-late' }
   /** A switchover to this server was undone. */
-  | { readonly kind: 'switchoverUndone'; readonly server: ServerId; readonly setback: Setback }
+  | { readonly kind: 'switchoverRolledBack'; readonly server: ServerId; readonly setback: Setback }
   /**
    * After a switchover was undone, the old master did not get its role back in time, so another leader must be
    * elected.
    */
-  | { readonly kind: 'returnFailed'; readonly epoch: Epoch; readonly former: ServerId };
+  | { readonly kind: 'rollbackFailed'; readonly epoch: Epoch; readonly former: ServerId };
 
 /** The virtual addresses on the host of this monitor. `text` comes from the program that moves them. */
 type VirtualAddressEvent =
-  | { readonly kind: 'virtualAddressTaken' | 'virtualAddressReleased' | 'virtualAddressDoubtEnded' }
+  | { readonly kind: 'addressAcquired' | 'addressReleased' | 'addressWarningCleared' }
   | {
-      readonly kind:
-        | 'virtualAddressProblem'
-        | 'virtualAddressDoubt'
-        | 'virtualAddressConflict'
-        | 'virtualAddressRepaired';
+      readonly kind: 'addressError' | 'addressWarning' | 'addressConflict' | 'addressRepaired';
       readonly text: string;
     };
 

@@ -1,12 +1,12 @@
-import type { Announcement, MonitorId } from '../../../../sentinel/index.js';
+import type { GroupEvent, MonitorId } from '../../../../sentinel/index.js';
 import { eventName } from '../../../texts/event-names.js';
 
 /** An event with its id. */
-export type ToldEvent = Announcement & {
+export type ReportedEvent = GroupEvent & {
   /**
    * `GROUP/EPOCH/VERSION/NAME`, and then a part that makes the id unique. If the table itself shows the event, that
    * part is the server or the monitor concerned, and the id is the same on all monitors. Otherwise it is the monitor
-   * that announced the event, and a number.
+   * that reported the event, and a number.
    */
   readonly id: string;
 };
@@ -15,7 +15,7 @@ export type ToldEvent = Announcement & {
  * Gives ids to the events of one monitor. The number is the time in ms, or one more than the last one: so it grows with
  * every event, and a restarted monitor does not use a number again.
  */
-export function createEventIds(monitor: MonitorId): (group: string, event: Announcement) => ToldEvent {
+export function createEventIds(monitor: MonitorId): (group: string, event: GroupEvent) => ReportedEvent {
   let number = 0;
   return (group, event) => {
     number = Math.max(number + 1, event.atUnixMs);
@@ -26,7 +26,7 @@ export function createEventIds(monitor: MonitorId): (group: string, event: Annou
 }
 
 /** The last part of the id, if the table itself shows the event; null for an event of one monitor. */
-function partsInTable(event: Announcement): readonly string[] | null {
+function partsInTable(event: GroupEvent): readonly string[] | null {
   switch (event.kind) {
     case 'masterChanged':
       return [event.master];

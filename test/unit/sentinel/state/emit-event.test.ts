@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { announce } from '../../../../sentinel/state/state.js';
+import { emitEvent } from '../../../../sentinel/state/state.js';
 import { E, Lab, S, recordOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 describe('an event', () => {
@@ -9,15 +9,15 @@ describe('an event', () => {
       settings: { group: 'g' },
     });
     lab.state.unixOffsetMs = 1_700_000_000_000.4;
-    announce(lab.state, { kind: 'serverUp', server: S(6) });
-    const [event] = lab.wanted('announce');
+    emitEvent(lab.state, { kind: 'serverUp', server: S(6) });
+    const [effect] = lab.wanted('event');
     const circumstances = { atUnixMs: 1_700_000_000_000, version: { epoch: 3, version: 7 }, master: S(5) };
-    expect(event?.announcement).to.deep.equal({ kind: 'serverUp', server: S(6), ...circumstances });
+    expect(effect?.event).to.deep.equal({ kind: 'serverUp', server: S(6), ...circumstances });
   });
 
   it('has no version before the first group state', () => {
     const lab = new Lab({ record: null, settings: { group: 'g' } });
-    announce(lab.state, { kind: 'monitorResumed' });
-    expect(lab.wanted('announce').at(-1)?.announcement.version).to.equal(null);
+    emitEvent(lab.state, { kind: 'monitorResumed' });
+    expect(lab.wanted('event').at(-1)?.event.version).to.equal(null);
   });
 });

@@ -1,10 +1,10 @@
-import { hostOf, type Announcement } from '../../../sentinel/index.js';
-import { announcementText } from '../../texts/announcement-text.js';
+import { hostOf, type GroupEvent } from '../../../sentinel/index.js';
+import { eventDetail } from '../../texts/announcement-text.js';
 import { eventName } from '../../texts/event-names.js';
 
 /** One event in one line: its name, and what it is about. */
-export function announcementLine(event: Announcement): string {
-  const text = announcementText(event);
+export function eventLine(event: GroupEvent): string {
+  const text = eventDetail(event);
   const parts = [eventName(event)];
   if ('epoch' in event) parts.push(`e${event.epoch}`);
   if ('server' in event) parts.push(hostOf(event.server));

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
-import type { Happening } from '../../../sentinel/index.js';
-import { createEventIds } from '../../../src/api/documents/events/told-event.js';
+import type { EventData } from '../../../sentinel/index.js';
+import { createEventIds } from '../../../src/api/documents/events/event-id.js';
 import { eventsOfTwoFailovers } from '../../kit/worlds/two-failovers.js';
 import { E, M, S } from '../../kit/worlds/lab.js';
 
 const AT = { atUnixMs: 1000, version: { epoch: E(3), version: 7 }, master: S(5) };
 
 describe('the id of an event', () => {
-  const rows: readonly (readonly [Happening, string])[] = [
+  const rows: readonly (readonly [EventData, string])[] = [
     [{ kind: 'masterChanged', former: S(5), master: S(6) }, 'g/3/7/master-changed/10.0.0.6:6379'],
     [{ kind: 'orderChanged', order: [S(5), S(6)] }, 'g/3/7/order-changed'],
     [{ kind: 'memberAdded', server: S(8) }, 'g/3/7/member-added/10.0.0.8:6379'],
