@@ -43,7 +43,7 @@ monitor:
   # Writes that only a returning master has are saved below data_dir before it becomes a replica: how long they are kept,
   # and how much space they may take.
   lost_and_found:
-    keep: 30d
+    retention: 30d
     max_bytes: 10GB
 
   # Only if keepalived moves virtual addresses: settings for the keepalived.conf of each host. Write the same on every
@@ -227,7 +227,6 @@ groups:
   #- name: reports
     #engine: app
     #servers: [10.0.0.5:8080, 10.0.0.6:8080]
-    #app: { protocol: lease }
 
   # Anything that your own programs can check and change: docs/guides/commands.md.
   #- name: volume
@@ -240,14 +239,14 @@ groups:
       #follow: [/etc/quorate/volume, follow]
       #fence: [/etc/quorate/volume, fence]
       #unfence: [/etc/quorate/volume, unfence]
-      #check_every: 500ms
-      #limit: 3s
+      #check_interval: 500ms
+      #timeout: 3s
 
   # Web servers that all work: docs/guides/active-active.md. depends_on names the group through which they are reached.
   #- name: web
     #engine: http
     #servers: [10.0.0.5:80, 10.0.0.6:80, 10.0.0.7:80]
-    #http: { path: /, min_working: 1 }
+    #http: { path: /, min_healthy: 1 }
     #depends_on: documents
 
   # A cluster of RabbitMQ: docs/guides/rabbitmq.md.
@@ -261,7 +260,7 @@ groups:
       #cluster_name: exchange          # default: any name
       #vhost: /
       #queues: .*
-      #look_every: 10s
+      #check_interval: 10s
       #upgrade_command: [/usr/lib/rabbitmq/bin/rabbitmq-upgrade]
 
   # A replica set of MongoDB: docs/guides/mongodb.md.

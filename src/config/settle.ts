@@ -40,7 +40,7 @@ export function settle(tree: ConfigTree, outside: OutsideValues): MonitorConfig 
     lockFile: join(monitor.data_dir, 'lock'),
     lostAndFound: {
       directory: join(monitor.data_dir, 'lost-and-found'),
-      keepMs: monitor.lost_and_found.keep,
+      keepMs: monitor.lost_and_found.retention,
       maxBytes: monitor.lost_and_found.max_bytes,
     },
     keepalived: settleKeepalivedFile(tree),
@@ -136,7 +136,7 @@ function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Pa
     ...(kind.elects === 'servers'
       ? { minWorking: kind.minWorking(engineKeys, servers.length), isActiveActive: kind.isActiveActive }
       : kind.picksFirstMaster && { picksFirstMaster: true }),
-    ...(kind.elects === 'monitors' && kind.hasTokens?.(engineKeys) === true ? { hasTokens: true } : {}),
+    ...(kind.elects === 'monitors' && kind.hasTokens === true ? { hasTokens: true } : {}),
     ...(confirm_delay === 0 ? {} : { confirmDelayMs: confirm_delay }),
     ...(rejoin === 'manual' ? { rejoin } : {}),
     ...(neverPromoted.length === 0 ? {} : { neverPromoted }),

@@ -50,14 +50,29 @@ function customIssue(path: Path, { message, params }: SchemaIssue): Issue {
   return { path, problem: message, hint: typeof hint === 'string' ? hint : '' };
 }
 
+/** Keys that were renamed or removed, and what to write instead. */
+const REPLACED_KEYS = new Map([
+  ['monitor.lost_and_found.keep', 'use "retention" instead'],
+  ['groups[].action_limit', 'use "action_timeout" instead'],
+  ['groups[].handover_limit', 'use "switchover_timeout" instead'],
+  ['groups[].app', '"app.protocol" was removed: delete "app", and start the program with ts run'],
+  ['groups[].command.check_every', 'use "check_interval" instead'],
+  ['groups[].command.limit', 'use "timeout" instead'],
+  ['groups[].http.min_working', 'use "min_healthy" instead'],
+  ['groups[].rabbitmq.look_every', 'use "check_interval" instead'],
+]);
+
 function unknownKey(path: Path): Issue {
   const name = String(path.at(-1));
-  const known = keyNamesUnder(pathText(path.slice(0, -1)).replace(/\[\d+\]/g, '[]'));
+  const parent = pathText(path.slice(0, -1)).replace(/\[\d+\]/g, '[]');
+  const known = keyNamesUnder(parent);
   const likely = nearest(name, known);
   return {
     path,
     problem: `unknown key ${JSON.stringify(name.slice(0, 80))}`,
-    hint: likely === null ? `known keys: ${known.join(', ')}` : `did you mean ${JSON.stringify(likely)}?`,
+    hint:
+      REPLACED_KEYS.get(`${parent}.${name}`) ??
+      (likely === null ? `known keys: ${known.join(', ')}` : `did you mean ${JSON.stringify(likely)}?`),
     isAboutKey: true,
   };
 }

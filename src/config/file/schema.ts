@@ -44,7 +44,7 @@ const monitorTls = z.strictObject({
 });
 
 const lostAndFound = z.strictObject({
-  keep: withDefault(duration('1h', '3650d'), '30d', 'How long a history is kept; then it is removed.'),
+  retention: withDefault(duration('1h', '3650d'), '30d', 'How long a history is kept; then it is removed.'),
   max_bytes: withDefault(
     size('1MB', '1000000GB'),
     '10GB',

@@ -65,7 +65,7 @@ export class CommandAgent {
     signal.addEventListener('abort', () => connection.close());
     await this.#look();
     this.#untilMs = this.#options.timers.nowMs() + FIRST_ANSWER_MS;
-    void this.#repeat(ended, settings.check_every, () => this.#inOrder(() => this.#look()));
+    void this.#repeat(ended, settings.check_interval, () => this.#inOrder(() => this.#look()));
     void this.#repeat(ended, Math.min(RETRY_MS, this.#options.leaseMs / 40), () => this.#guard());
     try {
       while (!signal.aborted) await this.#ask(connection);
@@ -204,7 +204,7 @@ export class CommandAgent {
     const signal = this.#isFencing ? undefined : this.#running.signal;
     return runToEnd({
       command,
-      timeoutMs: settings.limit,
+      timeoutMs: settings.timeout,
       timers,
       signal,
       env: { ...env, QUORATE_MASTER: master },

@@ -16,6 +16,6 @@ export const commandKind: LedKind<'command', typeof COMMAND_KEYS> = {
   actionTimeoutMs: 5000,
   ownProbes: 2,
   // Without its monitor the agent begins to fence when the lease ends.
-  unfenceableMs: ({ command }) => command?.limit ?? 0,
+  unfenceableMs: ({ command }) => command?.timeout ?? 0,
   open: (settings, caller) => createMemberEngine({ settings, caller, createOwn: (place) => new ScriptedServer(place) }),
 };

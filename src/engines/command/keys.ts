@@ -18,8 +18,8 @@ const command = z.strictObject({
   follow: requiredList(argument, 'Makes the server a replica of the one in `QUORATE_MASTER`.'),
   fence: requiredList(argument, 'Ends all writes to the server. It must also work when the server is down.'),
   unfence: requiredList(argument, 'Lets the master take writes.'),
-  check_every: withDefault(duration('50ms', '1m'), '500ms', 'Time between two runs of `check` and `position`.'),
-  limit: withDefault(duration('100ms', '10m'), '3s', 'How long each of these programs may run. Then it is killed.'),
+  check_interval: withDefault(duration('50ms', '1m'), '500ms', 'Time between two runs of `check` and `position`.'),
+  timeout: withDefault(duration('100ms', '10m'), '3s', 'How long each of these programs may run. Then it is killed.'),
 });
 
 /** The keys of a group with `engine: command`. */

@@ -48,7 +48,7 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   /** Whether any server that answers may become the first master. Absent: an operator chooses among several. */
   readonly picksFirstMaster?: true;
   /** Whether each opening of the master carries a fencing token. Absent: none does. */
-  hasTokens?(values: ValuesOf<Keys>): boolean;
+  readonly hasTokens?: true;
   /** The default of `action_timeout` in ms, where actions may take longer than a second. */
   readonly actionTimeoutMs?: number;
   /** How many times as often as the others the server on the own host is probed, where probes are costly. */

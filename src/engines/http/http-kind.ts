@@ -25,7 +25,7 @@ const KEYS = {
         '/',
         'A member is healthy if it answers a GET of this path with a status from 200 to 399.',
       ),
-      min_working: withDefault(wholeNumber(1, 64), 1, 'How many members must work, or the service counts as down.'),
+      min_healthy: withDefault(wholeNumber(1, 64), 1, 'How many members must work, or the service counts as down.'),
     }),
   ),
 };
@@ -41,7 +41,7 @@ export const httpKind: WatchedKind<'http', typeof KEYS> = {
   isActiveActive: true,
   keys: KEYS,
   sharedTexts: ['http.path'],
-  minWorking: ({ http }) => http?.min_working ?? 1,
+  minWorking: ({ http }) => http?.min_healthy ?? 1,
   open: (settings, { clientName, timers }) => {
     const options = { auth: settings.auth, tls: prepareTls(settings.tls, 'http'), clientName, timers, maxBytes: 1e6 };
     const path = settings.engineKeys.http?.path ?? '/';

@@ -28,7 +28,7 @@ const rabbitmq = z.strictObject({
     '.*',
     'The queues that must survive the loss of a node. Exclusive and auto-delete queues never count.',
   ),
-  look_every: withDefault(
+  check_interval: withDefault(
     duration('500ms', '10m'),
     '10s',
     'Time between two looks at nodes and queues, and between two canary messages.',

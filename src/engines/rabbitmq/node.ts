@@ -103,7 +103,7 @@ export class RabbitNode implements WatchedServer {
   async #look(): Promise<void> {
     const { timers, settings, address } = this.#cluster;
     const found = await readView(this.web, LOOK_TIMEOUT_MS);
-    this.#lookAtMs = timers.nowMs() + settings.look_every;
+    this.#lookAtMs = timers.nowMs() + settings.check_interval;
     this.#failure = found.kind === 'view' ? (this.#otherName(found) ?? (await this.#whyClosed(found))) : found;
     if (this.#failure?.kind === 'faulty')
       [this.view, this.#canaryProblem, this.#lookAtMs] = [null, null, timers.nowMs() + 1000];
@@ -111,7 +111,7 @@ export class RabbitNode implements WatchedServer {
     this.view = found;
     if (address === splitAddress(this.#server).host) this.#settingProblem = await settingProblem(found);
     void this.#canary
-      .send(Math.min(LOOK_TIMEOUT_MS, 0.9 * settings.look_every))
+      .send(Math.min(LOOK_TIMEOUT_MS, 0.9 * settings.check_interval))
       .then((problem) => void (this.#canaryProblem = problem));
   }
 

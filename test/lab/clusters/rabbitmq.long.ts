@@ -24,7 +24,7 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     for (const port of [80, 8000]) await startWebMembers(fleet, port);
     if (MONGOD_BIN !== undefined) await startMongods(fleet, MONGOD_BIN);
     const [ui, core, found, documents] = fleet.profile('active-active') as [GroupKeys, GroupKeys, GroupKeys, GroupKeys];
-    broker = { ...found, rabbitmq: { look_every: '2s', cluster_name: 'exchange' } };
+    broker = { ...found, rabbitmq: { check_interval: '2s', cluster_name: 'exchange' } };
     const groups = [ui, core, broker, ...(MONGOD_BIN === undefined ? [] : [{ ...documents, auth: undefined }])];
     await fleet.startMonitors(groups);
     for (const { name } of groups) await fleet.settle(name, TIMEOUT_MS);

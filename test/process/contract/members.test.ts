@@ -55,7 +55,7 @@ const EXCEPTIONS = {
 
 const CHECK_ONLY = 'the agent knows the server only by its check: test/process/engines/commands.test.ts';
 
-describe('programs with the protocol lease', () => {
+describe('application programs', () => {
   // A program that is held is a standby for that time.
   const kind = { ...appKind, heldWrites: 'fail' } as const;
   describeContracts(kind, fixtureOf(kind, startProgram), EXCEPTIONS);
@@ -205,8 +205,8 @@ async function startVolume({ id, directory, socket, server, isListed }: Host): P
     ...changes,
     check: script('check'),
     position: script('position'),
-    check_every: 100,
-    limit: TIMEOUT_MS,
+    check_interval: 100,
+    timeout: TIMEOUT_MS,
   };
   const env = { PATH: process.env['PATH'], QUORATE_HOST: hostOf(id) };
   const stop = new AbortController();

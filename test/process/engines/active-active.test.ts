@@ -15,7 +15,7 @@ describe('web servers that all work, beside an application group,', () => {
     [ui, core] = [await startWebMembers(fleet, 8080), await startWebMembers(fleet, 8000)];
     const at = (port: number) => ({ servers: fleet.addresses.map((host) => `${host}:${port}`), down_after: '2s' });
     await fleet.startMonitors([
-      { name: 'ui', engine: 'http', ...at(8080), http: { min_working: 2 } },
+      { name: 'ui', engine: 'http', ...at(8080), http: { min_healthy: 2 } },
       { name: 'core', engine: 'http', ...at(8000), depends_on: 'ui' },
       { name: 'jobs', engine: 'app', servers: fleet.addresses.map((host) => `${host}:9000`) },
     ]);

@@ -30,7 +30,7 @@ describe('a pair of shared volumes with the engine command', () => {
       ];
       const [program = '', ...words] = command['promote'] ?? [];
       symlinkSync(program, promoter(n));
-      const programs = { ...command, check, promote: [promoter(n), ...words], limit: '1s' };
+      const programs = { ...command, check, promote: [promoter(n), ...words], timeout: '1s' };
       return [{ ...volumes.group, virtual_addresses: [], down_after: '2s', command: programs }];
     });
     for (const n of [1, 2]) agents.push(await fleet.run(n, GROUP));

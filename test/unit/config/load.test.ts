@@ -124,6 +124,16 @@ describe('loadConfig', () => {
     ],
     ['a second document', `${MINIMAL}---\na: 1\n`, '7:1  a second document begins; one file holds one configuration'],
     [
+      'a renamed key',
+      groupWith('handover_limit: 5s'),
+      '7:5  groups[0]: unknown key "handover_limit"; use "switchover_timeout" instead',
+    ],
+    [
+      'a removed key',
+      groupWith('app: { protocol: role }'),
+      '7:5  groups[0]: unknown key "app"; "app.protocol" was removed: delete "app", and start the program with ts run',
+    ],
+    [
       'a misspelt key',
       groupWith('down_afer: 5s'),
       '7:5  groups[0]: unknown key "down_afer"; did you mean "down_after"?',

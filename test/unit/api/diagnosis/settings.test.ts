@@ -19,7 +19,7 @@ describe('the settings that monitors compare', () => {
     [postgres('when_alone: continue'), postgres(''), ['postgres.when_alone']],
     [postgres('allow_from: [10.1.0.0/16]'), postgres(''), ['postgres.allow_from']],
     [postgres('start: [/bin/start, password]', '/srv'), postgres(''), []],
-    ['engine: http, http: { path: /up, min_working: 2 }', 'engine: http', ['http.path', 'http.min_working']],
+    ['engine: http, http: { path: /up, min_healthy: 2 }', 'engine: http', ['http.path', 'http.min_healthy']],
     ['engine: mongodb, mongodb: { max_delay: 30s }', 'engine: mongodb', []],
     ['tls: {}, labels: { master: main }', 'engine: redis', ['tls.verify', 'labels.master']],
     ['watchdog: false', 'engine: redis', ['watchdog']],
