@@ -8,7 +8,6 @@ import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { Engine, WatchedEngine } from '../engines/contract/engine.js';
 import { engineOf } from '../engines/registry.js';
 import { createFencer, type Fencer } from '../host/fence/fencer.js';
-import { createLimitsFile } from '../host/fence/limits-file.js';
 import { createPortBlock, type PortBlock } from '../host/fence/port-block.js';
 import { PowerFence } from '../host/fence/power-fence.js';
 import type { FenceAttempt } from '../host/fence/method.js';
@@ -84,7 +83,7 @@ export async function buildGroupParts(
     }
     const mover = await moverOf(options, group);
     await mover?.start();
-    const home = { address: config.address, directory: dirname(config.stateFile), group: group.name };
+    const home = { address: config.address, directory: dirname(config.stateFile), group: group.name, log };
     const engine = kind.open(group, { ...caller, home: { ...home, relay: options.relayOf(group.name), identities } });
     await engine.start?.();
     const { hasWatchdog, watchdogDevice: device } = group;
@@ -95,7 +94,7 @@ export async function buildGroupParts(
     const powerFence =
       group.powerFence &&
       new PowerFence({ ...group.powerFence, address: config.address, run: createRunCommand({ timers }), timers, log });
-    const fencer = await fencerOf(options, group, { engine, portBlock, programs, watchdogs });
+    const fencer = fencerOf(options, group, { engine, portBlock, programs, watchdogs });
     const lostAndFound = kind.hasData ? lostAndFoundOf(options, group, store) : null;
     parts.set(group.name, { engine, fencer, watchdogs, powerFence, mover, lostAndFound });
   }
@@ -175,12 +174,10 @@ interface FenceMeans {
   readonly watchdogs: readonly Watchdog[];
 }
 
-async function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: FenceMeans): Promise<Fencer | null> {
+function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: FenceMeans): Fencer | null {
   if (group.lease === null) return null;
-  const { config, timers, log, onFenceAttempt } = options;
-  const limitsFile = await createLimitsFile({ directory: dirname(config.stateFile), group: group.name, log });
+  const { timers, log, onFenceAttempt } = options;
   return createFencer({
-    limitsFile,
     engine: means.engine,
     portBlock: means.portBlock,
     watchdogs: means.watchdogs,

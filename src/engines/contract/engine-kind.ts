@@ -1,4 +1,5 @@
 import type * as z from 'zod/mini';
+import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Engine, WatchedEngine } from './engine.js';
 import type { MonitorId, ServerId } from '../../../sentinel/index.js';
@@ -127,6 +128,7 @@ export interface Home {
   /** The monitor's own `data_dir`. */
   readonly directory: string;
   readonly group: string;
+  readonly log: Log;
   /** For servers that only the monitor on their own host can ask. */
   readonly relay?: Relay;
   /** What the members of all groups have said of themselves, as far as this monitor knows. */

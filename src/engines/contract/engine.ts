@@ -50,18 +50,15 @@ export interface WatchedServer {
 export interface Engine extends WatchedEngine {
   /** Prepares to talk to a server; opens no connection before the first call. */
   attach(server: ServerId): EngineServer;
-  /**
-   * The limits under which a master takes writes when the group asks for so many healthy replicas. They are never weaker
-   * than the operator's `own`.
-   */
-  limitsWith(minReplicas: number, own: WriteLimits | null): WriteLimits;
+  /** Sets how many healthy replicas a master needs from its next unfence on. Only for servers that enforce this themselves. */
+  requireReplicas?(minReplicas: number): void;
   /** Called at the start, and whenever the table changes. Absent where the servers need not know their group. */
   noteGroup?(group: GroupNote): void;
   /** Called after each step of the core. For servers that stop by themselves when it ends. */
   noteLease?(lease: LeaseNote): void;
   /** What a change of master would leave behind, for its preview. Absent where replicas have everything. */
   cautions?(change: MasterChange): Promise<readonly Caution[]>;
-  /** For an engine that listens for its server. `start` throws an AppError. */
+  /** For an engine that has a socket or a file of its own. `start` throws an AppError. */
   start?(): Promise<void>;
   close?(): Promise<void>;
 }
@@ -112,7 +109,7 @@ export interface EngineServer extends WatchedServer {
    * cases this is a full probe.
    */
   pulse(timeoutMs: number): Promise<ProbeResult>;
-  /** Makes the server a master, and confirms it by its role. If it is one already, only its limits may change. */
+  /** Makes the server a master, and confirms it by its role. If it is one already, it is only fenced or unfenced. */
   promote(options: PromoteOptions): Promise<ActionResult>;
   /** Makes the server refuse writes, and proves it by its settings and, on a master, by a trial write. Reads go on. */
   fence(options: FenceOptions): Promise<FenceResult>;
@@ -122,7 +119,7 @@ export interface EngineServer extends WatchedServer {
   leave?(timeoutMs: number): Promise<ActionResult>;
   /** Disconnects the server's clients, including blocked ones; replicas stay. */
   dismiss(timeoutMs: number): Promise<ActionResult>;
-  /** Sets limits under which the server takes writes, and confirms them. */
+  /** Lets the server take writes, and confirms it. */
   unfence(options: UnfenceOptions): Promise<ActionResult>;
   /** Makes it a replica of `master`; done at once when it is one already. */
   follow(master: ServerId, options: FollowOptions): Promise<ActionResult>;
@@ -138,8 +135,8 @@ export interface EngineServer extends WatchedServer {
   hold(forMs: number, timeoutMs: number): Promise<ActionResult>;
   /** Lets writes go on, and answers those that wait; then, if asked, disconnects the clients. */
   resume(options: ResumeOptions): Promise<ActionResult>;
-  /** Calls back with the server's PID on its own host, each time that a connection is made. */
-  onProcess(listener: (processId: number) => void): void;
+  /** Calls back with the server's PID on its own host, each time that a connection is made. Only for engines without `stop`. */
+  onProcess?(listener: (processId: number) => void): void;
   /** Kills all processes of the server. Absent where it has only one: then its PID is enough. */
   stop?(timeoutMs: number): Promise<ActionResult>;
   /** It works without clients, too, so a blocked port is no fence. */
@@ -168,29 +165,18 @@ export interface ResumeOptions {
   readonly timeoutMs: number;
 }
 
-/**
- * The limits under which a server takes writes, by the names that its engine gives them. Only the engine knows what they
- * mean; others compare, save and return them. Empty where an engine has none.
- */
-export type WriteLimits = Readonly<Record<string, number>>;
-
-/** Saves the operator's own limits before they are overwritten. The caller waits briefly. Never rejects. */
-export type KeepLimits = (limits: WriteLimits) => Promise<void>;
-
 export interface PromoteOptions {
   readonly timeoutMs: number;
   /** False: the server is fenced in the same instant, and takes no write until it is unfenced. */
   readonly opens: boolean;
-  /** The limits after the server opens; null leaves them as they are, for groups without fences. */
-  readonly limits: WriteLimits | null;
-  readonly keepLimits?: KeepLimits;
   /** The master of the table gets its role back. If it has never lost the role, nothing is changed. Default: false. */
   readonly isReturn?: boolean;
 }
 
 export interface FenceOptions {
   readonly timeoutMs: number;
-  readonly keepLimits?: KeepLimits;
+  /** How long the engine may spend on saving settings that the fence overwrites. Absent: they are not saved. */
+  readonly saveTimeoutMs?: number;
 }
 
 /** The result of an attempt to fence. */
@@ -208,9 +194,6 @@ export interface UnfenceOptions {
   /** The fencing token for a server that is not open yet, where the engine's kind has them. */
   readonly token?: number | undefined;
   readonly timeoutMs: number;
-  readonly limits: WriteLimits;
-  /** Called if the server is open already: gets its limits, and returns those to set instead. Never rejects. */
-  readonly limitsOver?: (found: WriteLimits) => Promise<WriteLimits>;
   /** Called right before the server is opened: whether that is still wanted. */
   readonly isWanted?: () => boolean;
 }

@@ -79,14 +79,12 @@ export function createMemberEngine({ settings, caller, createOwn, complete }: Me
         // A server that does not work refuses its clients by itself.
         dismiss: () => Promise.resolve({ isDone: true, position: null }),
         onConnectionLost: (listener) => void (server === ownServer && listeners.add(listener)),
-        onProcess: () => undefined,
         close: () => {
           if (server === ownServer) listeners.clear();
           return Promise.resolve(void home?.identities?.delete(server));
         },
       };
     },
-    limitsWith: () => ({}),
     noteGroup: (group) => own?.noteGroup?.(group),
     noteLease: (note) => own?.noteLease(note),
     start: async () => await own?.start(),

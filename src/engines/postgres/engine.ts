@@ -42,7 +42,6 @@ export function createPostgresEngine(settings: PostgresGroup, caller: Caller): E
   };
   return {
     attach,
-    limitsWith: () => ({}),
     cautions: async (change) => {
       if (home === undefined) return [];
       const { cautionsOf } = await import('./advice/cautions.js');
@@ -76,7 +75,6 @@ function farServer(server: ServerId, prober: Prober, isLed: boolean): Omit<Engin
     hold: refuse,
     resume: refuse,
     stop: refuse,
-    onProcess: () => undefined,
     close: () => Promise.resolve(prober.close()),
   };
 }

@@ -133,9 +133,6 @@ export class OwnServer implements EngineServer {
     return this.#act({ kind: 'stop' }, timeoutMs);
   }
 
-  /** One PID is of no use: the agent finds all processes. */
-  onProcess(): void {}
-
   close(): Promise<void> {
     this.#statusLink.close();
     return Promise.resolve(this.#options.prober.close());

@@ -1,22 +1,18 @@
 import { AppError } from '../../platform/errors.js';
-import type { Timers } from '../../platform/timers.js';
 import type { Engine } from '../contract/engine.js';
 import type { Profiles } from './audit/fit.js';
 import type { RedisAuth } from './connection/auth.js';
 import { createRedisServer } from './server.js';
-import { stricter } from './session/write-limits.js';
+import { MasterLimits, type MasterLimitsOptions } from './limits/master-limits.js';
 import { prepareTls, type RedisTls } from './connection/socket.js';
 
 /** What the supervisor needs to speak with every server of a group. */
-export interface RedisEngineOptions {
+export interface RedisEngineOptions extends MasterLimitsOptions {
   readonly auth: RedisAuth;
   readonly tls: RedisTls | null;
-  /** How long ago a replica may have answered the master to count as healthy. */
-  readonly replicaTimeoutSeconds: number;
   /** How the connections show up in `CLIENT LIST`. */
   readonly clientName: string;
   readonly localAddress?: string | undefined;
-  readonly timers: Timers;
   /** Whether the monitors fence and open the servers. Default: false. */
   readonly hasLeases?: boolean;
   /** Whether the servers are checked from time to time for what a failover needs. Default: false. */
@@ -30,11 +26,13 @@ export interface RedisEngineOptions {
 export function createRedisEngine(options: RedisEngineOptions): Engine {
   const tls = options.tls === null ? null : readTls(options.tls);
   const profiles: Profiles = new Map();
+  const limits = new MasterLimits(options);
   return {
     attach: (server) =>
       createRedisServer({
         server,
         profiles,
+        limits,
         auth: options.auth,
         tls,
         clientName: options.clientName,
@@ -43,8 +41,9 @@ export function createRedisEngine(options: RedisEngineOptions): Engine {
         isAudited: options.isAudited === true,
         hasLeases: options.hasLeases === true,
       }),
-    limitsWith: (minReplicas, own) =>
-      stricter(own, { min_replicas_to_write: minReplicas, min_replicas_max_lag: options.replicaTimeoutSeconds }),
+    requireReplicas: (minReplicas) => void (limits.minReplicas = minReplicas),
+    start: () => limits.load(),
+    close: () => limits.close(),
   };
 }
 

@@ -13,6 +13,8 @@ import { fence, unfence } from './actions/fence.js';
 import { follow } from './actions/follow.js';
 import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';
+import type { MasterLimits } from './limits/master-limits.js';
+import { isFence, limitsIn, READ_LIMITS } from './limits/write-limits.js';
 import { probe, pulse } from './session/probe.js';
 import { promote } from './actions/promote.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
@@ -24,10 +26,14 @@ export interface RedisServerOptions extends Omit<SessionOptions, 'address'> {
   /** Whether its reports have the findings of audits. */
   readonly isAudited: boolean;
   readonly profiles: Profiles;
+  readonly limits: MasterLimits;
 }
 
+/** The part of its timeout that a promotion or an unfence may lose to a slow disk. */
+const SAVE_PART = 0.1;
+
 /** One Redis server, seen through one connection. */
-export function createRedisServer({ server, isAudited, ...options }: RedisServerOptions): EngineServer {
+export function createRedisServer({ server, isAudited, limits, ...options }: RedisServerOptions): EngineServer {
   const access = { ...options, server, address: { ...splitAddress(server), localAddress: options.localAddress } };
   const session = createSession(access);
   const withFindings = createAuditor({ server, timers: options.timers, audit: (order) => audit(access, order) });
@@ -43,17 +49,34 @@ export function createRedisServer({ server, isAudited, ...options }: RedisServer
     server,
     probe: (timeoutMs) => look(timeoutMs, probe),
     pulse: (timeoutMs) => look(timeoutMs, pulse),
-    promote: (order) => act(order.timeoutMs, (peer) => promote(peer, order)),
-    fence: async (order) => {
-      const task = (peer: RedisPeer): Promise<FenceResult> => fence(peer, order);
-      const { timeoutMs } = order;
+    promote: ({ timeoutMs, ...request }) => {
+      const target = { ...request, limits: limits.of(server), saveLimits: limits.saver(server, SAVE_PART * timeoutMs) };
+      return act(timeoutMs, (peer) => promote(peer, target));
+    },
+    fence: async ({ timeoutMs, saveTimeoutMs }) => {
+      const saveLimits = saveTimeoutMs === undefined ? undefined : limits.saver(server, saveTimeoutMs);
+      const task = (peer: RedisPeer): Promise<FenceResult> => fence(peer, saveLimits);
       const result = await session.run({ kind: 'action', timeoutMs, mayBeLate: true, task, otherwise: notFenced });
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
     interrupt: (timeoutMs) => endScript(access, timeoutMs),
     leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { opens: false, limits: null })),
     dismiss: (timeoutMs) => act(timeoutMs, dismiss),
-    unfence: (order) => act(order.timeoutMs, (peer) => unfence(peer, order)),
+    unfence: async ({ timeoutMs, isWanted }) => {
+      let given = limits.of(server);
+      // Limits found on a writable server are the operator's, also after a restart of the monitor.
+      const task = async (peer: RedisPeer): Promise<ActionResult> => {
+        const found = limitsIn(await peer.link.call(...READ_LIMITS));
+        if (found !== null && !isFence(found)) {
+          await limits.saver(server, SAVE_PART * timeoutMs)(found);
+          given = limits.of(server);
+        }
+        return unfence(peer, given, isWanted);
+      };
+      const result = await act(timeoutMs, task);
+      if (result.isDone) limits.noteGiven(server, given);
+      return result;
+    },
     follow: (master, { keepsClients, timeoutMs }) =>
       act(timeoutMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth })),
     copyDivergedWrites: (order) => copyDivergedWrites(meansOf({ session, order, options, server })),

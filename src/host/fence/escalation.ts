@@ -1,5 +1,5 @@
 import type { ActionResult } from '../../../sentinel/index.js';
-import type { EngineServer, FenceResult, KeepLimits } from '../../engines/contract/engine.js';
+import type { EngineServer, FenceResult } from '../../engines/contract/engine.js';
 import { errorMessage } from '../../platform/errors.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
@@ -22,7 +22,7 @@ export interface ClimbOptions {
   readonly timeoutMs: number;
   /** For a replica: clients stay connected, and only the first fencing method is used. */
   readonly keepsClients: boolean;
-  readonly keepLimits: KeepLimits;
+  readonly saveTimeoutMs: number;
 }
 
 /** The ways to stop writes to one server, from a changed setting to the end of its process. */
@@ -91,12 +91,12 @@ async function climbAll(escalation: EscalationOptions, climb: ClimbOptions): Pro
 
 async function refuse(
   escalation: EscalationOptions,
-  { keepLimits }: ClimbOptions,
+  { saveTimeoutMs }: ClimbOptions,
   timeoutMs: number,
 ): Promise<FenceResult> {
   const { engineServer, timers } = escalation;
   const beganAtMs = timers.nowMs();
-  const result = await engineServer.fence({ timeoutMs, keepLimits }).catch(brokenFence);
+  const result = await engineServer.fence({ timeoutMs, saveTimeoutMs }).catch(brokenFence);
   report(escalation, 'refuse', beganAtMs, outcomeOf(result));
   return result;
 }

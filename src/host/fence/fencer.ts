@@ -5,17 +5,21 @@ import {
   type ServerId,
   type ServerReport,
 } from '../../../sentinel/index.js';
-import type { EngineServer, KeepLimits, WriteLimits } from '../../engines/contract/engine.js';
+import type { Engine, EngineServer } from '../../engines/contract/engine.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
 import { createEscalation, type Escalation } from './escalation.js';
-import { createMasterLimits, type MasterLimits, type MasterLimitsOptions } from './master-limits.js';
+import type { Log } from '../../platform/log.js';
+import type { Timers } from '../../platform/timers.js';
 import type { PortBlock } from './port-block.js';
 import type { FenceAttempt } from './method.js';
 import { createServerProcess } from './server-process.js';
 import type { Watchdog } from './watchdog.js';
 import { createActionQueue, type ActionQueue } from './action-queue.js';
 
-export interface FencerOptions extends MasterLimitsOptions {
+export interface FencerOptions {
+  readonly engine: Engine;
+  readonly timers: Timers;
+  readonly log: Log;
   readonly portBlock: PortBlock;
   /** Absent where the group has none. */
   readonly watchdogs?: readonly Watchdog[];
@@ -38,12 +42,8 @@ export interface Fencer {
   require(minReplicas: number): void;
   /** Stops writes to the server, by stronger means if weaker ones fail. Ends within the limit. */
   fence(server: ServerId, options: FenceOptions): Promise<ActionResult>;
-  /** Lets the server take writes, under the operator's own limits and those of the group. Waits for a running fence. */
+  /** Lets the server take writes. Waits for a running fence. */
   unfence(server: ServerId, timeoutMs: number, token?: number): Promise<ActionResult>;
-  /** The limits under which the server takes writes, for a promotion that opens it. */
-  limitsOf(server: ServerId): WriteLimits;
-  /** For a promotion that fences: the function that saves the limits found on the server. */
-  keepLimits(server: ServerId, timeoutMs: number): KeepLimits;
   /**
    * Adds to the answer of a server what only this host knows: while nftables block it, it is fenced, whatever its
    * settings say. The block is removed when the server refuses writes by itself: others must see it, too.
@@ -65,13 +65,15 @@ export interface FenceOptions {
 }
 
 /** Does nothing by itself. */
-export function createFencer(given: FencerOptions): Fencer {
-  const limits = createMasterLimits(given);
-  const options = { ...given, limits };
+export function createFencer(options: FencerOptions): Fencer {
+  let minReplicas = 0;
   const fences = new Map<ServerId, ServerFence>();
   return {
     watch: (engineServer) => void fences.set(engineServer.server, fenceFor(options, engineServer)),
-    require: (minReplicas) => limits.require(minReplicas),
+    require: (count) => {
+      minReplicas = count;
+      options.engine.requireReplicas?.(count);
+    },
     fence: async (server, request) => {
       const expired = options.watchdogs?.find((watchdog) => watchdog.hasExpired());
       // Behind a closed port the server would seem to hang, and be killed.
@@ -79,14 +81,12 @@ export function createFencer(given: FencerOptions): Fencer {
       const found = fences.get(server);
       const patient =
         expired === undefined || request.timeoutMs >= UNHURRIED.timeoutMs ? request : { ...request, ...UNHURRIED };
-      return found === undefined ? unknown(server) : askToFence(options, found, patient);
+      return found === undefined ? unknown(server) : requestFence(options, found, patient);
     },
     unfence: (server, timeoutMs, token) => {
       const found = fences.get(server);
-      return found === undefined ? unknown(server) : askToOpen(options, found, timeoutMs, token);
+      return found === undefined ? unknown(server) : requestUnfence(options, found, { timeoutMs, token, minReplicas });
     },
-    limitsOf: (server) => limits.of(server),
-    keepLimits: (server, timeoutMs) => limits.localMonitorFor(server, timeoutMs),
     completeProbe: (server, result) => {
       const isBlocked = options.portBlock.isBlocked(server);
       const found = fences.get(server);
@@ -98,13 +98,9 @@ export function createFencer(given: FencerOptions): Fencer {
     isBlocked: (server) => options.portBlock.isBlocked(server),
     close: async () => {
       await Promise.all([...fences.values()].map(({ queue }) => queue.close()));
-      await options.limitsFile.close();
     },
   };
 }
-
-/** What all servers have in common. */
-type Means = FencerOptions & { readonly limits: MasterLimits };
 
 /** The means to act on one server. */
 interface ServerFence {
@@ -119,7 +115,7 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
   const { log, onFenceAttempt, openProcesses, portBlock, timers } = options;
   const { server } = engineServer;
   const serverProcess = createServerProcess(server, engineServer.stop === undefined ? openProcesses : null);
-  engineServer.onProcess((processId) => serverProcess.learn(processId));
+  engineServer.onProcess?.((processId) => serverProcess.learn(processId));
   const escalation = createEscalation({ engineServer, serverProcess, portBlock, timers, log, onFenceAttempt });
   return { engineServer, escalation, queue: createActionQueue(), renewAtMs: null };
 }
@@ -130,26 +126,27 @@ function unknown(server: ServerId): Promise<ActionResult> {
 
 /** The part of its limit that a fence waits for a running unfence. */
 const PATIENCE_PART = 0.25;
+/** The part of its timeout that a fence may lose to a slow disk. */
+const SAVE_PART = 0.1;
 
-function askToFence(options: Means, { engineServer, escalation, queue }: ServerFence, request: FenceOptions) {
-  const { limits, timers } = options;
+function requestFence(options: FencerOptions, { escalation, queue }: ServerFence, request: FenceOptions) {
+  const { timers } = options;
   const { askMs, timeoutMs, keepsClients = false } = request;
   const untilMs = timers.nowMs() + timeoutMs;
-  const keepLimits = limits.localMonitorFor(engineServer.server, timeoutMs);
+  const saveTimeoutMs = SAVE_PART * timeoutMs;
   return queue.ask({
     name: keepsClients ? 'fence, keep clients' : 'fence',
     yields: false,
     begin: () =>
-      escalation.climb({ askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, keepLimits }),
+      escalation.climb({ askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, saveTimeoutMs }),
     patience: () => new Promise((resolve) => void timers.after(PATIENCE_PART * timeoutMs, resolve)),
   });
 }
 
-function askToOpen(options: Means, { engineServer, queue }: ServerFence, timeoutMs: number, token?: number) {
-  const begin = (isWanted: () => boolean): Promise<ActionResult> =>
-    open({ options, engineServer, timeoutMs, token, isWanted });
-  // With other limits it is another request: the one that is under way does not fulfil it.
-  const name = `unfence within ${JSON.stringify(options.limits.of(engineServer.server))}`;
+function requestUnfence(options: FencerOptions, { engineServer, queue }: ServerFence, request: UnfenceRequest) {
+  const begin = (isWanted: () => boolean) => unfence(options, engineServer, request, isWanted);
+  // A running unfence does not satisfy a request for a different number of replicas.
+  const name = `unfence with ${request.minReplicas} replicas`;
   return queue.ask({ name, yields: true, begin, patience: null });
 }
 
@@ -165,7 +162,7 @@ function blockedReport(server: ServerId, report: ServerReport): ServerReport {
 /** Time between two renewals of a block, in ms. A reload of the firewall removes all rules. */
 const RENEW_MS = 1000;
 
-async function maybeRenewBlock({ log, portBlock, timers }: Means, fence: ServerFence): Promise<void> {
+async function maybeRenewBlock({ log, portBlock, timers }: FencerOptions, fence: ServerFence): Promise<void> {
   const { server } = fence.engineServer;
   fence.renewAtMs = portBlock.mayBeBlocked(server) ? (fence.renewAtMs ?? timers.nowMs() + RENEW_MS) : null;
   if (fence.renewAtMs === null || timers.nowMs() < fence.renewAtMs) return;
@@ -179,14 +176,14 @@ async function maybeRenewBlock({ log, portBlock, timers }: Means, fence: ServerF
 const READMIT_TIMEOUT_MS = 1000;
 
 /** A replica refuses writes by itself. A master is asked again to do so: the script that kept it busy may have ended. */
-function maybeReadmit(options: Means, { engineServer, queue }: ServerFence, { role }: ServerReport): void {
-  const { limits, log, portBlock } = options;
+function maybeReadmit(options: FencerOptions, { engineServer, queue }: ServerFence, { role }: ServerReport): void {
+  const { log, portBlock } = options;
   const { server } = engineServer;
   if (!portBlock.isBlocked(server) || !queue.isIdle()) return;
   const timeoutMs = READMIT_TIMEOUT_MS;
   const begin = async (isWanted: () => boolean): Promise<ActionResult> => {
     if (role === 'master') {
-      const refused = await engineServer.fence({ timeoutMs, keepLimits: limits.localMonitorFor(server, timeoutMs) });
+      const refused = await engineServer.fence({ timeoutMs, saveTimeoutMs: SAVE_PART * timeoutMs });
       if (!refused.isDone || !isWanted()) return refused;
     }
     const { detail } = await portBlock.unblock(server, timeoutMs);
@@ -196,32 +193,27 @@ function maybeReadmit(options: Means, { engineServer, queue }: ServerFence, { ro
   void queue.ask({ name: 'readmit', yields: true, begin, patience: null });
 }
 
-interface Opening {
-  readonly options: Means;
-  readonly engineServer: EngineServer;
+interface UnfenceRequest {
   readonly timeoutMs: number;
   readonly token: number | undefined;
-  readonly isWanted: () => boolean;
+  readonly minReplicas: number;
 }
 
 /** Changes the settings before it removes the port block: no client is served under the old settings. */
-async function open({ options, engineServer, timeoutMs, token, isWanted }: Opening): Promise<ActionResult> {
+async function unfence(
+  options: FencerOptions,
+  engineServer: EngineServer,
+  { timeoutMs, token, minReplicas }: UnfenceRequest,
+  isWanted: () => boolean,
+): Promise<ActionResult> {
   const { log, portBlock, timers } = options;
   const { server } = engineServer;
   const beganAtMs = timers.nowMs();
-  let limits = options.limits.of(server);
-  // Limits found on an open server are the operator's own, also when a restarted monitor finds its master open.
-  const limitsOver = async (found: WriteLimits): Promise<WriteLimits> => {
-    await options.limits.localMonitorFor(server, timeoutMs)(found);
-    limits = options.limits.of(server);
-    return limits;
-  };
   // The watchdog is armed first: this monitor may die at any moment after it has opened the server.
   for (const watchdog of options.watchdogs ?? []) await watchdog.settled();
-  const result = await engineServer.unfence({ timeoutMs, limits, limitsOver, token, isWanted });
-  if (result.isDone) options.limits.noteGiven(server, limits);
+  const result = await engineServer.unfence({ timeoutMs, token, isWanted });
   if (!result.isDone || !isWanted()) return result;
   const freed = await portBlock.unblock(server, Math.max(1, timeoutMs - (timers.nowMs() - beganAtMs)));
-  log.info({ server, limits, port: freed.detail, durationMs: Math.round(timers.nowMs() - beganAtMs) }, 'unfence');
+  log.info({ server, minReplicas, port: freed.detail, durationMs: Math.round(timers.nowMs() - beganAtMs) }, 'unfence');
   return freed.result === 'done' ? result : { isDone: false, reason: `${server} ${freed.detail}` };
 }

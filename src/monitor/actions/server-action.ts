@@ -55,10 +55,8 @@ async function promote(
   const { server, timeoutMs, fencer } = tools;
   const lack = witnesses === 0 ? null : await gatherWrites({ ...tools, witnesses, timeoutMs: timeoutMs / 2 });
   if (lack !== null) return { isDone: false, reason: lack };
-  if (fencer === null) return server.promote({ timeoutMs, opens: true, limits: null, isReturn });
-  const limits = fencer.limitsOf(server.server);
-  const keepLimits = fencer.keepLimits(server.server, timeoutMs);
-  return server.promote({ timeoutMs, opens, limits, keepLimits, isReturn });
+  if (fencer === null) return server.promote({ timeoutMs, opens: true, isReturn });
+  return server.promote({ timeoutMs, opens, isReturn });
 }
 
 function saveDivergedWrites(

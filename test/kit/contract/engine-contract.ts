@@ -24,8 +24,7 @@ export interface EngineFixture {
 }
 
 const TIMEOUT_MS = 5000;
-/** The options for a group without fences. */
-const PROMOTE = { timeoutMs: TIMEOUT_MS, opens: true, limits: null };
+const PROMOTE = { timeoutMs: TIMEOUT_MS, opens: true };
 
 /** The behaviour that the core needs from every engine, tested with real servers. */
 export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: EngineFixture): void {

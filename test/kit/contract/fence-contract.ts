@@ -10,7 +10,6 @@ const TIMEOUT_MS = 5000;
 /** The behaviour that the core needs from every engine with fences, tested with real servers. */
 export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
   describe(`the fence of engine ${name}`, () => {
-    const limits = fixture.createEngine().limitsWith(0, null);
     let attached: EngineServer[] = [];
     const attach = (id: ServerId): EngineServer => {
       const server = fixture.createEngine().attach(id);
@@ -33,7 +32,7 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       expect(await master.write('meanwhile')).to.equal(false);
       expect(await master.has('before')).to.equal(true);
       expect(answered(await server.probe(TIMEOUT_MS)).isFenced).to.equal(true);
-      done(await server.unfence({ timeoutMs: TIMEOUT_MS, limits }));
+      done(await server.unfence({ timeoutMs: TIMEOUT_MS }));
       expect(await master.write('after')).to.equal(true);
       expect(await master.has('meanwhile')).to.equal(false);
       expect(answered(await server.probe(TIMEOUT_MS)).isFenced).to.equal(false);
@@ -43,7 +42,7 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       const master = await fixture.startMaster();
       const server = attach(master.id);
       for (let times = 0; times < 2; times += 1) done(await server.fence({ timeoutMs: TIMEOUT_MS }));
-      for (let times = 0; times < 2; times += 1) done(await server.unfence({ timeoutMs: TIMEOUT_MS, limits }));
+      for (let times = 0; times < 2; times += 1) done(await server.unfence({ timeoutMs: TIMEOUT_MS }));
       expect(await master.write('after')).to.equal(true);
     });
 
@@ -54,10 +53,10 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       await waitFor('the replica is linked', async () => {
         return answered(await toReplica.probe(TIMEOUT_MS)).upstream?.isLinked === true;
       });
-      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, opens: false, limits }));
+      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, opens: false }));
       expect(answered(await toReplica.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
       expect(await replica.write('early')).to.equal(false);
-      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, opens: true, limits }));
+      done(await toReplica.promote({ timeoutMs: TIMEOUT_MS, opens: true }));
       expect(await replica.write('late')).to.equal(true);
     });
 
@@ -75,7 +74,7 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       const master = await fixture.startMaster();
       const server = attach(master.id);
       const told: number[] = [];
-      server.onProcess((processId) => told.push(processId));
+      server.onProcess?.((processId) => told.push(processId));
       await server.probe(TIMEOUT_MS);
       await server.probe(TIMEOUT_MS);
       expect(told).to.have.length(1);

@@ -46,7 +46,7 @@ function askedServer(engine: Engine, server: ServerId): EngineServer {
     dismiss: (timeoutMs) => near.dismiss(timeoutMs),
     unfence: (options) => near.unfence(options),
     onConnectionLost: (listener) => near.onConnectionLost(listener),
-    onProcess: (listener) => near.onProcess(listener),
+    onProcess: (listener) => near.onProcess?.(listener),
     promote: ({ timeoutMs, opens, isReturn = false }) => ask({ kind: 'promote', server, opens, isReturn }, timeoutMs),
     follow: (master, { keepsClients, timeoutMs }) => ask({ kind: 'follow', server, master, keepsClients }, timeoutMs),
     hold: (forMs, timeoutMs) => ask({ kind: 'hold', server, timeoutMs: forMs }, timeoutMs),

@@ -4,18 +4,19 @@ import type { ServerId } from '../../../sentinel/index.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 
 export const TIMEOUT_MS = 5000;
-/** The options for a group without fences. */
-export const PROMOTE = { timeoutMs: TIMEOUT_MS, opens: true, limits: null };
+export const PROMOTE = { timeoutMs: TIMEOUT_MS, opens: true };
+
+type Options = Partial<RedisEngineOptions> & { readonly minReplicas?: number };
 
 const attached = new Set<EngineServer>();
 
 /** A server as the engine sees it. `closeAttached` closes it. */
-export function attach(id: ServerId, options: Partial<RedisEngineOptions> = {}): EngineServer {
+export function attach(id: ServerId, options: Options = {}): EngineServer {
   return attacher(options)(id);
 }
 
 /** The same for several servers of one group. */
-export function attacher(options: Partial<RedisEngineOptions> = {}): (id: ServerId) => EngineServer {
+export function attacher({ minReplicas = 0, ...options }: Options = {}): (id: ServerId) => EngineServer {
   const engine = createRedisEngine({
     auth: { user: null, password: null },
     tls: null,
@@ -24,6 +25,7 @@ export function attacher(options: Partial<RedisEngineOptions> = {}): (id: Server
     timers: systemTimers,
     ...options,
   });
+  engine.requireReplicas?.(minReplicas);
   return (id) => {
     const server = engine.attach(id);
     attached.add(server);

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { serverId } from '../../../sentinel/index.js';
 import { createRedisEngine } from '../../../src/engines/redis/engine.js';
 import { createFencer } from '../../../src/host/fence/fencer.js';
-import { createLimitsFile } from '../../../src/host/fence/limits-file.js';
 import { createPortBlock } from '../../../src/host/fence/port-block.js';
 import { createCoprocessPool } from '../../../src/platform/processes/coprocess.js';
 import { systemTimers } from '../../../src/platform/timers.js';
@@ -19,12 +18,13 @@ const engine = createRedisEngine({
   auth: { user: null, password: null },
   tls: null,
   replicaTimeoutSeconds: 10,
+  home: { directory, group: 'telemetry', log },
   clientName: 'quorate-test',
   timers: systemTimers,
 });
+await engine.start?.();
 const toServer = engine.attach(server);
 const fencer = createFencer({
-  limitsFile: await createLimitsFile({ directory, group: 'telemetry', log }),
   engine,
   portBlock: createPortBlock(() => programs('quorate-block')),
   timers: systemTimers,
@@ -36,4 +36,5 @@ fencer.watch(toServer);
 console.log(JSON.stringify(await fencer.fence(server, { askMs: 900, timeoutMs: 2000 })));
 await fencer.close();
 await toServer.close();
+await engine.close?.();
 rmSync(directory, { recursive: true });

@@ -14,6 +14,7 @@ import { memberSocketOf } from '../../../src/engines/member/member-socket.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { ROOT } from '../../kit/source/source-tree.js';
+import { listLog } from '../../kit/list-log.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { describeContracts } from '../../kit/contract/contracts.js';
 import {
@@ -26,7 +27,7 @@ import {
 
 const TIMEOUT_MS = 5000;
 const LEASE_MS = 60_000;
-const OPEN = { timeoutMs: TIMEOUT_MS, limits: {} };
+const OPEN = { timeoutMs: TIMEOUT_MS };
 const FOLLOW = { timeoutMs: TIMEOUT_MS, keepsClients: false };
 
 /** A server behind a member socket. */
@@ -111,7 +112,7 @@ function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): Engi
   const add = async (first: (server: EngineServer) => Promise<ActionResult>): Promise<Started> => {
     directory ??= mkdtempSync(join(tmpdir(), 'quorate-members-'));
     const id = serverId(`${freshHost()}:2049`);
-    const home = { address: hostOf(id), directory, group: hostOf(id) };
+    const home = { address: hostOf(id), directory, group: hostOf(id), log: listLog([]) };
     const engine = kind.open({ ...settings, servers: [id] }, { ...caller, home });
     await engine.start?.();
     engine.noteLease?.({ untilMs: timers.nowMs() + LEASE_MS, hasGroupState: true, mayHaveOpened: false });

@@ -1,10 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { EngineServer } from '../../../src/engines/contract/engine.js';
+import type { Engine, EngineServer } from '../../../src/engines/contract/engine.js';
 import { createRedisEngine } from '../../../src/engines/redis/engine.js';
 import { createFencer, type Fencer } from '../../../src/host/fence/fencer.js';
-import { createLimitsFile } from '../../../src/host/fence/limits-file.js';
 import { createPortBlock } from '../../../src/host/fence/port-block.js';
 import type { FenceAttempt } from '../../../src/host/fence/method.js';
 import { createCoprocessPool, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
@@ -40,19 +39,20 @@ export class FencerBed {
     server: RedisProcess,
     fs: FileSystem = nodeFileSystem,
     nftables: LineCoprocess = WITHOUT_NFTABLES,
-  ): Promise<{ fencer: Fencer; toServer: EngineServer }> {
+  ): Promise<{ engine: Engine; fencer: Fencer; toServer: EngineServer }> {
     const log = listLog(this.lines);
     const engine = createRedisEngine({
       auth: { user: null, password: null },
       tls: null,
       replicaTimeoutSeconds: 13,
+      home: { directory: this.#directory, group: 'telemetry', fs, log },
       clientName: 'quorate-test',
       timers: systemTimers,
     });
+    await engine.start?.();
     const toServer = engine.attach(server.id);
     this.#servers.push(toServer);
     const fencer = createFencer({
-      limitsFile: await createLimitsFile({ directory: this.#directory, group: 'telemetry', fs, log }),
       engine,
       portBlock: createPortBlock(() => nftables),
       timers: systemTimers,
@@ -62,7 +62,7 @@ export class FencerBed {
     });
     fencer.watch(toServer);
     await toServer.probe(5000);
-    return { fencer, toServer };
+    return { engine, fencer, toServer };
   }
 
   /** The fencing methods that were tried, as `fencing method result`. */

@@ -43,6 +43,28 @@ describe('the fencer', () => {
     expect(await limitsOf(server)).to.equal('2/0');
   });
 
+  it("saves the operator's limits before it overwrites them, and never those of the fence", async () => {
+    const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
+    const whileSaving: string[] = [];
+    const rename: typeof nodeFileSystem.rename = async (from, to) => {
+      whileSaving.push(await limitsOf(server));
+      await nodeFileSystem.rename(from, to);
+    };
+    const { toServer } = await bed.start(server, { ...nodeFileSystem, rename });
+    for (let times = 0; times < 2; times += 1)
+      done(await toServer.fence({ timeoutMs: TIMEOUT_MS, saveTimeoutMs: TIMEOUT_MS }));
+    expect(whileSaving).to.deep.equal(['3/7']);
+  });
+
+  it("restores the operator's limits after a fenced promotion", async () => {
+    const server = await startServer('replicaof 127.0.0.1 1', 'min-replicas-to-write 2', 'min-replicas-max-lag 5');
+    const { fencer, toServer } = await bed.start(server);
+    done(await toServer.promote({ timeoutMs: TIMEOUT_MS, opens: false }));
+    expect(await limitsOf(server)).to.equal('1000000/5');
+    done(await fencer.unfence(server.id, TIMEOUT_MS));
+    expect(await limitsOf(server)).to.equal('2/5');
+  });
+
   it("restores the operator's limits after a crash between fence and unfence", async () => {
     const server = await startServer('min-replicas-to-write 3', 'min-replicas-max-lag 7');
     const before = await bed.start(server);
@@ -86,7 +108,7 @@ describe('the fencer', () => {
     const before = await bed.start(server);
     before.fencer.require(2);
     done(await before.fencer.unfence(server.id, TIMEOUT_MS));
-    await before.fencer.close();
+    await before.engine.close?.();
     const { fencer } = await bed.start(server);
     fencer.require(1);
     done(await fencer.unfence(server.id, TIMEOUT_MS));

@@ -94,7 +94,7 @@ describe('a monitor that is still to be added to its group', () => {
       ...IDLE,
       config: { ...smallGroup({ self: M(8), servers: hosts.map(S), voters: hosts.map(M) }), lease },
       unixOffsetMs: () => 0,
-      engine: { attach, limitsWith: () => ({}) },
+      engine: { attach },
       fencer: fencer as Fencer,
       timers: systemTimers,
     });

@@ -1,29 +1,22 @@
 import { randomUUID } from 'node:crypto';
 import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
-import type { FenceOptions, FenceResult, UnfenceOptions } from '../../contract/engine.js';
+import type { FenceResult } from '../../contract/engine.js';
 import type { Failure } from '../connection/failure.js';
 import { transact } from '../connection/transaction.js';
 import { ALLOW_COPIES, WITHHOLD_COPIES } from '../session/full-sync.js';
+import type { SaveLimits } from '../limits/master-limits.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText, type RedisReply } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
-import {
-  fenceOver,
-  isFence,
-  limitsIn,
-  READ_LIMITS,
-  redisLimits,
-  wordsToSet,
-  type RedisLimits,
-} from '../session/write-limits.js';
+import { fenceOver, isFence, limitsIn, READ_LIMITS, wordsToSet, type WriteLimits } from '../limits/write-limits.js';
 
 /** Makes a server refuse writes: sets limits that it cannot meet, reads them back, and on a master tries a write. */
-export async function fence(peer: RedisPeer, { keepLimits }: Pick<FenceOptions, 'keepLimits'>): Promise<FenceResult> {
+export async function fence(peer: RedisPeer, saveLimits?: SaveLimits): Promise<FenceResult> {
   const [before, told] = await Promise.all([readReport(peer), peer.link.call(...READ_LIMITS)]);
   if (told.kind === 'error') return notFenced(refusalText('CONFIG GET', told));
   if (before.kind === 'failure') return notFenced(before.why);
   const former = limitsIn(told);
-  if (former !== null && !isFence(former)) await keepLimits?.(former);
+  if (former !== null && !isFence(former)) await saveLimits?.(former);
   const [settings, report, attempt] = await Promise.all([
     changeLimits(peer, fenceOver(former)),
     readReport(peer),
@@ -33,10 +26,9 @@ export async function fence(peer: RedisPeer, { keepLimits }: Pick<FenceOptions, 
 }
 
 /** Gives a server limits under which it takes writes, and reads them back. Its data are those of the group now. */
-export async function unfence(peer: RedisPeer, order: Omit<UnfenceOptions, 'timeoutMs'>): Promise<ActionResult> {
-  const limits = await limitsFor(peer, order);
+export async function unfence(peer: RedisPeer, limits: WriteLimits, isWanted?: () => boolean): Promise<ActionResult> {
   if (peer.fullSync?.takeFirstOpening() === true) await persistFence(peer);
-  if (order.isWanted?.() === false) return { isDone: false, reason: 'stays fenced: opening it is no longer wanted' };
+  if (isWanted?.() === false) return { isDone: false, reason: 'stays fenced: opening it is no longer wanted' };
   const [{ refusal, isForbidden, now }, report] = await Promise.all([
     changeLimits(peer, limits),
     readReport(peer),
@@ -60,25 +52,16 @@ async function persistFence({ link }: RedisPeer): Promise<void> {
   await transact(link, { essential: [WITHHOLD_COPIES], optional: [['CONFIG', 'REWRITE']] });
 }
 
-async function limitsFor(
-  { link }: RedisPeer,
-  { limits, limitsOver }: Omit<UnfenceOptions, 'timeoutMs'>,
-): Promise<RedisLimits> {
-  if (limitsOver === undefined) return redisLimits(limits);
-  const found = limitsIn(await link.call(...READ_LIMITS));
-  return redisLimits(found === null || isFence(found) ? limits : await limitsOver(found));
-}
-
 interface Settings {
   /** Why they could not be set or read; null when they could. */
   readonly refusal: string | null;
   /** The server will refuse it again. */
   readonly isForbidden: boolean;
   /** The limits that were read back. */
-  readonly now: RedisLimits | null;
+  readonly now: WriteLimits | null;
 }
 
-async function changeLimits({ link }: RedisPeer, limits: RedisLimits): Promise<Settings> {
+async function changeLimits({ link }: RedisPeer, limits: WriteLimits): Promise<Settings> {
   const setting = Promise.all(wordsToSet(limits).map((words) => link.call(...words)));
   const [replies, told] = await Promise.all([setting, link.call(...READ_LIMITS)]);
   const refused = replies.find((reply) => reply.kind === 'error');

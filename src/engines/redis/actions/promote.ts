@@ -2,80 +2,69 @@ import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
 import type { PromoteOptions } from '../../contract/engine.js';
 import { fence, unfence } from './fence.js';
 import { ALLOW_COPIES, WITHHOLD_COPIES } from '../session/full-sync.js';
+import type { SaveLimits } from '../limits/master-limits.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText, type ErrorReply } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
 import { transact, type Transaction, type Words } from '../connection/transaction.js';
-import {
-  fenceOver,
-  isFence,
-  limitsIn,
-  READ_LIMITS,
-  redisLimits,
-  wordsToSet,
-  type RedisLimits,
-} from '../session/write-limits.js';
+import { fenceOver, isFence, limitsIn, READ_LIMITS, wordsToSet, type WriteLimits } from '../limits/write-limits.js';
 
 /** The state in which a promotion leaves a server. */
-export type PromoteOrder = Omit<PromoteOptions, 'timeoutMs'>;
+export interface PromoteOrder extends Omit<PromoteOptions, 'timeoutMs'> {
+  /** The limits once it takes writes; null for a server that only stops replicating, and stays fenced. */
+  readonly limits: WriteLimits | null;
+  readonly saveLimits?: SaveLimits;
+}
 
 /**
  * Makes a server a master, and confirms it. Clients of the replica stay connected and go on reading. Fence and role
  * change in one instant, so that no write gets in between.
  */
 export async function promote(peer: RedisPeer, order: PromoteOrder): Promise<ActionResult> {
-  const [before, told] = await Promise.all([
-    readReport(peer),
-    isUnlimited(order) ? null : peer.link.call(...READ_LIMITS),
-  ]);
+  const [before, told] = await Promise.all([readReport(peer), peer.link.call(...READ_LIMITS)]);
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
   if (before.role === 'master' && order.isReturn === true) return { isDone: true, position: before.position };
   if (before.role === 'master') return settle(peer, before, order);
-  if (!order.opens && told?.kind === 'error')
+  if (!order.opens && told.kind === 'error')
     return { isDone: false, reason: refusalText('CONFIG GET', told), isForbidden: isForbidding(told) };
-  const former = told === null ? null : limitsIn(told);
-  if (former !== null && !isFence(former)) await order.keepLimits?.(former);
+  const former = limitsIn(told);
+  if (former !== null && !isFence(former)) await order.saveLimits?.(former);
   const refusal = await transact(peer.link, changeOf(peer, order, former));
   const after = await readReport(peer);
   const result = confirm(after, order, refusal);
   return !result.isDone && isForbidding(refusal) ? { ...result, isForbidden: true } : result;
 }
 
-function isUnlimited({ opens, limits }: PromoteOrder): boolean {
-  return opens && limits === null;
-}
-
 /** The server is a master already: only its limits may have to change. */
 async function settle(peer: RedisPeer, report: ServerReport, order: PromoteOrder): Promise<ActionResult> {
-  if (!order.opens) return fence(peer, order);
-  if (order.limits !== null && report.isFenced !== null) return unfence(peer, { limits: order.limits });
+  if (!order.opens) return fence(peer, order.saveLimits);
+  if (order.limits !== null && report.isFenced !== null) return unfence(peer, order.limits);
   return { isDone: true, position: report.position };
 }
 
 /**
- * If Quorate manages the limits, the configuration file of the server always says "fenced", whatever applies at the
+ * The configuration file of the server always says "fenced", whatever applies at the
  * moment. So the server starts fenced after its process has ended, and withholds copies. Without limits it is not
  * to be the master of the group, and goes on withholding them.
  */
-function changeOf({ fullSync }: RedisPeer, { opens, limits }: PromoteOrder, former: RedisLimits | null): Transaction {
+function changeOf({ fullSync }: RedisPeer, { opens, limits }: PromoteOrder, former: WriteLimits | null): Transaction {
   const becomeMaster: Words = ['REPLICAOF', 'NO', 'ONE'];
   const rewrite: Words = ['CONFIG', 'REWRITE'];
   const keepRole =
     fullSync === null ? [rewrite] : [WITHHOLD_COPIES, rewrite, ...(limits === null ? [] : [ALLOW_COPIES])];
   const fencing = wordsToSet(fenceOver(former));
-  if (!opens) return { essential: [...fencing, becomeMaster], optional: keepRole };
-  if (limits === null) return { essential: [becomeMaster], optional: keepRole };
-  return { essential: [becomeMaster], optional: [...fencing, ...keepRole, ...wordsToSet(redisLimits(limits))] };
+  if (!opens || limits === null) return { essential: [...fencing, becomeMaster], optional: keepRole };
+  return { essential: [becomeMaster], optional: [...fencing, ...keepRole, ...wordsToSet(limits)] };
 }
 
 function confirm(
   after: Awaited<ReturnType<typeof readReport>>,
-  { opens, limits }: PromoteOrder,
+  { opens }: PromoteOrder,
   answer: ErrorReply | null,
 ): ActionResult {
   if (after.kind === 'failure' || after.role !== 'master') return { isDone: false, reason: whyNotPromoted(answer) };
   if (!opens && after.isFenced !== true) return { isDone: false, reason: 'is a master now, but is not fenced' };
-  if (opens && limits !== null && after.isFenced === true) {
+  if (opens && after.isFenced === true) {
     return { isDone: false, reason: 'is a master now, but is still fenced' };
   }
   return { isDone: true, position: after.position };

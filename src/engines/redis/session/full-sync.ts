@@ -3,7 +3,7 @@ import { parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf } from '../connection/reply.js';
 import type { Words } from '../connection/transaction.js';
-import { isFence, limitsIn, READ_LIMITS } from './write-limits.js';
+import { isFence, limitsIn, READ_LIMITS } from '../limits/write-limits.js';
 
 /**
  * Keeps a server that may have come back with old data from giving its replicas a full copy, which would replace their

@@ -6,7 +6,7 @@ import { textOf, type RedisReply } from '../connection/reply.js';
 import { countedReplicasOf, reportOf } from './report.js';
 import type { RedisPeer } from './session.js';
 import type { Vitals } from './vitals.js';
-import { isFence, type RedisLimits } from './write-limits.js';
+import { isFence, type WriteLimits } from '../limits/write-limits.js';
 
 /**
  * One probe of a server, in one round trip. A server that loads data still answers INFO; only PING shows the loading. A
@@ -60,7 +60,7 @@ function ownRefusal(
 }
 
 /** The server's own limit, which is no fence, forbids writes. */
-function shortageOf(fields: InfoFields, limits: RedisLimits | null): Shortage | null {
+function shortageOf(fields: InfoFields, limits: WriteLimits | null): Shortage | null {
   if (limits === null || isFence(limits)) return null;
   const linked = parseWhole(fields.get('min_slaves_good_slaves'));
   const needed = limits.min_replicas_to_write;

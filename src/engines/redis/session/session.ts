@@ -7,7 +7,7 @@ import { greet, type RedisIdentity } from '../connection/greeting.js';
 import { createFullSyncGuard, type FullSyncGuard } from './full-sync.js';
 import { createLineage, type Lineage } from './lineage.js';
 import { LinkLost, openRedisLink, type RedisLink } from '../connection/link.js';
-import { createLimitsReader, type LimitsReader } from './limits-reader.js';
+import { createLimitsReader, type LimitsReader } from '../limits/write-limits.js';
 import { createPriorityReader } from './priority.js';
 import { createVitalsReader, type Vitals } from './vitals.js';
 import type { PreparedTls } from '../connection/socket.js';

@@ -5,6 +5,7 @@ import { readConfig } from '../../../../src/config/read.js';
 import type { EngineServer, GroupNote } from '../../../../src/engines/contract/engine.js';
 import { askAgent } from '../../../../src/engines/postgres/agent-link/ask-agent.js';
 import { agentSocket, type Order } from '../../../../src/engines/postgres/agent-link/messages.js';
+import { listLog } from '../../list-log.js';
 import { using } from '../../../../src/engines/postgres/host/local-session.js';
 import { postgresKind } from '../../../../src/engines/postgres/postgres-kind.js';
 import { isPostgresGroup } from '../../../../src/engines/postgres/settings/keys.js';
@@ -195,7 +196,12 @@ export class AgentHost implements ContractServer {
   }
 
   #home() {
-    return { address: this.#place.address, directory: join(this.#place.dir, 'quorate'), group: GROUP };
+    return {
+      address: this.#place.address,
+      directory: join(this.#place.dir, 'quorate'),
+      group: GROUP,
+      log: listLog([]),
+    };
   }
 }
 

@@ -51,7 +51,7 @@ describe('the escalation', () => {
       askMs: 45,
       timeoutMs: 100,
       keepsClients,
-      keepLimits: () => Promise.resolve(),
+      saveTimeoutMs: 10,
     });
     return { result, reports, methods: reports.map((report) => `${report.method} ${report.result}`) };
   };

@@ -261,7 +261,6 @@ function plainServer(fenced: FenceResult): EngineServer {
     hold: done,
     resume: done,
     onConnectionLost: () => undefined,
-    onProcess: () => undefined,
     close: async () => undefined,
   };
 }

@@ -1,16 +1,14 @@
 import { readFile } from 'node:fs/promises';
 import { expect } from 'chai';
 import { Redis } from 'ioredis';
-import type { WriteLimits } from '../../../../../src/engines/contract/engine.js';
 import { answered, done, notDone } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
-const OPEN: WriteLimits = { min_replicas_to_write: 0, min_replicas_max_lag: 10 };
-const FENCED = { timeoutMs: TIMEOUT_MS, opens: false, limits: OPEN };
-const OPENED = { timeoutMs: TIMEOUT_MS, opens: true, limits: OPEN };
+const FENCED = { timeoutMs: TIMEOUT_MS, opens: false };
+const OPENED = { timeoutMs: TIMEOUT_MS, opens: true };
 
 describe('a fenced promotion of a Redis server', () => {
   afterEach(async () => {
@@ -18,9 +16,9 @@ describe('a fenced promotion of a Redis server', () => {
     await stopAllRedis();
   });
 
-  const startPair = async (...args: string[]) => {
+  const startPair = async () => {
     const master = await startRedis({ host: freshHost(), port: 6379 });
-    const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master, args });
+    const replica = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
     const quorate = attach(replica.id);
     await waitFor('the replica is linked', async () => {
       return answered(await quorate.probe(TIMEOUT_MS)).upstream?.isLinked === true;
@@ -47,39 +45,19 @@ describe('a fenced promotion of a Redis server', () => {
     await waitFor('the client is refused by the fence', () => (answers.get('NOREPLICAS') ?? 0) > 100);
     expect(answered(await quorate.probe(TIMEOUT_MS))).to.deep.include({ role: 'master', isFenced: true });
     expect([...answers.keys()].toSorted()).to.deep.equal(['NOREPLICAS', 'READONLY']);
-    done(await quorate.unfence({ timeoutMs: TIMEOUT_MS, limits: OPEN }));
+    done(await quorate.unfence({ timeoutMs: TIMEOUT_MS }));
     await waitFor('writes flow', () => (answers.get('OK') ?? 0) > 100);
     isOver = true;
     await writing;
     client.disconnect();
   });
 
-  it('opens the server at once on request, with the given limits', async () => {
+  it('opens the server at once on request, with the limits of the group', async () => {
     const { replica, quorate } = await startPair();
     done(await quorate.fence({ timeoutMs: TIMEOUT_MS }));
-    const result = await quorate.promote({ ...OPENED, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 4 } });
-    done(result);
+    done(await attach(replica.id, { replicaTimeoutSeconds: 4 }).promote(OPENED));
     expect(await replica.cli('SET', 'key', 'x')).to.equal('OK');
     expect(await limitsOf(replica)).to.equal('0/4');
-  });
-
-  it('does not change the limits in a group without fences', async () => {
-    const { replica, quorate } = await startPair('min-replicas-to-write 2', 'min-replicas-max-lag 5');
-    done(await quorate.promote({ ...OPENED, limits: null }));
-    expect(await limitsOf(replica)).to.equal('2/5');
-    await replica.restart();
-    expect(await limitsOf(replica)).to.equal('2/5');
-  });
-
-  it('reports the limits that it overwrites', async () => {
-    const { quorate } = await startPair('min-replicas-to-write 2', 'min-replicas-max-lag 5');
-    const kept: WriteLimits[] = [];
-    const keepLimits = (limits: WriteLimits): Promise<void> => {
-      kept.push(limits);
-      return Promise.resolve();
-    };
-    done(await quorate.promote({ ...FENCED, keepLimits }));
-    expect(kept).to.deep.equal([{ min_replicas_to_write: 2, min_replicas_max_lag: 5 }]);
   });
 
   for (const order of [FENCED, OPENED]) {

@@ -1,5 +1,4 @@
 import { expect } from 'chai';
-import type { WriteLimits } from '../../../../../src/engines/contract/engine.js';
 import { answered, done, notDone } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';
@@ -9,7 +8,6 @@ import { waitFor } from '../../../../kit/wait-for.js';
 import { attach, closeAttached, TIMEOUT_MS } from '../../../../kit/servers/redis-engine.js';
 
 const LIMITS = { timeoutMs: TIMEOUT_MS };
-const OPEN: WriteLimits = { min_replicas_to_write: 0, min_replicas_max_lag: 10 };
 
 describe('the fence of Redis', () => {
   const stubs = new Set<TcpStub>();
@@ -34,7 +32,7 @@ describe('the fence of Redis', () => {
     expect(await server.cli('EVAL', 'return redis.call("set", KEYS[1], "x")', '1', 'key')).to.include('NOREPLICAS');
     expect(await server.cli('GET', 'key')).to.equal('before');
     expect(await server.cli('EVAL', 'return redis.call("get", KEYS[1])', '1', 'key')).to.equal('before');
-    done(await quorate.unfence({ ...LIMITS, limits: OPEN }));
+    done(await quorate.unfence(LIMITS));
     expect(await server.cli('SET', 'key', 'after')).to.equal('OK');
   });
 
@@ -75,19 +73,6 @@ describe('the fence of Redis', () => {
     });
   });
 
-  it("reports the operator's limits before it overwrites them, and no other limits", async () => {
-    const server = await start('min-replicas-to-write 3', 'min-replicas-max-lag 7');
-    const quorate = attach(server.id);
-    const kept: string[] = [];
-    const keepLimits = async ({ min_replicas_to_write, min_replicas_max_lag }: WriteLimits): Promise<void> => {
-      const present = (await server.cli('CONFIG', 'GET', 'min-replicas-to-write')).split('\n')[1];
-      kept.push(`${min_replicas_to_write}/${min_replicas_max_lag}, at present ${present}`);
-    };
-    done(await quorate.fence({ ...LIMITS, keepLimits }));
-    done(await quorate.fence({ ...LIMITS, keepLimits }));
-    expect(kept).to.deep.equal(['3/7, at present 3']);
-  });
-
   it('can be tested on a server that has no memory left for a write', async () => {
     const server = await start('maxmemory 1', 'maxmemory-policy noeviction');
     expect(await attach(server.id).fence(LIMITS)).to.deep.include({ isDone: true, doubt: null });
@@ -124,7 +109,7 @@ describe('the fence of Redis', () => {
     const server = await start();
     const quorate = attach(server.id);
     done(await quorate.fence(LIMITS));
-    const late = { ...LIMITS, limits: OPEN, isWanted: () => false };
+    const late = { ...LIMITS, isWanted: () => false };
     expect(notDone(await quorate.unfence(late))).to.include('no longer wanted');
     expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
   });
@@ -190,13 +175,13 @@ describe('the fence of Redis', () => {
   });
 
   it('is not reported as removed when the server shows other limits', async () => {
-    const reason = notDone(await (await startStub({})).unfence({ ...LIMITS, limits: OPEN }));
+    const reason = notDone(await (await startStub({})).unfence(LIMITS));
     expect(reason).to.include('shows other limits');
   });
 
   it('is not reported as forbidden to remove while a script keeps the server busy', async () => {
     const stub = await startStub({ 'CONFIG GET min-replicas-*': '-BUSY Redis is busy running a script\r\n' });
-    expect(await stub.unfence({ ...LIMITS, limits: OPEN })).to.include({ isDone: false, isForbidden: false });
+    expect(await stub.unfence(LIMITS)).to.include({ isDone: false, isForbidden: false });
   });
 
   it('is unknown if the settings are forbidden; then the monitor does not ask again', async () => {

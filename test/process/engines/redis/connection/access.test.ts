@@ -88,9 +88,7 @@ describe('access to Redis', () => {
       await waitFor('the first is linked', () => isLinked(one));
       done(await two.fence({ timeoutMs: TIMEOUT_MS }));
       done(await two.dismiss(TIMEOUT_MS));
-      done(
-        await two.unfence({ timeoutMs: TIMEOUT_MS, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 10 } }),
-      );
+      done(await two.unfence({ timeoutMs: TIMEOUT_MS }));
       done(await one.promote({ ...PROMOTE, opens: false }));
       expect(answered(await one.probe(TIMEOUT_MS)).isFenced).to.equal(true);
       done(await one.follow(second.id, ORDER));
@@ -119,13 +117,9 @@ describe('access to Redis', () => {
         const quorate = attach(server.id, { auth: ACL_USER });
         const command = rule.slice(1).replace('|', ' ').toUpperCase();
         expect(notDone(await quorate.fence({ timeoutMs: TIMEOUT_MS }))).to.include(`${command} with "NOPERM`);
-        const limits = { min_replicas_to_write: 0, min_replicas_max_lag: 10 };
-        expect(await quorate.unfence({ timeoutMs: TIMEOUT_MS, limits })).to.include({ isDone: true });
+        expect(await quorate.unfence({ timeoutMs: TIMEOUT_MS })).to.include({ isDone: true });
         await server.cli('CONFIG', 'SET', 'min-replicas-to-write', '1000000');
-        const closed = await quorate.unfence({
-          timeoutMs: TIMEOUT_MS,
-          limits: { ...limits, min_replicas_to_write: 1 },
-        });
+        const closed = await attach(server.id, { auth: ACL_USER, minReplicas: 1 }).unfence({ timeoutMs: TIMEOUT_MS });
         expect(closed).to.include({ isForbidden: true });
         expect(notDone(closed)).to.match(/NOPERM.*docs\/reference\/redis-acl\.md$/);
         await server.cli('REPLICAOF', '127.0.0.1', '1');

@@ -6,7 +6,7 @@ import { copyInto } from '../../../../kit/servers/copy-bed.js';
 import { TIMEOUT_MS, attach, closeAttached } from '../../../../kit/servers/redis-engine.js';
 
 const FOR_EVER = '2147483647';
-const OPEN = { timeoutMs: TIMEOUT_MS, limits: { min_replicas_to_write: 0, min_replicas_max_lag: 10 } };
+const OPEN = { timeoutMs: TIMEOUT_MS };
 
 describe('full copies of a Redis server in a group with leases', () => {
   afterEach(async () => {

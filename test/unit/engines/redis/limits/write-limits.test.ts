@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { RedisReply } from '../../../../../src/engines/redis/connection/reply.js';
-import { fenceOver, isFence, limitsIn, wordsToSet } from '../../../../../src/engines/redis/session/write-limits.js';
+import { fenceOver, isFence, limitsIn, wordsToSet } from '../../../../../src/engines/redis/limits/write-limits.js';
 
 describe('the limits of Redis', () => {
   const told = (...value: unknown[]): RedisReply => ({ kind: 'value', value });

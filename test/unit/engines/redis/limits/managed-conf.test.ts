@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { isFence } from '../../../../src/engines/redis/session/write-limits.js';
-import { readText } from '../../../kit/source/source-tree.js';
+import { isFence } from '../../../../../src/engines/redis/limits/write-limits.js';
+import { readText } from '../../../../kit/source/source-tree.js';
 
 describe('conf/redis-managed.conf', () => {
   const directives = new Map(

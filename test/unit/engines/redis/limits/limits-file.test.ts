@@ -3,11 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { serverId } from '../../../../sentinel/index.js';
-import { createLimitsFile } from '../../../../src/host/fence/limits-file.js';
-import { formatLimits, parseLimits } from '../../../../src/host/fence/limits-format.js';
-import { nodeFileSystem } from '../../../../src/platform/files/file-system.js';
-import { listLog } from '../../../kit/list-log.js';
+import { serverId } from '../../../../../sentinel/index.js';
+import { createLimitsFile, formatLimits, parseLimits } from '../../../../../src/engines/redis/limits/limits-file.js';
+import { nodeFileSystem } from '../../../../../src/platform/files/file-system.js';
+import { listLog } from '../../../../kit/list-log.js';
 
 const SERVER = serverId('10.0.0.5:6379');
 const LIMITS = { min_replicas_to_write: 3, min_replicas_max_lag: 7 };
@@ -43,14 +42,6 @@ describe('the file of the limits', () => {
     expect(first.own.of(SERVER)).to.equal(null);
     const second = await open();
     expect([second.own.of(SERVER), second.given.of(SERVER)]).to.deep.equal([null, LIMITS]);
-  });
-
-  it("can be read in the format of earlier versions, which has only the operator's limits", async () => {
-    const row = `{"server":"${SERVER}","min_replicas_to_write":3,"min_replicas_max_lag":7}`;
-    const text = `{"format":"quorate-limits","version":1,"servers":[${row}]}`;
-    await writeFile(join(directory, 'limits-telemetry.json'), text);
-    const file = await open();
-    expect([file.own.of(SERVER), file.given.of(SERVER), lines]).to.deep.equal([LIMITS, null, []]);
   });
 
   it('belongs to one group, whatever its name', async () => {
@@ -102,8 +93,8 @@ describe('the file of the limits', () => {
     '{}',
     '[]',
     'null',
-    '{"format":"quorate-limits","version":2,"servers":[]}',
-    '{"format":"quorate-limits","version":1,"servers":[{"server":"10.0.0.5:6379","min_replicas_to_write":-1}]}',
+    '{"format":"quorate-limits","version":2,"servers":[],"given":[]}',
+    '{"format":"quorate-limits","version":1,"servers":[{"server":"10.0.0.5:6379","min_replicas_to_write":-1,"min_replicas_max_lag":7}],"given":[]}',
   ];
   for (const text of BAD) {
     it(`is reported in the log and replaced if its content is "${text || 'nothing'}"`, async () => {

@@ -1,13 +1,15 @@
+// Persists the write limits of a group's servers, so that a restarted monitor can restore those of the operator.
+
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { ServerId } from '../../../sentinel/index.js';
-import type { WriteLimits } from '../../engines/contract/engine.js';
-import { errorCode } from '../../platform/errors.js';
-import type { Log } from '../../platform/log.js';
-import { DurableFile } from '../../platform/files/durable-file.js';
-import { nodeFileSystem, type FileSystem } from '../../platform/files/file-system.js';
-import { CoalescingWriter } from '../../platform/files/coalescing-writer.js';
-import { formatLimits, parseLimits, type AllLimits } from './limits-format.js';
+import { serverId, type ServerId } from '../../../../sentinel/index.js';
+import type { WriteLimits } from './write-limits.js';
+import { errorCode } from '../../../platform/errors.js';
+import type { Log } from '../../../platform/log.js';
+import { DurableFile } from '../../../platform/files/durable-file.js';
+import { nodeFileSystem, type FileSystem } from '../../../platform/files/file-system.js';
+import { CoalescingWriter } from '../../../platform/files/coalescing-writer.js';
+import * as z from 'zod/mini';
 
 export interface LimitsFileOptions {
   readonly directory: string;
@@ -72,4 +74,49 @@ async function readLimits(fs: FileSystem, file: string, log: Log): Promise<AllLi
     if (errorCode(error) !== 'ENOENT') log.warn({ file, err: error }, 'the limits of the operator cannot be read');
     return { own: new Map(), given: new Map() };
   }
+}
+
+/** The limits of each server: the operator's own, and those that it was given last. */
+export interface AllLimits {
+  readonly own: Map<ServerId, WriteLimits>;
+  readonly given: Map<ServerId, WriteLimits>;
+}
+
+/** JSON for people to read. */
+export function formatLimits({ own, given }: AllLimits): string {
+  const content = { format: FORMAT, version: 1, servers: toRows(own), given: toRows(given) };
+  return `${JSON.stringify(content, null, 1)}\n`;
+}
+
+/** Throws an error that says what is wrong with the text. */
+export function parseLimits(text: string): AllLimits {
+  const content: unknown = JSON.parse(text);
+  const parsed = schema.safeParse(content);
+  if (!parsed.success) throw new Error(z.prettifyError(parsed.error).replaceAll('\n', ' '));
+  return { own: fromRows(parsed.data.servers), given: fromRows(parsed.data.given) };
+}
+
+const FORMAT = 'quorate-limits';
+/** Redis accepts no larger number. */
+const LIMIT = z.int().check(z.nonnegative(), z.maximum(2_147_483_647));
+
+const row = z.strictObject({
+  server: z.string().check(z.regex(/^\S+:\d{1,5}$/)),
+  min_replicas_to_write: LIMIT,
+  min_replicas_max_lag: LIMIT,
+});
+
+const schema = z.strictObject({
+  format: z.literal(FORMAT),
+  version: z.literal(1),
+  servers: z.array(row),
+  given: z.array(row),
+});
+
+function toRows(limits: ReadonlyMap<ServerId, WriteLimits>) {
+  return [...limits].map(([server, each]) => ({ server, ...each }));
+}
+
+function fromRows(rows: readonly z.infer<typeof row>[]): Map<ServerId, WriteLimits> {
+  return new Map(rows.map(({ server, ...limits }) => [serverId(server), limits]));
 }
