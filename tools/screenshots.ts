@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { forecast, inspect, previewOf, type GroupSnapshot, type State } from '../sentinel/index.js';
-import { eventDocument, type EventDocument } from '../src/api/documents/events/event.js';
+import { eventDocument, type EventDocument } from '../src/api/event.js';
 import { createEventList } from '../src/events/history/event-list.js';
 import type { World } from '../src/simulator/world/world.js';
 import { startHttpBed } from '../test/kit/monitor/http-bed.js';

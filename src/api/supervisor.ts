@@ -1,3 +1,5 @@
+// The interface through which the ports read and control a monitor.
+
 import type {
   Change,
   Forecast,
@@ -7,17 +9,18 @@ import type {
   PreviewedChange,
   ServerId,
 } from '../../sentinel/index.js';
-import type { AuditEntry } from '../net/client-limits/audit.js';
-import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
+import type { Caution, MasterChange } from '../engines/contract/engine.js';
 import type { FenceAttempt } from '../host/fence/method.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
-import type { Caution, MasterChange } from '../engines/contract/engine.js';
-import type { ChannelDocument, ChannelTest } from './documents/events/notifications.js';
+import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
+import type { AuditEntry } from '../net/client-limits/audit.js';
+import { AppError } from '../platform/errors.js';
 import type { Answer } from '../texts/refusals.js';
-import type { EventDocument } from './documents/events/event.js';
-import type { ReportedEvent } from './documents/events/event-id.js';
-import type { HostDocument } from './documents/forecast/host.js';
 import type { Labels } from '../texts/status-text.js';
+import type { ReportedEvent } from './event-id.js';
+import type { EventDocument } from './event.js';
+import type { HostDocument } from './host.js';
+import type { ChannelDocument, ChannelTest } from './notifications.js';
 
 /** What the ports of a monitor (RESP, HTTP, metrics) may read and request. The daemon implements it. */
 export interface Supervisor {
@@ -63,7 +66,7 @@ export interface Supervisor {
   listenToFenceAttempts(listener: (group: string, report: FenceAttempt) => void): () => void;
   /** For tests of failovers: the process ends with code 99 at these points; an empty list switches this off. */
   simulateFailure(points: readonly CrashPoint[]): void;
-  /** The lost histories on this monitor; null for an unknown group, and where none are kept. */
+  /** The diverged writes on this monitor; null for an unknown group, and where none are kept. */
   lost(group: string): Pick<LostAndFound, 'list' | 'drop'> | null;
   /** Lets a server follow although this monitor could not keep its history; false when there is no such server. */
   discardDivergedWrites(group: string, server: ServerId): boolean;
@@ -114,4 +117,21 @@ export interface GroupSettings {
 export interface GroupStatistics {
   /** Duration of the latest probe of each server in ms, by `host:port`; null while none was answered. */
   readonly probeMs: ReadonlyMap<string, number | null>;
+}
+
+/** The snapshot of a group that a client names. Throws AppError E_UNKNOWN_GROUP, or E_NO_MASTER while the monitor starts. */
+export function findSnapshot(supervisor: Supervisor, name: string): GroupSnapshot {
+  if (supervisor.groupNames().includes(name)) return snapshotOf(supervisor, name);
+  throw new AppError('E_UNKNOWN_GROUP', `there is no group "${name.slice(0, 256)}"`, {
+    hint: `The groups are ${supervisor.groupNames().join(', ')}.`,
+  });
+}
+
+/** A configured group has no snapshot only while the monitor starts. */
+export function snapshotOf(supervisor: Supervisor, group: string): GroupSnapshot {
+  const snapshot = supervisor.snapshot(group);
+  if (snapshot !== undefined) return snapshot;
+  throw new AppError('E_NO_MASTER', 'this monitor is starting and knows nothing of its servers yet', {
+    hint: 'Ask again in a moment, or ask another monitor.',
+  });
 }

@@ -17,8 +17,8 @@ import { createRequests } from './requests/pending-requests.js';
 import { createRelays, type Relays } from './requests/relay.js';
 import type { Supervisor } from '../api/supervisor.js';
 import { watchGroup, type GroupSurroundings } from './watched-group.js';
-import { remarkOn } from '../api/documents/events/event-remark.js';
-import { requestEvent } from '../api/documents/events/request-event.js';
+import { remarkOn } from '../api/event-remark.js';
+import { requestEvent } from '../api/event.js';
 import { answerOf, type Answer } from '../texts/refusals.js';
 
 /** A running monitor: its groups, its links to the others, and what its ports may ask of it. */

@@ -1,7 +1,7 @@
 import type { GroupEvent, MonitorId } from '../../sentinel/index.js';
-import { eventDocument, type EventRemark } from '../api/documents/events/event.js';
+import { eventDocument, type EventRemark } from '../api/event.js';
 import type { CrashPoint, Supervisor } from '../api/supervisor.js';
-import { createEventIds } from '../api/documents/events/event-id.js';
+import { createEventIds } from '../api/event-id.js';
 import type { EventFile } from '../events/history/event-file.js';
 import { createEventHistory, type EventHistory } from '../events/history/event-history.js';
 import type { Channel } from '../events/notifications/channels/channel.js';

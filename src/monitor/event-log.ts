@@ -1,4 +1,4 @@
-import type { ReportedEvent } from '../api/documents/events/event-id.js';
+import type { ReportedEvent } from '../api/event-id.js';
 import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import type { Log } from '../platform/log.js';
 import type { Supervisor } from '../api/supervisor.js';

@@ -4,7 +4,7 @@ import { createAudit } from '../net/client-limits/audit.js';
 import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import { createClientLimits } from '../net/client-limits/limits.js';
 import { FairScheduler } from '../net/client-limits/scheduler.js';
-import type { Diagnosis } from '../api/diagnosis/diagnosis.js';
+import type { Diagnosis } from '../api/diagnosis.js';
 import type { MonitorConfig } from '../config/config.js';
 import type { Credentials } from './credentials.js';
 import type { Daemon } from './daemon.js';
@@ -139,7 +139,7 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
 /** The monitor looks at its host as `ts check config` does. */
 async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Shared): Promise<Diagnosis> {
   const { credentials, daemon, timers } = options;
-  const { createDiagnosis } = await import('../api/diagnosis/diagnosis.js');
+  const { createDiagnosis } = await import('../api/diagnosis.js');
   const { createSystemHost } = await import('../host/preflight/system-host.js');
   const { findKeepalived } = await import('../host/virtual-address/keepalived/find-keepalived.js');
   const host = createSystemHost({ timers, findKeepalived });

@@ -1,4 +1,4 @@
-import type { FactDocument } from '../../src/api/documents/fact.js';
+import type { FactDocument } from '../../src/api/fact.js';
 import { PORTS } from './free-ports.js';
 import type { MonitorPlan } from './monitor-process.js';
 

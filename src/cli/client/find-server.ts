@@ -1,7 +1,7 @@
 import { splitAddress, parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
-import type { GroupDocument } from '../../api/documents/group.js';
-import type { ServerDocument } from '../../api/documents/server.js';
+import type { GroupDocument } from '../../api/group.js';
+import type { ServerDocument } from '../../api/server.js';
 
 /** A server, and the group that it belongs to. */
 export interface Found {

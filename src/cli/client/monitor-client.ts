@@ -1,24 +1,25 @@
+import type * as z from 'zod/mini';
 import type { Address } from '../../platform/endpoint/host-port.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
 import type { Timers } from '../../platform/timers.js';
 import { digestOf, signRequest } from '../../api/signature.js';
 import { USER_HEADER } from '../../api/signed-request.js';
-import { errorAnswer, nonceAnswer } from './answer-shapes.js';
 import { createAgent, exchange, type Answer, type Exchange } from './http-exchange.js';
 import type { Operator } from './operator.js';
-import type { Read } from './shape.js';
+import { errorDocumentSchema } from '../../api/error.js';
+import { nonceDocumentSchema } from '../../api/change.js';
 
 /** One monitor, asked over one connection. */
 export interface MonitorClient {
   readonly monitor: Address;
   /** What the monitor answers. Rejects with the monitor's own AppError when it refuses, or as `exchange` does. */
-  get<T>(path: string, read: Read<T>, how?: HowToGet): Promise<T>;
+  get<T>(path: string, read: z.ZodMiniType<T>, how?: HowToGet): Promise<T>;
   /** Asks for a change; AppError E_TIMEOUT means that it may or may not have been carried out. */
   change<T>(
     method: 'PUT' | 'POST',
     path: string,
-    change: { readonly body: object; readonly read: Read<T> },
+    change: { readonly body: object; readonly read: z.ZodMiniType<T> },
   ): Promise<T>;
   close(): void;
 }
@@ -55,7 +56,7 @@ export function createMonitorClient({ monitor, operator, timers }: MonitorClient
   const authorize = async (method: string, path: string, payload: string): Promise<Record<string, string>> => {
     if (operator.secrets.length === 0) return { [USER_HEADER]: operator.name };
     const answer = await ask('/api/v1/nonce');
-    const { nonce } = understand(answer, nonceAnswer);
+    const { nonce } = understand(answer, nonceDocumentSchema);
     const request = { method, path, monitor: answer.from, nonce, user: operator.name, digest: digestOf(payload) };
     return { Authorization: signRequest(request, operator.secrets) };
   };
@@ -76,12 +77,27 @@ export function createMonitorClient({ monitor, operator, timers }: MonitorClient
   };
 }
 
-function understand<T>({ status, text }: Answer, read: Read<T>): T {
+function understand<T>({ status, text }: Answer, read: z.ZodMiniType<T>): T {
   const content = parseJson(text);
   if (content === undefined)
     throw new AppError('E_BAD_ANSWER', `answered with status ${status} and no JSON; it is no Quorate monitor`);
-  if (status >= 200 && status < 300) return read(content, 'answer');
-  const { error } = errorAnswer(content, 'answer');
+  if (status >= 200 && status < 300) return validate(content, read);
+  const { error } = validate(content, errorDocumentSchema);
   const code = ERROR_CODES.find((known) => known === error.code) ?? 'E_BAD_ANSWER';
   throw new AppError(code, error.message, { hint: error.hint });
+}
+
+function validate<T>(content: unknown, schema: z.ZodMiniType<T>): T {
+  const result = schema.safeParse(content);
+  if (result.success) return result.data;
+  const [issue] = result.error.issues;
+  const path = ['response', ...(issue?.path ?? [])].join('.');
+  throw new AppError('E_BAD_ANSWER', `expected ${expectation(issue)} at ${path}`, {
+    hint: 'Another program, or another version of Quorate, may be listening on that port.',
+  });
+}
+
+function expectation(issue: z.core.$ZodIssue | undefined): string {
+  if (issue?.code === 'invalid_value') return `one of ${issue.values.join(', ')}`;
+  return issue?.code === 'invalid_type' ? `type ${issue.expected}` : 'a valid value';
 }

@@ -1,4 +1,4 @@
-import type { NotificationsDocument } from '../../api/documents/events/notifications.js';
+import type { NotificationsDocument } from '../../api/notifications.js';
 import { printable } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { localTime } from '../../platform/values/times.js';

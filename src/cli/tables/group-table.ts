@@ -1,4 +1,4 @@
-import type { GroupSummary } from '../../api/documents/group-summary.js';
+import type { GroupSummary } from '../../api/group.js';
 import type { Style } from '../terminal/style.js';
 import { formatAge } from './age.js';
 import { stateColor } from './state-color.js';

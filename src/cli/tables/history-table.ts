@@ -1,5 +1,5 @@
-import type { EventDocument } from '../../api/documents/events/event.js';
-import type { TimelineEntry } from '../../api/documents/events/timeline.js';
+import type { EventDocument } from '../../api/event.js';
+import type { TimelineEntry } from '../../api/history.js';
 import { localTime } from '../../platform/values/times.js';
 import type { Style } from '../terminal/style.js';
 import { renderTextTable } from './text-table.js';

@@ -1,4 +1,4 @@
-import type { GroupDocument } from '../../api/documents/group.js';
+import type { GroupDocument } from '../../api/group.js';
 import type { Style } from '../terminal/style.js';
 import { renderTextTable, type Cell } from './text-table.js';
 

@@ -1,5 +1,4 @@
-import type { GroupDocument } from '../../api/documents/group.js';
-import type { MonitorDocument } from '../../api/documents/monitor.js';
+import type { GroupDocument, MonitorDocument } from '../../api/group.js';
 import { formatAge } from './age.js';
 import { printable } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';

@@ -1,4 +1,4 @@
-import type { GroupDocument } from '../../api/documents/group.js';
+import type { GroupDocument } from '../../api/group.js';
 import { printable } from '../../platform/values/printable.js';
 
 /** The pauses of automatic failovers, to stand below a table that has no notes; pure. */

@@ -1,6 +1,5 @@
-import type { EvidenceDocument } from '../../api/documents/evidence.js';
-import type { GroupDocument } from '../../api/documents/group.js';
-import type { ServerDocument } from '../../api/documents/server.js';
+import type { EvidenceDocument, ServerDocument } from '../../api/server.js';
+import type { GroupDocument } from '../../api/group.js';
 import type { Style } from '../terminal/style.js';
 import { formatAge } from './age.js';
 import { renderFields } from './field-list.js';

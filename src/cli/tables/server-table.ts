@@ -1,7 +1,7 @@
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import { compareAddresses } from '../../platform/endpoint/address-order.js';
-import type { GroupDocument } from '../../api/documents/group.js';
-import type { ServerDocument } from '../../api/documents/server.js';
+import type { GroupDocument } from '../../api/group.js';
+import type { ServerDocument } from '../../api/server.js';
 import { sizeText } from '../../platform/values/measure-text.js';
 import { formatAge } from './age.js';
 import { printable } from '../../platform/values/printable.js';

@@ -1,5 +1,5 @@
-import type { ServerDocument } from '../../api/documents/server.js';
-import type { GroupStatus } from '../../api/documents/group-status.js';
+import type { ServerDocument } from '../../api/server.js';
+import type { GroupStatus } from '../../api/group-status.js';
 import type { Color } from '../terminal/style.js';
 
 /** The colour of a group's state. */

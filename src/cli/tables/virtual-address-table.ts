@@ -1,5 +1,5 @@
 import { splitAddress } from '../../platform/endpoint/host-port.js';
-import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../api/documents/virtual-addresses.js';
+import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../api/virtual-addresses.js';
 import type { Style } from '../terminal/style.js';
 import { formatAge } from './age.js';
 import { renderTextTable } from './text-table.js';

@@ -1,5 +1,5 @@
-import type { WhyDocument } from '../../api/documents/forecast/why.js';
-import type { GroupDocument } from '../../api/documents/group.js';
+import type { WhyDocument } from '../../api/why.js';
+import type { GroupDocument } from '../../api/group.js';
 import { durationText } from '../../platform/values/measure-text.js';
 import { printable } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';

@@ -1,5 +1,5 @@
 import { EXIT, type ErrorCode } from '../../platform/errors.js';
-import type { GroupStatus } from '../../api/documents/group-status.js';
+import type { GroupStatus } from '../../api/group-status.js';
 
 /** The exit code for the states of groups: the worst state counts. */
 export function exitCodeOf(states: readonly GroupStatus[]): number {

@@ -1,4 +1,4 @@
-import type { EventDocument } from '../../api/documents/events/event.js';
+import type { EventDocument } from '../../api/event.js';
 import type { ErrorCode } from '../../platform/errors.js';
 
 /** Events that only explain, step by step, how an election or a promotion went. */

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import type { EventDocument } from '../../api/documents/events/event.js';
+import type { EventDocument } from '../../api/event.js';
 import { countSchema, monitorSchema, nameSchema, serverSchema, textSchema } from '../../platform/values/schemas.js';
 
 /** An event in the history of a group. */

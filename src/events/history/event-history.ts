@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../sentinel/index.js';
-import type { EventDocument } from '../../api/documents/events/event.js';
+import type { EventDocument } from '../../api/event.js';
 import type { Log } from '../../platform/log.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';

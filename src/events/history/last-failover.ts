@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
-import type { EventDocument } from '../../api/documents/events/event.js';
-import type { FailoverTimes } from '../../api/documents/forecast/budget.js';
+import type { EventDocument } from '../../api/event.js';
+import type { FailoverTimes } from '../../api/why.js';
 import { isRequestFor } from './timeline.js';
 
 /** The last failover after a loss of the master; null if none is known. The events are given oldest first. */

@@ -1,4 +1,4 @@
-import type { EventDocument } from '../../api/documents/events/event.js';
+import type { EventDocument } from '../../api/event.js';
 import { oldNews } from './old-news.js';
 import { withoutRepetitions } from './timeline.js';
 

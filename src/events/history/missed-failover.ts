@@ -1,6 +1,6 @@
 import type { Evidence } from '../../../sentinel/index.js';
-import type { EventDocument } from '../../api/documents/events/event.js';
-import type { TimelineEntry } from '../../api/documents/events/timeline.js';
+import type { EventDocument } from '../../api/event.js';
+import type { TimelineEntry } from '../../api/history.js';
 import { duration } from '../../platform/values/quantity.js';
 import { SAME_MS, isOlder, msBetween } from './timeline.js';
 

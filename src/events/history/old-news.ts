@@ -1,4 +1,4 @@
-import type { EventDocument } from '../../api/documents/events/event.js';
+import type { EventDocument } from '../../api/event.js';
 
 /**
  * Finds the events that tell people nothing new. Every monitor looks for a successor again and again, and reports each

@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
-import type { EventDocument } from '../../api/documents/events/event.js';
-import type { TimelineEntry } from '../../api/documents/events/timeline.js';
+import type { EventDocument } from '../../api/event.js';
+import type { TimelineEntry } from '../../api/history.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { durationText } from '../../platform/values/measure-text.js';
 import { isNotable } from './details.js';

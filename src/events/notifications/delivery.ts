@@ -1,6 +1,6 @@
 import type { MonitorId, Note } from '../../../sentinel/index.js';
-import type { ChannelDocument } from '../../api/documents/events/notifications.js';
-import type { EventDocument } from '../../api/documents/events/event.js';
+import type { ChannelDocument } from '../../api/notifications.js';
+import type { EventDocument } from '../../api/event.js';
 import type { Entry } from '../history/entry.js';
 import type { EventHistory } from '../history/event-history.js';
 import type { Cancel, Timers } from '../../platform/timers.js';

@@ -1,7 +1,7 @@
 import * as z from 'zod/mini';
 import type { MonitorId, Note } from '../../../sentinel/index.js';
-import type { EventDocument } from '../../api/documents/events/event.js';
-import type { ChannelDocument, ChannelTest } from '../../api/documents/events/notifications.js';
+import type { EventDocument } from '../../api/event.js';
+import type { ChannelDocument, ChannelTest } from '../../api/notifications.js';
 import type { EventHistory } from '../history/event-history.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';

@@ -1,4 +1,4 @@
-import type { EventDocument } from '../../api/documents/events/event.js';
+import type { EventDocument } from '../../api/event.js';
 import { isDetail } from '../history/details.js';
 import type { Entry } from '../history/entry.js';
 import type { Known } from '../history/event-list.js';

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import * as z from 'zod/mini';
-import type { DrainDocument } from '../../api/documents/forecast/host.js';
+import type { DrainDocument } from '../../api/host.js';
 import type { DrainClaim } from '../../api/supervisor.js';
 import { AppError } from '../../platform/errors.js';
 import { DurableFile } from '../../platform/files/durable-file.js';

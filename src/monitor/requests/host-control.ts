@@ -1,19 +1,13 @@
 import { dirname, join } from 'node:path';
 import type { Change, GroupSnapshot, Input, Preview, PreviewedChange, ServerId } from '../../../sentinel/index.js';
-import {
-  ledObstacle,
-  ownServers,
-  serversObstacle,
-  type HostDocument,
-  type HostGroupDocument,
-} from '../../api/documents/forecast/host.js';
+import { ledObstacle, ownServers, serversObstacle, type HostDocument, type HostGroupDocument } from '../../api/host.js';
 import type { DrainClaim, HostControl } from '../../api/supervisor.js';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import type { Steering } from '../../engines/contract/engine.js';
 import { engineOf } from '../../engines/registry.js';
 import { errorMessage } from '../../platform/errors.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
-import { isServing } from '../../api/documents/group-status.js';
+import { isServing } from '../../api/group-status.js';
 import { DrainRecord } from './drain-record.js';
 
 /** What is needed of a group that runs. */

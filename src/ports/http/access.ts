@@ -5,7 +5,7 @@ import { connectedTo, isOwnHost } from '../../net/client-limits/sender.js';
 import { AppError } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 import { createNonces, NONCE_LIFE_MS } from './nonces.js';
-import type { NonceDocument } from '../../api/documents/nonce.js';
+import type { NonceDocument } from '../../api/change.js';
 import { USER_HEADER } from '../../api/signed-request.js';
 import { digestOf, isSigned, readClaim, type Claim } from '../../api/signature.js';
 

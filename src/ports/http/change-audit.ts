@@ -1,8 +1,8 @@
 import type { Request, RequestHandler } from 'express';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { Audit } from '../../net/client-limits/audit.js';
-import type { ErrorDocument } from '../../api/documents/error.js';
-import type { ChannelTest, NotificationTestDocument } from '../../api/documents/events/notifications.js';
+import type { ErrorDocument } from '../../api/error.js';
+import type { ChannelTest, NotificationTestDocument } from '../../api/notifications.js';
 import type { Operator } from './access.js';
 import { Gate } from './gate/gate.js';
 

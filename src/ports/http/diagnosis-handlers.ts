@@ -1,7 +1,7 @@
 import type { Request, Response } from 'express';
-import type { Diagnosis } from '../../api/diagnosis/diagnosis.js';
-import type { NotificationsDocument, NotificationTestDocument } from '../../api/documents/events/notifications.js';
-import { sampleEvent } from '../../api/documents/events/sample-event.js';
+import type { Diagnosis } from '../../api/diagnosis.js';
+import type { NotificationsDocument, NotificationTestDocument } from '../../api/notifications.js';
+import { sampleEvent } from '../../api/event.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { findGroup } from './group-handlers.js';
 import { readNothing } from './requests/request-body.js';

@@ -1,8 +1,8 @@
 import type { Request, Response } from 'express';
 import { serverId, type Preview, type PreviewedChange, type ServerId } from '../../../sentinel/index.js';
-import type { EventsDocument, HistoryDocument } from '../../api/documents/events/timeline.js';
-import { factDocument, type FactDocument } from '../../api/documents/fact.js';
-import { whyDocument } from '../../api/documents/forecast/why.js';
+import type { EventsDocument, HistoryDocument } from '../../api/history.js';
+import { factDocument, type FactDocument } from '../../api/fact.js';
+import { whyDocument } from '../../api/why.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { lastFailover } from '../../events/history/last-failover.js';

@@ -1,5 +1,5 @@
 import type { RequestHandler } from 'express';
-import type { DoneDocument } from '../../api/documents/done.js';
+import type { DoneDocument } from '../../api/change.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { doneText, findGroup } from './group-handlers.js';
 import { readDrainClaim, readNothing } from './requests/request-body.js';

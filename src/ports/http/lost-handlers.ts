@@ -1,8 +1,8 @@
 import type { Request, Response } from 'express';
 import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { AppError } from '../../platform/errors.js';
-import type { DoneDocument } from '../../api/documents/done.js';
-import type { LostDocument } from '../../api/documents/lost.js';
+import type { DoneDocument } from '../../api/change.js';
+import type { LostDocument } from '../../api/lost.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { findGroup } from './group-handlers.js';
 import { readNothing, readServer } from './requests/request-body.js';

@@ -6,7 +6,7 @@ import type { ClientLimits } from '../../net/client-limits/limits.js';
 import { ConnectionLimits } from '../../net/client-limits/connection-limits.js';
 import { AppError } from '../../platform/errors.js';
 import type { TlsAcceptor } from '../../net/tls/acceptor.js';
-import { errorAnswer } from '../../api/documents/error.js';
+import { errorAnswer } from '../../api/error.js';
 import { createApp, refuseRequest, type AppOptions } from './app.js';
 import { createArrivals } from './gate/arrivals.js';
 import { Gate } from './gate/gate.js';

@@ -1,6 +1,6 @@
 import type { GroupSnapshot } from '../../../sentinel/index.js';
 import type { ReadMetric, Sample } from './sample.js';
-import { groupStatus } from '../../api/documents/group-status.js';
+import { groupStatus } from '../../api/group-status.js';
 
 /** The metrics of each group. */
 export const GROUP_METRICS: readonly ReadMetric[] = [

@@ -1,6 +1,6 @@
 import type { GroupSnapshot } from '../../../sentinel/index.js';
 import type { ClientLimits } from '../../net/client-limits/limits.js';
-import type { ChannelDocument } from '../../api/documents/events/notifications.js';
+import type { ChannelDocument } from '../../api/notifications.js';
 import type { GroupStatistics, Supervisor } from '../../api/supervisor.js';
 
 /** The data of one scrape. */

@@ -1,8 +1,7 @@
 import type { GroupSnapshot } from '../../../sentinel/index.js';
-import type { EventDocument } from '../../api/documents/events/event.js';
-import type { GroupDetails } from '../../api/documents/live/group-details.js';
-import { lagDocument } from '../../api/documents/live/lag.js';
-import { virtualAddressesDocument } from '../../api/documents/virtual-addresses.js';
+import type { EventDocument } from '../../api/event.js';
+import { lagDocument, type GroupDetails } from '../../api/live.js';
+import { virtualAddressesDocument } from '../../api/virtual-addresses.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
 import { latestChange } from '../../events/history/latest-change.js';

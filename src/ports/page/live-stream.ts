@@ -1,7 +1,6 @@
 import type { ServerResponse } from 'node:http';
-import type { GroupDetails } from '../../api/documents/live/group-details.js';
-import { groupOverview } from '../../api/documents/live/group-overview.js';
-import { createGroupDocuments } from '../../api/group-documents.js';
+import { groupOverview, type GroupDetails } from '../../api/live.js';
+import { createGroupDocuments } from '../../api/group.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Cancel } from '../../platform/timers.js';

@@ -1,6 +1,5 @@
 import type { RequestHandler } from 'express';
-import { findSnapshot } from '../../api/find-snapshot.js';
-import type { Supervisor } from '../../api/supervisor.js';
+import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
 import { connectedTo, senderOf } from '../../net/client-limits/sender.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { LagHistory } from './lag-history.js';

@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import type { GroupDocument } from '../../../src/api/documents/group.js';
+import type { GroupDocument } from '../../../src/api/group.js';
 import { renderServerTable } from '../../../src/cli/tables/server-table.js';
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';

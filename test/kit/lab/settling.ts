@@ -1,4 +1,4 @@
-import type { GroupDocument } from '../../../src/api/documents/group.js';
+import type { GroupDocument } from '../../../src/api/group.js';
 import { sentinelLack } from '../../../tools/bench/redis-sentinel.js';
 import { getDocument } from './hosts/host-sockets.js';
 import type { LabHost } from './hosts/lab-host.js';

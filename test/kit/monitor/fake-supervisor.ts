@@ -1,6 +1,6 @@
 import { epoch, type Change, type GroupSnapshot, type EventData, type ServerId } from '../../../sentinel/index.js';
 import type { CrashPoint, Supervisor } from '../../../src/api/supervisor.js';
-import { createEventIds } from '../../../src/api/documents/events/event-id.js';
+import { createEventIds } from '../../../src/api/event-id.js';
 import type { Answer } from '../../../src/texts/refusals.js';
 import { NOW_UNIX_MS, sampleSnapshot } from './sample-snapshot.js';
 

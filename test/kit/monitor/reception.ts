@@ -1,7 +1,7 @@
 import type { Audit, AuditEntry } from '../../../src/net/client-limits/audit.js';
 import { createClientLimits, type ClientLimits } from '../../../src/net/client-limits/limits.js';
 import { FairScheduler, type Scheduler } from '../../../src/net/client-limits/scheduler.js';
-import type { Diagnosis } from '../../../src/api/diagnosis/diagnosis.js';
+import type { Diagnosis } from '../../../src/api/diagnosis.js';
 import { sampleDiagnosis } from './sample-diagnosis.js';
 import type { LagHistory } from '../../../src/ports/page/lag-history.js';
 import { processorMs, systemTimers, type Timers } from '../../../src/platform/timers.js';

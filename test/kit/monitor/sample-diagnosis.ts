@@ -1,5 +1,5 @@
-import type { CheckDocument } from '../../../src/api/diagnosis/check-document.js';
-import type { Diagnosis } from '../../../src/api/diagnosis/diagnosis.js';
+import type { CheckDocument } from '../../../src/api/check.js';
+import type { Diagnosis } from '../../../src/api/diagnosis.js';
 
 const HOSTS = ['10.0.0.5', '10.0.0.6', '10.0.0.7'];
 

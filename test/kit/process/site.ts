@@ -5,7 +5,7 @@ import { writeQuorateConfig, type QuorateSettings } from '../../../tools/local-h
 import { waitUntil } from '../../../tools/local-hosts/deadline.js';
 import { replicationObstacle } from '../../../tools/local-hosts/redis-process.js';
 import { startProcess, type ProcessHandle } from '../../../tools/local-hosts/process-handle.js';
-import type { GroupDocument } from '../../../src/api/documents/group.js';
+import type { GroupDocument } from '../../../src/api/group.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { readLogLines } from '../log-lines.js';
 import { startRedis, type RedisProcess, type RedisStart } from '../servers/redis-server.js';

@@ -1,5 +1,5 @@
 import type { Effect, MonitorId } from '../../../sentinel/index.js';
-import { createEventIds, type ReportedEvent } from '../../../src/api/documents/events/event-id.js';
+import { createEventIds, type ReportedEvent } from '../../../src/api/event-id.js';
 import { World, type WorldOptions } from '../../../src/simulator/world/world.js';
 
 /** A world, and the events that each of its monitors has reported. */

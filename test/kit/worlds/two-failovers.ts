@@ -1,5 +1,5 @@
 import type { MonitorId } from '../../../sentinel/index.js';
-import type { ReportedEvent } from '../../../src/api/documents/events/event-id.js';
+import type { ReportedEvent } from '../../../src/api/event-id.js';
 import { createTellingWorld } from './telling-world.js';
 
 /** The events of three monitors, while their master is lost twice. */

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { VirtualAddressesDocument } from '../../../src/api/documents/virtual-addresses.js';
+import type { VirtualAddressesDocument } from '../../../src/api/virtual-addresses.js';
 import {
   LONG_LEASE,
   BOTH_ADDRESSES,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../src/api/documents/virtual-addresses.js';
+import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../src/api/virtual-addresses.js';
 import { AddressCloud, cloudProgram } from '../../kit/lab/addresses/address-cloud.js';
 import { expectOneHolder, masterWithAddress, moveAway, watchLab } from '../../kit/lab/addresses/address-lab.js';
 import { sharedNowMs } from '../../kit/lab/clients/client-plan.js';

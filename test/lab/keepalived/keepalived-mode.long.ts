@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../src/api/documents/virtual-addresses.js';
+import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../src/api/virtual-addresses.js';
 import {
   LONG_LEASE,
   expectOneHolder,

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { EventData } from '../../../sentinel/index.js';
-import { createEventIds } from '../../../src/api/documents/events/event-id.js';
+import { createEventIds } from '../../../src/api/event-id.js';
 import { eventsOfTwoFailovers } from '../../kit/worlds/two-failovers.js';
 import { E, M, S } from '../../kit/worlds/lab.js';
 

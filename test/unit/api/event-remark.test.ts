@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { GroupEvent, ServerProspect } from '../../../sentinel/index.js';
-import { remarkOn } from '../../../src/api/documents/events/event-remark.js';
+import { remarkOn } from '../../../src/api/event-remark.js';
 import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { S } from '../../kit/worlds/lab.js';
 

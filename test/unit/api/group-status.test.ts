@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { monitorId, serverId, type GroupSnapshot } from '../../../sentinel/index.js';
-import { groupStatus } from '../../../src/api/documents/group-status.js';
+import { groupStatus } from '../../../src/api/group-status.js';
 import { sampleMonitor, sampleSnapshot, sampleServer } from '../../kit/monitor/sample-snapshot.js';
 
 const otherMonitor = { monitor: monitorId('10.0.0.6:26379') };

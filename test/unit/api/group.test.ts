@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import { monitorId, serverId, type GroupSnapshot } from '../../../sentinel/index.js';
 import { renderServerTable } from '../../../src/cli/tables/server-table.js';
-import { groupDocument } from '../../../src/api/documents/group.js';
-import { groupSummary } from '../../../src/api/documents/group-summary.js';
+import { groupDocument, groupSummary } from '../../../src/api/group.js';
 import {
   NOW_UNIX_MS,
   sampleMonitor,

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { requestEvent } from '../../../src/api/documents/events/request-event.js';
+import { requestEvent } from '../../../src/api/event.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 
 const GROUP = '/api/v1/groups/telemetry';

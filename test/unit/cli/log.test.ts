@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { EventDocument } from '../../../src/api/documents/events/event.js';
+import type { EventDocument } from '../../../src/api/event.js';
 import { AppError } from '../../../src/platform/errors.js';
 import { systemTimers } from '../../../src/platform/timers.js';
 import { entry } from '../events/history/entries.js';

@@ -90,7 +90,7 @@ describe('the monitors that ts asks', () => {
         '  127.0.0.1:1  nothing listens there (connection refused)\n' +
         `  127.0.0.1:${html.port}  answered with status 200 and no JSON; it is no Quorate monitor\n` +
         `  127.0.0.1:${rude.port}  closed the connection without an answer; perhaps it wants TLS (monitor.tls)\n` +
-        `  127.0.0.1:${json.port}  the answer lacks a list at answer.groups [E_UNREACHABLE]\n` +
+        `  127.0.0.1:${json.port}  expected type array at response.groups [E_UNREACHABLE]\n` +
         'Start quorated there, or name another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.\n',
     );
     await Promise.all([html.close(), rude.close(), json.close()]);

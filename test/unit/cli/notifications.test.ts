@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import type { ChannelDocument, ChannelTest } from '../../../src/api/documents/events/notifications.js';
-import type { EventDocument } from '../../../src/api/documents/events/event.js';
+import type { ChannelDocument, ChannelTest } from '../../../src/api/notifications.js';
+import type { EventDocument } from '../../../src/api/event.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { ts } from './ts-bed.js';
 

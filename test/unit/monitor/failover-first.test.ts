@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { ReportedEvent } from '../../../src/api/documents/events/event-id.js';
+import type { ReportedEvent } from '../../../src/api/event-id.js';
 import { putFailoverFirst } from '../../../src/monitor/failover-first.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 

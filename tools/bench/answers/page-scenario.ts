@@ -1,5 +1,5 @@
 import type { Browser } from 'playwright-core';
-import type { GroupDocument } from '../../../src/api/documents/group.js';
+import type { GroupDocument } from '../../../src/api/group.js';
 import type { Host } from '../../local-hosts/cluster.js';
 import { waitUntil } from '../../local-hosts/deadline.js';
 import { PORTS } from '../../local-hosts/free-ports.js';

@@ -1,6 +1,6 @@
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { parseAddress } from '../../../platform/endpoint/host-port.js';
-import type { GroupDocument } from '../../../api/documents/group.js';
+import type { GroupDocument } from '../../../api/group.js';
 import type { Io } from '../../terminal/io.js';
 import { renderDone } from '../../terminal/json-output.js';
 import type { DryRunOptions, GroupOptions, ShowOptions } from '../../client/options.js';

@@ -1,10 +1,9 @@
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { askDiagnosis } from '../../client/diagnosis-questions.js';
+import { askDiagnosis, askFailover, askFailoverPreview, askGroups, askOnlyGroup } from '../../client/questions.js';
 import { findServer } from '../../client/find-server.js';
 import { CHANGE_GOES_ON, type Io } from '../../terminal/io.js';
 import { renderDone } from '../../terminal/json-output.js';
 import type { FailoverOptions } from '../../client/options.js';
-import { askFailover, askFailoverPreview, askGroups, askOnlyGroup } from '../../client/questions.js';
 import { askMonitors } from '../../client/session.js';
 import { addServer } from './add-server.js';
 import { forcePromotion } from './force-promotion.js';

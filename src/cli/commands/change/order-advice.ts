@@ -1,7 +1,7 @@
 import { joinAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
-import type { GroupDocument } from '../../../api/documents/group.js';
-import type { ServerDocument } from '../../../api/documents/server.js';
+import type { GroupDocument } from '../../../api/group.js';
+import type { ServerDocument } from '../../../api/server.js';
 
 /**
  * The advice for an order that a monitor refused. An order can only name servers of the group, but operators often try

@@ -1,6 +1,6 @@
 import { joinAddress, splitAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import type { GroupDocument } from '../../../api/documents/group.js';
+import type { GroupDocument } from '../../../api/group.js';
 import { pause, systemTimers, type Timers } from '../../../platform/timers.js';
 import type { Io } from '../../terminal/io.js';
 import { renderDone } from '../../terminal/json-output.js';

@@ -1,3 +1,4 @@
+import * as z from 'zod/mini';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { parseJson } from '../../../platform/json.js';
 import type { Io } from '../../terminal/io.js';
@@ -18,7 +19,7 @@ function questionOf(
   path: string,
   data: string | undefined,
 ): (client: MonitorClient) => Promise<unknown> {
-  const read = (answer: unknown): unknown => answer;
+  const read = z.unknown();
   if (method === 'GET' && data === undefined) return (client) => client.get(path, read, { isSigned: true });
   if (method !== 'PUT' && method !== 'POST') {
     throw usage(

@@ -1,4 +1,4 @@
-import type { CheckDocument } from '../../../api/diagnosis/check-document.js';
+import type { CheckDocument } from '../../../api/check.js';
 import type { AppError } from '../../../platform/errors.js';
 import type { MonitorAnswer } from '../../client/every-monitor.js';
 

@@ -1,5 +1,5 @@
 import { systemTimers } from '../../../platform/timers.js';
-import { askCheck } from '../../client/diagnosis-questions.js';
+import { askCheck } from '../../client/questions.js';
 import { askEveryMonitor } from '../../client/every-monitor.js';
 import type { ShowOptions } from '../../client/options.js';
 import type { Io } from '../../terminal/io.js';

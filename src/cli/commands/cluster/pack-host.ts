@@ -1,7 +1,6 @@
 import { AppError } from '../../../platform/errors.js';
-import { askCheck, askDiagnosis } from '../../client/diagnosis-questions.js';
+import { askCheck, askDiagnosis, askEvents, askGroups, askHistory } from '../../client/questions.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
-import { askEvents, askGroups, askHistory } from '../../client/questions.js';
 import { renderLeaseTables } from '../../tables/lease-table.js';
 import { renderMonitorTables } from '../../tables/monitor-table.js';
 import { renderServerTables } from '../../tables/server-table.js';

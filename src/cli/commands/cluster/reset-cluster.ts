@@ -1,9 +1,8 @@
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import type { GroupDocument } from '../../../api/documents/group.js';
-import type { ServerDocument } from '../../../api/documents/server.js';
+import type { GroupDocument } from '../../../api/group.js';
+import type { ServerDocument } from '../../../api/server.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import type { FactDocument } from '../../../api/documents/fact.js';
-import { changeAnswer, fact } from '../../client/answer-shapes.js';
+import { factDocumentSchema, type FactDocument } from '../../../api/fact.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import type { ConfirmedOptions } from '../../client/options.js';
 import { retry } from '../../client/retry.js';
@@ -13,6 +12,7 @@ import { askMonitors } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { printable } from '../../../platform/values/printable.js';
 import { evenText } from '../../../texts/refusals.js';
+import { doneDocumentSchema } from '../../../api/change.js';
 
 type Tell = (text: string) => void;
 
@@ -44,10 +44,12 @@ async function previewResets(client: MonitorClient, options: ConfirmedOptions): 
   const previews: ResetPreview[] = [];
   for (const { group, has_quorum } of await askGroups(client, options.group)) {
     if (has_quorum) continue;
-    const preview = await client.get(`${groupPath(group)}/preview?reset`, fact).catch((error: unknown) => {
-      if (error instanceof AppError && error.code === 'E_ONLY_WATCHED') return null;
-      throw error;
-    });
+    const preview = await client
+      .get(`${groupPath(group)}/preview?reset`, factDocumentSchema)
+      .catch((error: unknown) => {
+        if (error instanceof AppError && error.code === 'E_ONLY_WATCHED') return null;
+        throw error;
+      });
     if (preview?.kind === 'reset') previews.push({ ...preview, group });
   }
   return previews;
@@ -74,7 +76,7 @@ async function reset(
     for (const group of left) {
       try {
         const path = `${groupPath(group)}/members/reset`;
-        tell(`${group}: ${(await client.change('POST', path, { body: {}, read: changeAnswer })).text}`);
+        tell(`${group}: ${(await client.change('POST', path, { body: {}, read: doneDocumentSchema })).text}`);
         left.delete(group);
       } catch (error) {
         if (!(error instanceof AppError) || error.code !== 'E_BUSY') throw error;

@@ -1,5 +1,5 @@
-import type { FactDocument } from '../../../api/documents/fact.js';
-import type { GroupDocument } from '../../../api/documents/group.js';
+import type { FactDocument } from '../../../api/fact.js';
+import type { GroupDocument } from '../../../api/group.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';

@@ -1,10 +1,9 @@
-import type { DrainDocument, HostDocument, HostGroupDocument } from '../../../api/documents/forecast/host.js';
+import { hostDocumentSchema, type HostDocument, type HostGroupDocument } from '../../../api/host.js';
 import { joinAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { drainText } from '../../../texts/drain-text.js';
 import { printable } from '../../../platform/values/printable.js';
-import { changeAnswer } from '../../client/answer-shapes.js';
 import { parseMonitorAddress } from '../../client/monitor-address.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import type { DrainOptions } from '../../client/options.js';
@@ -12,17 +11,9 @@ import { operatorName } from '../../client/operator.js';
 import { groupPath } from '../../client/questions.js';
 import { retry } from '../../client/retry.js';
 import { askMonitors, listMonitors, type CommonOptions } from '../../client/session.js';
-import { fields, flag, list, nullable, text } from '../../client/shape.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
-
-const hostAnswer = fields<HostDocument>({
-  monitor: text,
-  is_drained: flag,
-  drain: nullable(fields<DrainDocument>({ id: text, owner: text, reason: text, since: text })),
-  is_safe: flag,
-  groups: list(fields<HostGroupDocument>({ group: text, engine: text, leads: flag, obstacle: nullable(text) })),
-});
+import { doneDocumentSchema } from '../../../api/change.js';
 
 /** The refusals that a late answer or a change in progress can cause. */
 export const PASSING = [
@@ -134,12 +125,12 @@ export async function askHost<T>(
 
 /** What a restart of the monitor's host would do. */
 export function checkHost(client: MonitorClient): Promise<HostDocument> {
-  return client.get('/api/v1/host', hostAnswer);
+  return client.get('/api/v1/host', hostDocumentSchema);
 }
 
 /** Asks for a change. @returns what was done, in words */
 export async function post(client: MonitorClient, path: string, body: object = {}): Promise<string> {
-  return (await client.change('POST', path, { body, read: changeAnswer })).text;
+  return (await client.change('POST', path, { body, read: doneDocumentSchema })).text;
 }
 
 function postInGroup(io: Io, client: MonitorClient, path: string, claim: Draining['claim']): Promise<string> {

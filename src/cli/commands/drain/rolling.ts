@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import type { GroupDocument } from '../../../api/documents/group.js';
+import type { GroupDocument } from '../../../api/group.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { drainText } from '../../../texts/drain-text.js';

@@ -1,4 +1,4 @@
-import type { EventDocument } from '../../../api/documents/events/event.js';
+import type { EventDocument } from '../../../api/event.js';
 import { EXIT } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import type { MonitorClient } from '../../client/monitor-client.js';

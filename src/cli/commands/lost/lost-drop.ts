@@ -1,10 +1,10 @@
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { changeAnswer } from '../../client/answer-shapes.js';
 import { askEveryMonitor } from '../../client/every-monitor.js';
 import type { Io } from '../../terminal/io.js';
 import { findDivergence } from './lost-histories.js';
 import type { GroupOptions } from '../../client/options.js';
 import { groupPath } from '../../client/questions.js';
+import { doneDocumentSchema } from '../../../api/change.js';
 
 /** `ts lost drop`: removes a kept history before it expires. */
 export async function lostDrop(io: Io, id: string, options: GroupOptions): Promise<number> {
@@ -12,7 +12,7 @@ export async function lostDrop(io: Io, id: string, options: GroupOptions): Promi
   const said = await askEveryMonitor(io, options, async (client, group) => {
     if (client.monitor.host !== monitor) return null;
     const path = `${groupPath(group)}/lost/${encodeURIComponent(id)}/drop`;
-    return client.change('POST', path, { body: {}, read: changeAnswer });
+    return client.change('POST', path, { body: {}, read: doneDocumentSchema });
   });
   for (const { answer } of said) {
     if (answer instanceof AppError) throw answer;

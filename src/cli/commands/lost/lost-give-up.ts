@@ -1,9 +1,9 @@
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { changeAnswer } from '../../client/answer-shapes.js';
 import { askEveryMonitor } from '../../client/every-monitor.js';
 import type { Io } from '../../terminal/io.js';
 import type { GroupOptions } from '../../client/options.js';
 import { groupPath } from '../../client/questions.js';
+import { doneDocumentSchema } from '../../../api/change.js';
 
 export interface GiveUpOptions extends GroupOptions {
   readonly yesLoseHistory?: boolean;
@@ -17,7 +17,7 @@ export async function lostGiveUp(io: Io, server: string, options: GiveUpOptions)
     });
   }
   const said = await askEveryMonitor(io, options, (client, group) =>
-    client.change('POST', `${groupPath(group)}/give-up`, { body: { server }, read: changeAnswer }),
+    client.change('POST', `${groupPath(group)}/give-up`, { body: { server }, read: doneDocumentSchema }),
   );
   const failures: AppError[] = [];
   for (const { answer } of said) {

@@ -1,10 +1,10 @@
 import { AppError } from '../../../platform/errors.js';
 import type { Manifest } from '../../../host/lost-and-found/manifest.js';
-import { lostAnswer } from '../../client/answer-shapes.js';
 import { askEveryMonitor } from '../../client/every-monitor.js';
 import type { Io } from '../../terminal/io.js';
 import type { GroupOptions } from '../../client/options.js';
 import { groupPath } from '../../client/questions.js';
+import { lostDocumentSchema } from '../../../api/lost.js';
 
 /** The lost histories that the monitors of a group have kept. */
 export interface Divergences {
@@ -17,7 +17,7 @@ export interface Divergences {
 /** Asks every monitor: a history is only on the host that kept it. */
 export async function findDivergences(io: Io, options: GroupOptions): Promise<Divergences> {
   const said = await askEveryMonitor(io, options, (client, group) =>
-    client.get(`${groupPath(group)}/lost`, lostAnswer),
+    client.get(`${groupPath(group)}/lost`, lostDocumentSchema),
   );
   const found = said.flatMap(({ monitor, answer }) =>
     answer instanceof AppError ? [] : answer.lost.map((entry) => ({ monitor, entry })),

@@ -1,5 +1,5 @@
 import { EXIT } from '../../../platform/errors.js';
-import type { GroupDocument } from '../../../api/documents/group.js';
+import type { GroupDocument } from '../../../api/group.js';
 import type { Io } from '../../terminal/io.js';
 import type { GroupOptions } from '../../client/options.js';
 import { printable } from '../../../platform/values/printable.js';

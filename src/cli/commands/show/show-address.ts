@@ -1,6 +1,6 @@
 import { joinAddress, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import type { VirtualAddressesDocument } from '../../../api/documents/virtual-addresses.js';
+import type { VirtualAddressesDocument } from '../../../api/virtual-addresses.js';
 import { renderVirtualAddressTable, virtualAddressViews } from '../../tables/virtual-address-table.js';
 import { renderPauses } from '../../tables/pause-lines.js';
 import type { Io } from '../../terminal/io.js';

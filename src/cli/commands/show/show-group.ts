@@ -1,4 +1,4 @@
-import type { GroupSummary } from '../../../api/documents/group-summary.js';
+import type { GroupSummary } from '../../../api/group.js';
 import { AppError } from '../../../platform/errors.js';
 import { exitCodeOf } from '../../terminal/exit-code.js';
 import { renderGroupTable } from '../../tables/group-table.js';

@@ -1,5 +1,5 @@
-import type { GroupDocument } from '../../../api/documents/group.js';
-import type { ServerDocument } from '../../../api/documents/server.js';
+import type { GroupDocument } from '../../../api/group.js';
+import type { ServerDocument } from '../../../api/server.js';
 import { EXIT } from '../../../platform/errors.js';
 import type { GroupOptions } from '../../client/options.js';
 import type { Io } from '../../terminal/io.js';

@@ -1,4 +1,4 @@
-import type { ServerDocument } from '../../../api/documents/server.js';
+import type { ServerDocument } from '../../../api/server.js';
 import { serversByAddress } from '../../tables/server-table.js';
 import { discardDivergedWrites, moveMaster, pauseOrResume, type Act } from './act.js';
 import type { WatchState } from './watch-state.js';

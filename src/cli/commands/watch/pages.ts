@@ -1,4 +1,4 @@
-import type { GroupDocument } from '../../../api/documents/group.js';
+import type { GroupDocument } from '../../../api/group.js';
 import { renderServerDetail } from '../../tables/server-detail.js';
 import { WIDE_HEADS, serverRow, serversByAddress, type ServerHead } from '../../tables/server-table.js';
 import { layOutTable, renderTextTable, type TableLines } from '../../tables/text-table.js';

@@ -1,6 +1,5 @@
-import type { TimelineEntry } from '../../../api/documents/events/timeline.js';
-import type { GroupDocument } from '../../../api/documents/group.js';
-import type { GroupSummary } from '../../../api/documents/group-summary.js';
+import type { TimelineEntry } from '../../../api/history.js';
+import type { GroupDocument, GroupSummary } from '../../../api/group.js';
 import type { Act } from './act.js';
 
 /** All that `ts watch` has to draw. */

@@ -1,4 +1,4 @@
-import type { EventDocument } from '../../../api/documents/events/event.js';
+import type { EventDocument } from '../../../api/event.js';
 import type { EventMessage } from './message.js';
 
 /** A way on which events leave Quorate, such as AMQP or mail. */

@@ -1,4 +1,4 @@
-import type { EventDocument } from '../../../api/documents/events/event.js';
+import type { EventDocument } from '../../../api/event.js';
 import { timelineOf } from '../../history/timeline.js';
 import { printable } from '../../../platform/values/printable.js';
 

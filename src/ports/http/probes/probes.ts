@@ -1,16 +1,15 @@
 import type { Request, RequestHandler, Response } from 'express';
 import type { GroupSnapshot } from '../../../../sentinel/index.js';
-import { probeDocument } from '../../../api/documents/probes/probe.js';
-import { findSnapshot } from '../../../api/find-snapshot.js';
 import {
+  probeDocument,
   findOwnServer,
   isLinkedReplica,
   isMaster,
   isRunning,
   takesWrites,
   type OwnServer,
-} from '../../../api/documents/probes/own-server.js';
-import type { Supervisor } from '../../../api/supervisor.js';
+} from '../../../api/probe.js';
+import { findSnapshot, type Supervisor } from '../../../api/supervisor.js';
 import { Gate } from '../gate/gate.js';
 import { queryOf } from '../requests/query.js';
 import { readProbeQuery } from './probe-query.js';

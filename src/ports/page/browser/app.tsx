@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { GroupOverview } from '../../../api/documents/live/group-overview.js';
+import type { GroupOverview } from '../../../api/live.js';
 import { LoginContext } from './acting/act-dialog.js';
 import type { Login } from './acting/send-change.js';
 import { ageText } from './pieces/age.js';

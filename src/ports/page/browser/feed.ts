@@ -1,5 +1,4 @@
-import type { GroupDetails } from '../../../api/documents/live/group-details.js';
-import type { GroupOverview } from '../../../api/documents/live/group-overview.js';
+import type { GroupDetails, GroupOverview } from '../../../api/live.js';
 import { readDocument } from './pieces/read-document.js';
 
 /** What the monitor has sent. */

@@ -1,4 +1,4 @@
-import type { GroupOverview } from '../../../api/documents/live/group-overview.js';
+import type { GroupOverview } from '../../../api/live.js';
 import { Mark } from './pieces/mark.js';
 import { ServerTable } from './pieces/server-table.js';
 import { bySeriousness, summaryOf, summaryOfAll } from './pieces/summary.js';

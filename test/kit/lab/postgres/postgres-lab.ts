@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { GroupDocument } from '../../../../src/api/documents/group.js';
+import type { GroupDocument } from '../../../../src/api/group.js';
 import type { Address } from '../../../../src/platform/endpoint/host-port.js';
 import { waitUntil } from '../../../../tools/local-hosts/deadline.js';
 import { PORTS } from '../../../../tools/local-hosts/free-ports.js';

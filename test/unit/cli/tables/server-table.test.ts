@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { serverId, type GroupSnapshot, type Note } from '../../../../sentinel/index.js';
 import { renderServerTable, renderServerTables } from '../../../../src/cli/tables/server-table.js';
-import { groupDocument } from '../../../../src/api/documents/group.js';
+import { groupDocument } from '../../../../src/api/group.js';
 import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../kit/monitor/sample-snapshot.js';
 
 const ids = (...hosts: string[]) => hosts.map((host) => serverId(`${host}:6379`));

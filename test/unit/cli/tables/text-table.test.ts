@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { widthOf } from '../../../../src/cli/terminal/io.js';
 import { renderServerTable } from '../../../../src/cli/tables/server-table.js';
 import { renderTextTable } from '../../../../src/cli/tables/text-table.js';
-import { groupDocument } from '../../../../src/api/documents/group.js';
+import { groupDocument } from '../../../../src/api/group.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 
 function tableWith(kind: 'ok' | 'degraded', width = Number.POSITIVE_INFINITY): string {

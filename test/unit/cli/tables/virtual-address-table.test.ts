@@ -1,10 +1,7 @@
 import { expect } from 'chai';
 import { monitorId } from '../../../../sentinel/index.js';
 import { renderVirtualAddressTable, virtualAddressViews } from '../../../../src/cli/tables/virtual-address-table.js';
-import type {
-  VirtualAddressDocument,
-  VirtualAddressesDocument,
-} from '../../../../src/api/documents/virtual-addresses.js';
+import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../../../src/api/virtual-addresses.js';
 import { startHttpBed } from '../../../kit/monitor/http-bed.js';
 import { sampleMonitor, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 import { ts } from '../ts-bed.js';

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import stringWidth from 'fast-string-width';
 import { monitorId, serverId } from '../../../../sentinel/index.js';
-import { groupDocument } from '../../../../src/api/documents/group.js';
-import { groupSummary } from '../../../../src/api/documents/group-summary.js';
+import { groupDocument, groupSummary } from '../../../../src/api/group.js';
 import { renderGroupTable } from '../../../../src/cli/tables/group-table.js';
 import { renderHistory } from '../../../../src/cli/tables/history-table.js';
 import { renderLeaseTables } from '../../../../src/cli/tables/lease-table.js';

@@ -1,4 +1,4 @@
-import { eventDocument, type EventDocument } from '../../../../src/api/documents/events/event.js';
+import { eventDocument, type EventDocument } from '../../../../src/api/event.js';
 import type { Entry } from '../../../../src/events/history/entry.js';
 import { createEventList } from '../../../../src/events/history/event-list.js';
 import { M } from '../../../kit/worlds/lab.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { eventDocument, type EventDocument } from '../../../../src/api/documents/events/event.js';
+import { eventDocument, type EventDocument } from '../../../../src/api/event.js';
 import { createEventList } from '../../../../src/events/history/event-list.js';
 import { latestChange } from '../../../../src/events/history/latest-change.js';
 import { entry } from './entries.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { EventDocument } from '../../../../src/api/documents/events/event.js';
+import type { EventDocument } from '../../../../src/api/event.js';
 import { missedFailover } from '../../../../src/events/history/missed-failover.js';
 import { entry } from './entries.js';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { EventDocument } from '../../../../src/api/documents/events/event.js';
+import type { EventDocument } from '../../../../src/api/event.js';
 import { timelineOf } from '../../../../src/events/history/timeline.js';
 import { entry, twoFailovers } from './entries.js';
 

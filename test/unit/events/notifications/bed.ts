@@ -1,5 +1,5 @@
 import type { MonitorId } from '../../../../sentinel/index.js';
-import type { EventDocument } from '../../../../src/api/documents/events/event.js';
+import type { EventDocument } from '../../../../src/api/event.js';
 import { createEventHistory, type EventHistory } from '../../../../src/events/history/event-history.js';
 import type { Entry } from '../../../../src/events/history/entry.js';
 import type { Channel } from '../../../../src/events/notifications/channels/channel.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { groupStatus } from '../../../../src/api/documents/group-status.js';
+import { groupStatus } from '../../../../src/api/group-status.js';
 import { noteText } from '../../../../src/texts/notes.js';
 import { M, S } from '../../../kit/worlds/lab.js';
 import { WatchingSite } from './watching-site.js';

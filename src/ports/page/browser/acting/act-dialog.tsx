@@ -1,7 +1,7 @@
 import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import type { DoneDocument } from '../../../../api/documents/done.js';
-import type { FactDocument } from '../../../../api/documents/fact.js';
+import type { DoneDocument } from '../../../../api/change.js';
+import type { FactDocument } from '../../../../api/fact.js';
 import { askMonitor, type Answer } from '../pieces/ask-monitor.js';
 import { Mark } from '../pieces/mark.js';
 import type { Summary } from '../pieces/summary.js';

@@ -1,4 +1,4 @@
-import type { GroupDocument } from '../../../../api/documents/group.js';
+import type { GroupDocument } from '../../../../api/group.js';
 
 /** Something that an operator can do to a group. */
 export interface Act {

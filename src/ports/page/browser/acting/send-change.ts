@@ -1,8 +1,7 @@
 import { hmac } from '@noble/hashes/hmac.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
-import type { DoneDocument } from '../../../../api/documents/done.js';
-import type { NonceDocument } from '../../../../api/documents/nonce.js';
+import type { DoneDocument, NonceDocument } from '../../../../api/change.js';
 import { authorization, signedText, USER_HEADER } from '../../../../api/signed-request.js';
 import { askMonitor, type Answer } from '../pieces/ask-monitor.js';
 import type { Act } from './acts.js';

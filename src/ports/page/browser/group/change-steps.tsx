@@ -1,4 +1,4 @@
-import type { EventDocument } from '../../../../api/documents/events/event.js';
+import type { EventDocument } from '../../../../api/event.js';
 import { durationText } from '../../../../platform/values/measure-text.js';
 import { ageText } from '../pieces/age.js';
 

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { WhyDocument } from '../../../../api/documents/forecast/why.js';
-import type { GroupDocument } from '../../../../api/documents/group.js';
+import type { WhyDocument } from '../../../../api/why.js';
+import type { GroupDocument } from '../../../../api/group.js';
 import { askMonitor } from '../pieces/ask-monitor.js';
 
 /** What would follow if a host were lost now. The monitor is asked again when something has changed. */

@@ -1,5 +1,4 @@
-import type { GroupDetails } from '../../../../api/documents/live/group-details.js';
-import type { GroupOverview } from '../../../../api/documents/live/group-overview.js';
+import type { GroupDetails, GroupOverview } from '../../../../api/live.js';
 import { ChangeSteps } from './change-steps.js';
 import { ForecastCard } from './forecast-card.js';
 import { HistoryList } from './history-list.js';

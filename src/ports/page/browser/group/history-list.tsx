@@ -1,4 +1,4 @@
-import type { TimelineEntry } from '../../../../api/documents/events/timeline.js';
+import type { TimelineEntry } from '../../../../api/history.js';
 
 /** More are behind a click. */
 const FIRST_ENTRIES = 8;

@@ -1,4 +1,4 @@
-import type { LagDocument } from '../../../../api/documents/live/lag.js';
+import type { LagDocument } from '../../../../api/live.js';
 import { DRAWING, lagLines, legendText } from './lag-line.js';
 import { sizeText } from '../../../../platform/values/measure-text.js';
 

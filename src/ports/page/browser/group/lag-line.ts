@@ -1,4 +1,4 @@
-import type { LagDocument } from '../../../../api/documents/live/lag.js';
+import type { LagDocument } from '../../../../api/live.js';
 import { sizeText } from '../../../../platform/values/measure-text.js';
 
 /** The size of the drawing, in its own units. The right end is now. */

@@ -1,5 +1,5 @@
-import type { GroupDetails } from '../../../../api/documents/live/group-details.js';
-import type { VirtualAddressDocument } from '../../../../api/documents/virtual-addresses.js';
+import type { GroupDetails } from '../../../../api/live.js';
+import type { VirtualAddressDocument } from '../../../../api/virtual-addresses.js';
 import { ageText } from '../pieces/age.js';
 import { hostOf } from '../pieces/host.js';
 

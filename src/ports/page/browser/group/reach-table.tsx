@@ -1,4 +1,4 @@
-import type { GroupDocument } from '../../../../api/documents/group.js';
+import type { GroupDocument } from '../../../../api/group.js';
 import { cutTexts, reachOf, type Reach, type Reachability } from './reach.js';
 
 /** A larger group shows only the hosts that somebody does not reach. */

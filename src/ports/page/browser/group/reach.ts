@@ -1,4 +1,4 @@
-import type { GroupDocument } from '../../../../api/documents/group.js';
+import type { GroupDocument } from '../../../../api/group.js';
 import { hostOf } from '../pieces/host.js';
 
 /** Whether one host reaches another, as far as the asked monitor knows. */

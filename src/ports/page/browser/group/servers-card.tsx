@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { GroupDocument } from '../../../../api/documents/group.js';
+import type { GroupDocument } from '../../../../api/group.js';
 import { ActDialog } from '../acting/act-dialog.js';
 import { possibleActs, type Act } from '../acting/acts.js';
 import { ServerTable } from '../pieces/server-table.js';

@@ -1,4 +1,4 @@
-import type { ErrorDocument } from '../../../../api/documents/error.js';
+import type { ErrorDocument } from '../../../../api/error.js';
 import { readDocument } from './read-document.js';
 
 /** What a monitor has answered, or why there is no answer. */

@@ -1,5 +1,5 @@
-import type { TimelineEntry } from '../../../../api/documents/events/timeline.js';
-import type { GroupOverview } from '../../../../api/documents/live/group-overview.js';
+import type { TimelineEntry } from '../../../../api/history.js';
+import type { GroupOverview } from '../../../../api/live.js';
 import { ageText } from './age.js';
 
 type Mastership = Pick<GroupOverview, 'state' | 'master' | 'target' | 'summary'>;

@@ -1,5 +1,5 @@
-import type { GroupOverview } from '../../../../api/documents/live/group-overview.js';
-import type { ServerDocument } from '../../../../api/documents/server.js';
+import type { GroupOverview } from '../../../../api/live.js';
+import type { ServerDocument } from '../../../../api/server.js';
 import { Mark } from './mark.js';
 import { sizeText } from '../../../../platform/values/measure-text.js';
 import { toneOfServer } from './tone.js';

@@ -1,5 +1,5 @@
-import type { GroupStatus } from '../../../../api/documents/group-status.js';
-import type { GroupOverview } from '../../../../api/documents/live/group-overview.js';
+import type { GroupStatus } from '../../../../api/group-status.js';
+import type { GroupOverview } from '../../../../api/live.js';
 import type { Tone } from './tone.js';
 
 /** What to read first: whether all is well. */

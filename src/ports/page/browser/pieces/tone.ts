@@ -1,4 +1,4 @@
-import type { ServerDocument } from '../../../../api/documents/server.js';
+import type { ServerDocument } from '../../../../api/server.js';
 
 /** How serious something is. Each tone has a colour and a sign; a word always stands beside them. */
 export type Tone = 'good' | 'warning' | 'bad';

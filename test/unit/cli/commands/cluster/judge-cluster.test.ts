@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { CheckDocument } from '../../../../../src/api/diagnosis/check-document.js';
+import type { CheckDocument } from '../../../../../src/api/check.js';
 import { judgeCluster } from '../../../../../src/cli/commands/cluster/judge-cluster.js';
 import { AppError } from '../../../../../src/platform/errors.js';
 import { sampleCheck } from '../../../../kit/monitor/sample-diagnosis.js';

@@ -1,6 +1,5 @@
 import type { GroupSnapshot } from '../../../../../sentinel/index.js';
-import { groupDocument } from '../../../../../src/api/documents/group.js';
-import { groupSummary } from '../../../../../src/api/documents/group-summary.js';
+import { groupDocument, groupSummary } from '../../../../../src/api/group.js';
 import { firstState, type Seen, type WatchState } from '../../../../../src/cli/commands/watch/watch-state.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../../kit/monitor/sample-snapshot.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { GroupSnapshot } from '../../../../../../sentinel/index.js';
-import { groupDocument } from '../../../../../../src/api/documents/group.js';
+import { groupDocument } from '../../../../../../src/api/group.js';
 import { possibleActs } from '../../../../../../src/ports/page/browser/acting/acts.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../../../kit/monitor/sample-snapshot.js';
 

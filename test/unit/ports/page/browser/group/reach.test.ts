@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { monitorId, serverId, type Evidence } from '../../../../../../sentinel/index.js';
-import { groupDocument } from '../../../../../../src/api/documents/group.js';
+import { groupDocument } from '../../../../../../src/api/group.js';
 import { cutTexts, reachOf } from '../../../../../../src/ports/page/browser/group/reach.js';
 import {
   NOW_UNIX_MS,

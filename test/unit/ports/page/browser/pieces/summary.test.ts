@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { GroupSnapshot } from '../../../../../../sentinel/index.js';
-import { groupDocument } from '../../../../../../src/api/documents/group.js';
+import { groupDocument } from '../../../../../../src/api/group.js';
 import { summaryOf, summaryOfAll } from '../../../../../../src/ports/page/browser/pieces/summary.js';
 import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../../../kit/monitor/sample-snapshot.js';
 

@@ -1,0 +1,118 @@
+// One monitor's part of `ts check cluster`: peer links, server reachability and host findings.
+
+import * as z from 'zod/mini';
+import type { MonitorId, ServerSnapshot } from '../../sentinel/index.js';
+import { certificateWarnings, hasExpired } from '../config/checks/certificate-checks.js';
+import type { MonitorConfig } from '../config/config.js';
+import { driftIssues, type Records } from '../config/drift.js';
+import { pathText } from '../config/file/path.js';
+import { warningsAbout } from '../config/warnings.js';
+import type { HostView } from '../host/preflight/host-view.js';
+import { findingsOf } from '../host/preflight/preflight.js';
+import type { LinkState } from '../net/peers/peer.js';
+import { toSeconds } from '../platform/values/times.js';
+import { documentSchema, orNull, type Infer } from './schema.js';
+
+/** The response to GET /api/v1/groups/:name/check. */
+export const checkDocumentSchema = documentSchema(() => ({
+  group: z.string(),
+  monitor: z.string(),
+  version: z.string(),
+  /** The monitor's clock when the request arrived, and when the answer left. */
+  asked_at: z.string(),
+  answered_at: z.string(),
+  has_secret: z.boolean(),
+  /** To each other monitor of the group. */
+  links: z.array(linkDocumentSchema),
+  servers: z.array(reachDocumentSchema),
+  settings: z.record(z.string(), z.unknown()),
+  /** Null when the host did not answer in time. */
+  findings: orNull(z.array(findingDocumentSchema)),
+}));
+export type CheckDocument = Infer<typeof checkDocumentSchema>;
+
+/** The link to one other monitor. */
+const linkDocumentSchema = documentSchema(() => ({
+  monitor: z.string(),
+  /** Of two monitors only one opens the connection. It knows best why that fails. */
+  is_caller: z.boolean(),
+  /** For how long they are linked; null when they are not. */
+  linked_seconds: orNull(z.number()),
+  /** Why they are not linked, and what to do; null while they are. */
+  problem: orNull(z.string()),
+  hint: orNull(z.string()),
+}));
+export type LinkDocument = Infer<typeof linkDocumentSchema>;
+
+/** Whether this monitor reaches one server. */
+const reachDocumentSchema = documentSchema(() => ({
+  server: z.string(),
+  /** Why it does not, and what to do; null when it does. */
+  problem: orNull(z.string()),
+  hint: orNull(z.string()),
+}));
+export type ReachDocument = Infer<typeof reachDocumentSchema>;
+
+export function linkDocument(monitor: MonitorId, { isCaller, linkedForMs, failure }: LinkState): LinkDocument {
+  return {
+    monitor,
+    is_caller: isCaller,
+    linked_seconds: toSeconds(linkedForMs),
+    problem: failure?.problem ?? null,
+    hint: failure?.hint ?? null,
+  };
+}
+
+/** Whether the monitor `self` reaches the server, by its own view. */
+export function reachDocument({ server, views }: ServerSnapshot, self: MonitorId): ReachDocument {
+  const view = views.find(({ monitor }) => monitor === self)?.view;
+  const fault = view?.faultDetail ?? view?.fault ?? null;
+  if (fault !== null) return { server, problem: fault, hint: null };
+  if (view?.evidence === 'refused') return { server, ...REFUSED };
+  const isSilent = view === undefined || view.answeredAgoMs === null || view.evidence === 'silent';
+  return { server, ...(isSilent ? SILENT : { problem: null, hint: null }) };
+}
+
+const SILENT = { problem: 'does not answer', hint: 'let its port through every firewall, and see whether it hangs' };
+const REFUSED = { problem: 'nothing listens there', hint: 'start the server, and let it listen at this address' };
+
+/** A problem of a monitor's host or configuration, and what to do. */
+const findingDocumentSchema = documentSchema(() => ({
+  text: z.string(),
+  /** Empty when the text says it already. */
+  hint: z.string(),
+  /** Whether something does not work because of it; otherwise it is only a probable mistake. */
+  is_obstacle: z.boolean(),
+}));
+export type FindingDocument = Infer<typeof findingDocumentSchema>;
+
+export interface HostFindingsOptions {
+  readonly config: MonitorConfig;
+  readonly host: HostView;
+  /** The present members of the groups. */
+  readonly records: Records;
+  /** The certificate in use as PEM text; null without TLS. */
+  readonly certificate: string | null;
+  readonly nowUnixMs: number;
+}
+
+/** What `ts check config` would find on this host, for the configuration with which the monitor runs. */
+export async function hostFindings(options: HostFindingsOptions): Promise<readonly FindingDocument[]> {
+  const { config, host, records, certificate, nowUnixMs } = options;
+  const drift = driftIssues(config, records).map((issue) => ({ ...issue, isObstacle: false }));
+  const placed = [...drift, ...(await findingsOf({ config, host }))];
+  return [
+    ...warningsAbout(config).map((text) => ({ text, hint: '', is_obstacle: false })),
+    ...(certificate === null ? [] : certificateFindings(certificate, nowUnixMs)),
+    ...placed.map(({ path, problem, hint, isObstacle }) => ({
+      text: `${pathText(path)}: ${problem}`,
+      hint,
+      is_obstacle: isObstacle,
+    })),
+  ];
+}
+
+function certificateFindings(certificate: string, nowUnixMs: number): readonly FindingDocument[] {
+  const is_obstacle = hasExpired(certificate, nowUnixMs);
+  return certificateWarnings(certificate, nowUnixMs).map((text) => ({ text, hint: '', is_obstacle }));
+}

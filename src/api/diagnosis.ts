@@ -1,0 +1,107 @@
+// Self-diagnosis of a monitor, for `ts check cluster` and support bundles.
+
+import * as z from 'zod/mini';
+import type { GroupSnapshot } from '../../sentinel/index.js';
+import type { MonitorConfig } from '../config/config.js';
+import type { HostView } from '../host/preflight/host-view.js';
+import { SingleFlightCache } from '../net/client-limits/single-flight-cache.js';
+import type { PeerLinks } from '../net/peers/links.js';
+import { within, type Timers } from '../platform/timers.js';
+import { isoTime } from '../platform/values/times.js';
+import { linkDocument, reachDocument, hostFindings, type CheckDocument } from './check.js';
+import { documentSchema, type Infer } from './schema.js';
+import { sharedSettings, shownConfig } from './settings.js';
+import type { Supervisor } from './supervisor.js';
+
+/** What a monitor knows of itself, its host and its ways to the others. */
+export interface Diagnosis {
+  /** For `ts check cluster`, which compares the answers of all monitors. */
+  check(snapshot: GroupSnapshot): Promise<CheckDocument>;
+  /** For `ts report`. */
+  describe(): DiagnosisDocument;
+}
+
+/** The response to GET /api/v1/diagnosis. */
+export const diagnosisDocumentSchema = documentSchema(() => ({
+  monitor: z.string(),
+  version: z.string(),
+  started_at: z.string(),
+  /** Without secrets. */
+  configuration: z.record(z.string(), z.unknown()),
+  /** The last lines of the log, oldest first; each is JSON. */
+  log: z.array(z.string()),
+}));
+export type DiagnosisDocument = Infer<typeof diagnosisDocumentSchema>;
+
+export interface DiagnosisOptions {
+  readonly config: MonitorConfig;
+  readonly supervisor: Supervisor;
+  readonly links: Pick<PeerLinks, 'stateOf'>;
+  readonly host: HostView;
+  readonly secrets: () => readonly string[];
+  /** The certificate in use as PEM text; null without TLS. */
+  readonly certificate: () => string | null;
+  readonly lastLines: () => readonly string[];
+  readonly timers: Timers;
+  readonly nowUnixMs: () => number;
+}
+
+/** A server that hangs delays the answer. People who check a cluster wait this long for a host, in ms. */
+const HOST_TIMEOUT_MS = 6000;
+
+/** Looks at nothing before the first question. */
+export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
+  const { config, supervisor, links, secrets, certificate, timers, nowUnixMs } = options;
+  const inspect = () =>
+    hostFindings({
+      ...options,
+      records: recordsOf(supervisor),
+      certificate: certificate(),
+      nowUnixMs: nowUnixMs(),
+    });
+  const findings = new SingleFlightCache({
+    load: () => within({ timers, timeoutMs: HOST_TIMEOUT_MS, work: inspect(), onTimeout: () => null }),
+    nowMs: () => timers.nowMs(),
+  });
+  return {
+    check: async (snapshot) => {
+      const { group, self, monitors, servers } = snapshot;
+      const asked_at = isoTime(nowUnixMs());
+      const settings = config.groups.find(({ name }) => name === group);
+      const found = await findings.get('');
+      return {
+        group,
+        monitor: self,
+        version: supervisor.version,
+        asked_at,
+        answered_at: isoTime(nowUnixMs()),
+        has_secret: secrets().length > 0,
+        links: monitors.flatMap(({ monitor, isSelf }) =>
+          isSelf ? [] : [linkDocument(monitor, links.stateOf(monitor))],
+        ),
+        servers: servers.map((each) => reachDocument(each, self)),
+        settings: settings === undefined ? {} : sharedSettings(settings),
+        findings: found,
+      };
+    },
+    describe: () => ({
+      monitor: supervisor.monitor,
+      version: supervisor.version,
+      started_at: isoTime(supervisor.startedUnixMs),
+      configuration: shownConfig(config),
+      log: options.lastLines(),
+    }),
+  };
+}
+
+/** Without groups that have no group state yet, or whose members change at this moment. */
+function recordsOf(supervisor: Supervisor) {
+  const snapshots = supervisor.groupNames().flatMap((name) => supervisor.snapshot(name) ?? []);
+  const settled = snapshots.filter(({ version, nextVoters }) => version > 0 && nextVoters === null);
+  return new Map(
+    settled.map(({ group, order, monitors }) => [
+      group,
+      { groupState: { order, voters: monitors.map(({ monitor }) => monitor) } },
+    ]),
+  );
+}

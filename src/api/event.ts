@@ -1,0 +1,98 @@
+// The event document, as served over HTTP, stored in the history and sent in notifications.
+
+import * as z from 'zod/mini';
+import type { MonitorId, GroupSnapshot } from '../../sentinel/index.js';
+import type { AuditEntry } from '../net/client-limits/audit.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
+import { printable } from '../platform/values/printable.js';
+import { isoTime } from '../platform/values/times.js';
+import { eventName } from '../texts/event-names.js';
+import { eventText } from '../texts/event-text.js';
+import { requestText } from '../texts/request-text.js';
+import type { ReportedEvent } from './event-id.js';
+import { publicFields } from './fact.js';
+import { documentSchema, orNull, type Infer } from './schema.js';
+
+/** An event as every program outside a monitor gets it (docs/reference/events.md). */
+export const eventDocumentSchema = documentSchema(() => ({
+  /** The same on all monitors, for events that the group state records. */
+  id: z.string(),
+  group: z.string(),
+  event: z.string(),
+  at: z.string(),
+  /** One sentence for people; its words may change. */
+  text: z.string(),
+  /** The monitor that reports the event. */
+  reported_by: z.string(),
+  /** Version of the group state at that moment; 0 if there is none yet. */
+  epoch: z.number(),
+  version: z.number(),
+  master: orNull(z.string()),
+  /** The fields of this kind of event. */
+  data: z.record(z.string(), z.unknown()),
+}));
+export type EventDocument = Infer<typeof eventDocumentSchema>;
+
+/** What a monitor adds to an event: the end of its sentence, and more fields. */
+export interface EventRemark {
+  readonly text: string;
+  readonly data: EventDocument['data'];
+}
+
+export function eventDocument(
+  group: string,
+  event: ReportedEvent,
+  reportedBy: MonitorId,
+  remark: EventRemark | null = null,
+): EventDocument {
+  const { id, kind, atUnixMs, version, master, ...data } = event;
+  return {
+    id,
+    group,
+    event: eventName({ kind }),
+    at: isoTime(atUnixMs),
+    text: eventText(event, reportedBy) + (remark?.text ?? ''),
+    reported_by: reportedBy,
+    epoch: version?.epoch ?? 0,
+    version: version?.version ?? 0,
+    master,
+    data: { ...publicFields(data), ...remark?.data },
+  };
+}
+
+/** The event that an operator asked for something; `snapshot` is the group when the request had ended. */
+export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixMs: number): EventDocument {
+  const { from, user, request, given, outcome, text = outcome, durationMs } = entry;
+  const { group, epoch, version, self, master } = snapshot;
+  const { host } = splitAddress(from);
+  const operator = user === undefined ? `somebody on ${host}` : `${user} on ${host}`;
+  const result = outcome === 'done' ? outcome : `${outcome === 'failed' ? outcome : 'refused'}, ${text}`;
+  return {
+    id: [group, epoch, version, 'request', self, atUnixMs, from].join('/'),
+    group,
+    event: 'request',
+    at: isoTime(atUnixMs),
+    text: printable(`${operator} asked for ${requestText(request, given, splitAddress(self).host)}: ${result}`),
+    reported_by: self,
+    epoch,
+    version,
+    master,
+    data: { from, user: user ?? null, request, given, outcome, duration_ms: durationMs },
+  };
+}
+
+/** An event that says nothing, to try how events are sent. */
+export function sampleEvent({ group, epoch, version, self, master }: GroupSnapshot, atUnixMs: number): EventDocument {
+  return {
+    id: [group, epoch, version, 'test', self, atUnixMs].join('/'),
+    group,
+    event: 'test',
+    at: isoTime(atUnixMs),
+    text: `this is a test: nothing has happened. ${self} has sent it`,
+    reported_by: self,
+    epoch,
+    version,
+    master,
+    data: {},
+  };
+}

@@ -1,0 +1,37 @@
+// Statuses, notes and causes of the core in their public form: a kind, a message and snake_case fields.
+
+import * as z from 'zod/mini';
+import type { Infer } from './schema.js';
+
+/** `kind` is in kebab case, such as `monitor-absent`, and determines the other fields. `text` is for display. */
+export const factDocumentSchema = factSchemaWith({});
+export type FactDocument = Infer<typeof factDocumentSchema>;
+
+/** A fact that has these fields whatever its kind. */
+export function factSchemaWith<Shape extends z.core.$ZodShape>(shape: Shape) {
+  return z.lazy(() => z.looseObject({ kind: z.string(), text: z.string(), ...shape }));
+}
+
+export function factDocument(fact: { readonly kind: string }, text: string): FactDocument {
+  return { kind: split(fact.kind, '-'), text, ...publicFields(fact) };
+}
+
+/** The core writes `monitorAbsent`, the interface `monitor-absent` (a kind) or `monitor_absent` (a field). */
+export function publicFields(fields: object): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(
+    Object.entries(fields).map(([name, value]: [string, unknown]) => [
+      split(name, '_'),
+      name === 'kind' && typeof value === 'string' ? split(value, '-') : publicValue(value),
+    ]),
+  );
+}
+
+function publicValue(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(publicValue);
+  return typeof value === 'object' && value !== null ? publicFields(value) : value;
+}
+
+/** `monitorAbsent` with a dash is `monitor-absent`. */
+function split(name: string, mark: '-' | '_'): string {
+  return name.replace(/[A-Z]/g, (letter) => mark + letter.toLowerCase());
+}

@@ -1,0 +1,250 @@
+// The group resource: its state, monitors and lease, and its summary in the list of groups.
+
+import * as z from 'zod/mini';
+import type { GroupSnapshot, ServerProspect, MonitorSnapshot } from '../../sentinel/index.js';
+import { compareAddresses } from '../platform/endpoint/address-order.js';
+import { shownAddresses } from '../platform/endpoint/host-port.js';
+import { isoTime, toSeconds } from '../platform/values/times.js';
+import { noteText } from '../texts/notes.js';
+import type { Labels } from '../texts/status-text.js';
+import { muteText } from '../texts/vote-refusal-text.js';
+import { factDocument, factDocumentSchema } from './fact.js';
+import { groupStatus, isServing, GROUP_STATUSES } from './group-status.js';
+import { documentSchema, orNull, type Infer } from './schema.js';
+import { serverDocument, serverDocumentSchema } from './server.js';
+import type { Supervisor } from './supervisor.js';
+
+/**
+ * A group as the HTTP interface shows it (docs/reference/http.md). The fields that the table shows are the same on
+ * every monitor with the same knowledge; `asked` is about the responding monitor.
+ */
+export const groupDocumentSchema = documentSchema(() => ({
+  group: z.string(),
+  engine: z.string(),
+  state: z.enum(GROUP_STATUSES),
+  phase: z.string(),
+  epoch: z.number(),
+  version: z.number(),
+  /** Short name for people: only the host, where that is unique. */
+  master: orNull(z.string()),
+  target: orNull(z.string()),
+  order: z.array(z.string()),
+  last_changed_at: orNull(z.string()),
+  last_changed_seconds: orNull(z.number()),
+  quorum: z.number(),
+  majority: z.number(),
+  has_quorum: z.boolean(),
+  /** What the operator should know, and what to do; empty when all is well. */
+  notes: z.array(factDocumentSchema),
+  /** One sentence on how many members work; absent where the table says enough. */
+  summary: z.optional(z.string()),
+  /** By address. */
+  servers: z.array(serverDocumentSchema),
+  monitors: z.array(monitorDocumentSchema),
+  /** The voters after the change of members that is under way; null when there is none. */
+  next_voters: orNull(z.array(z.string())),
+  /** Hosts that were removed, the latest last. */
+  former: z.array(formerDocumentSchema),
+  lease: leaseDocumentSchema,
+  asked: askedDocumentSchema,
+}));
+export type GroupDocument = Infer<typeof groupDocumentSchema>;
+
+/** The monitor that gave the answer, and what it is doing itself. */
+const askedDocumentSchema = documentSchema(() => ({
+  monitor: z.string(),
+  leadership: z.string(),
+  leader: orNull(z.string()),
+}));
+
+export interface GroupDocumentSource {
+  readonly snapshot: GroupSnapshot;
+  readonly engine: string;
+  readonly labels?: Labels | undefined;
+  /** Whether the summary counts the members that are ready. */
+  readonly countsMembers?: boolean;
+  /** Whether each server would be promoted. Only the note that none can be needs it. */
+  readonly prospects?: readonly ServerProspect[];
+  readonly nowUnixMs: number;
+}
+
+export function groupDocument(source: GroupDocumentSource): GroupDocument {
+  const { snapshot, engine, prospects, labels, nowUnixMs } = source;
+  const summary = summaryOf(source);
+  const shown = shownAddresses(snapshot.servers.map(({ server }) => server));
+  const shownOrNull = (server: string | null) => (server === null ? null : shown(server));
+  const lastChangedSeconds = secondsSince(snapshot.sinceUnixMs, nowUnixMs);
+  return {
+    group: snapshot.group,
+    engine,
+    state: groupStatus(snapshot),
+    phase: snapshot.phase,
+    epoch: snapshot.epoch,
+    version: snapshot.version,
+    master: shownOrNull(snapshot.master),
+    target: shownOrNull(snapshot.target),
+    order: snapshot.order.map(shown),
+    last_changed_at: snapshot.sinceUnixMs === null ? null : isoTime(snapshot.sinceUnixMs),
+    last_changed_seconds: lastChangedSeconds,
+    quorum: snapshot.quorum,
+    majority: snapshot.majority,
+    has_quorum: snapshot.hasQuorum,
+    notes: snapshot.notes.map((note) => factDocument(note, noteText(note, prospects))),
+    ...(summary === null ? {} : { summary }),
+    servers: snapshot.servers
+      .toSorted((a, b) => compareAddresses(a.server, b.server))
+      .map((server) => {
+        const seconds = secondsSince(server.sinceUnixMs ?? snapshot.sinceUnixMs, nowUnixMs);
+        return serverDocument({ server, snapshot, shown, labels, lastChangedSeconds: seconds });
+      }),
+    next_voters: snapshot.nextVoters,
+    former: formerDocuments(snapshot),
+    lease: leaseDocument(snapshot),
+    monitors: snapshot.monitors.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(monitorDocument),
+    asked: { monitor: snapshot.self, leadership: snapshot.leadership, leader: snapshot.leader },
+  };
+}
+
+function summaryOf({ snapshot, countsMembers }: GroupDocumentSource): string | null {
+  const { workers, servers, monitors } = snapshot;
+  if (workers !== undefined) {
+    const spare = workers.working - workers.needed;
+    const margin = spare < 0 ? `${workers.needed} must work` : `${spare === 0 ? 'No' : spare} more may fail`;
+    return `Members working: ${workers.working}/${servers.length}. ${margin}.`;
+  }
+  if (countsMembers !== true) return null;
+  const isReady = (monitor: string): boolean =>
+    servers.every((each) => each.localMonitor !== monitor || isServing(each));
+  return `Members ready: ${monitors.filter(({ monitor, isLive }) => isLive && isReady(monitor)).length}/${monitors.length}.`;
+}
+
+/** Clocks of two hosts differ a little: a time in the future counts as now. */
+function secondsSince(unixMs: number | null, nowUnixMs: number): number | null {
+  return unixMs === null ? null : Math.max(0, Math.floor((nowUnixMs - unixMs) / 1000));
+}
+
+/** One monitor of a group, as the responding monitor knows it. */
+const monitorDocumentSchema = documentSchema(() => ({
+  monitor: z.string(),
+  is_live: z.boolean(),
+  /** Null for the answering monitor itself, and for one that never spoke. */
+  heard_seconds: orNull(z.number()),
+  promised_epoch: orNull(z.number()),
+  voted_for: orNull(z.string()),
+  /** Why it cannot vote; null when it can. */
+  muted: orNull(factDocumentSchema),
+  protocol: z.enum(['quorate', 'sentinel']),
+}));
+export type MonitorDocument = Infer<typeof monitorDocumentSchema>;
+
+function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
+  return {
+    monitor: monitor.monitor,
+    is_live: monitor.isLive,
+    heard_seconds: toSeconds(monitor.heardAgoMs),
+    promised_epoch: monitor.promised,
+    voted_for: monitor.votedFor,
+    muted: monitor.muted === null ? null : factDocument(monitor.muted, muteText(monitor.muted)),
+    protocol: monitor.speaksNative ? 'quorate' : 'sentinel',
+  };
+}
+
+/**
+ * The host that may let the master take writes, and the monitors that promise not to replace it. Times are as last
+ * heard.
+ */
+const leaseDocumentSchema = documentSchema(() => ({
+  /** False when the master has no local monitor, or when leases are off. */
+  is_on: z.boolean(),
+  local_monitor: orNull(z.string()),
+  /** For how much longer the local monitor may let the master take writes; null while it holds no lease. */
+  held_ms: orNull(z.number()),
+  /** How many promises the lease needs, including the local monitor's own. */
+  needed: z.number(),
+  promises: z.array(z.object({ monitor: z.string(), local_monitor: z.string(), left_ms: z.number() })),
+}));
+export type LeaseDocument = Infer<typeof leaseDocumentSchema>;
+
+function leaseDocument({ lease, majority }: GroupSnapshot): LeaseDocument {
+  return {
+    is_on: lease.isOn,
+    local_monitor: lease.localMonitor,
+    held_ms: lease.heldMs,
+    needed: majority,
+    promises: lease.promises.map(({ monitor, localMonitor, leftMs }) => ({
+      monitor,
+      local_monitor: localMonitor,
+      left_ms: leftMs,
+    })),
+  };
+}
+
+/** A host that was removed from a group. */
+const formerDocumentSchema = documentSchema(() => ({
+  monitor: orNull(z.string()),
+  server: orNull(z.string()),
+  removed_at: z.string(),
+}));
+export type FormerDocument = Infer<typeof formerDocumentSchema>;
+
+function formerDocuments({ former }: GroupSnapshot): readonly FormerDocument[] {
+  return former.map(({ monitor, server, atUnixMs }) => ({
+    monitor,
+    server,
+    removed_at: isoTime(atUnixMs),
+  }));
+}
+
+/** All groups of a monitor, in short. */
+export const groupsDocumentSchema = documentSchema(() => ({
+  groups: z.array(groupSummarySchema),
+}));
+export type GroupsDocument = Infer<typeof groupsDocumentSchema>;
+
+/** One line of that list. */
+const groupSummarySchema = documentSchema(() => ({
+  group: z.string(),
+  engine: z.string(),
+  state: z.enum(GROUP_STATUSES),
+  master: orNull(z.string()),
+  epoch: z.number(),
+  last_changed_seconds: orNull(z.number()),
+  servers_ok: z.number(),
+  servers: z.number(),
+  monitors_live: z.number(),
+  monitors: z.number(),
+}));
+export type GroupSummary = Infer<typeof groupSummarySchema>;
+
+export function groupSummary(document: GroupDocument): GroupSummary {
+  return {
+    group: document.group,
+    engine: document.engine,
+    state: document.state,
+    master: document.master,
+    epoch: document.epoch,
+    last_changed_seconds: document.last_changed_seconds,
+    servers_ok: document.servers.filter(({ is_ok }) => is_ok).length,
+    servers: document.servers.length,
+    monitors_live: document.monitors.filter(({ is_live }) => is_live).length,
+    monitors: document.monitors.length,
+  };
+}
+
+export function createGroupDocuments(options: {
+  supervisor: Pick<Supervisor, 'settings' | 'forecast'>;
+  nowUnixMs: () => number;
+}): (snapshot: GroupSnapshot) => GroupDocument {
+  const { supervisor, nowUnixMs } = options;
+  return (snapshot) =>
+    groupDocument({
+      snapshot,
+      prospects: snapshot.notes.some(({ kind }) => kind === 'noSuccessor')
+        ? (supervisor.forecast(snapshot.group)?.servers ?? [])
+        : [],
+      engine: supervisor.settings(snapshot.group)?.engine ?? 'unknown',
+      labels: supervisor.settings(snapshot.group)?.labels,
+      countsMembers: supervisor.settings(snapshot.group)?.rejoin === 'manual',
+      nowUnixMs: nowUnixMs(),
+    });
+}

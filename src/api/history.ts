@@ -1,0 +1,34 @@
+// The history of a group, as raw events and as a condensed timeline.
+
+import * as z from 'zod/mini';
+import { eventDocumentSchema } from './event.js';
+import { documentSchema, type Infer } from './schema.js';
+
+/** An event as a history for people shows it, together with the events that explain it. */
+export const timelineEntrySchema = documentSchema(() => ({
+  id: z.string(),
+  at: z.string(),
+  event: z.string(),
+  text: z.string(),
+  /** Why it happened, how long it took, and what was lost; a sentence each. */
+  details: z.array(z.string()),
+}));
+export type TimelineEntry = Infer<typeof timelineEntrySchema>;
+
+/** The response to GET /api/v1/groups/:name/history, oldest first. */
+export const historyDocumentSchema = documentSchema(() => ({
+  group: z.string(),
+  /** The responding monitor. */
+  monitor: z.string(),
+  history: z.array(timelineEntrySchema),
+}));
+export type HistoryDocument = Infer<typeof historyDocumentSchema>;
+
+/** The response to GET /api/v1/groups/:name/events, oldest first. */
+export const eventsDocumentSchema = documentSchema(() => ({
+  group: z.string(),
+  /** The responding monitor. */
+  monitor: z.string(),
+  events: z.array(eventDocumentSchema),
+}));
+export type EventsDocument = Infer<typeof eventsDocumentSchema>;

@@ -1,0 +1,77 @@
+// The documents that are streamed to the live page.
+
+import type { GroupSnapshot } from '../../sentinel/index.js';
+import { shownAddresses } from '../platform/endpoint/host-port.js';
+import type { EventDocument } from './event.js';
+import type { GroupDocument, MonitorDocument } from './group.js';
+import type { TimelineEntry } from './history.js';
+import type { ServerDocument } from './server.js';
+import type { VirtualAddressesDocument } from './virtual-addresses.js';
+
+/**
+ * A group with its table, as the live page shows it among all others. It has only fields that stay the same while
+ * nothing happens, so that it is sent only when something has.
+ */
+export interface GroupOverview
+  extends Pick<
+    GroupDocument,
+    'group' | 'engine' | 'state' | 'phase' | 'master' | 'target' | 'last_changed_at' | 'notes' | 'summary'
+  > {
+  readonly servers: readonly Pick<ServerDocument, 'server' | 'role' | 'role_label' | 'status' | 'is_ok'>[];
+  readonly monitors: readonly Pick<MonitorDocument, 'monitor' | 'is_live'>[];
+}
+
+export function groupOverview(document: GroupDocument): GroupOverview {
+  const { group, engine, state, phase, master, target, last_changed_at, notes, servers, monitors } = document;
+  return {
+    group,
+    engine,
+    state,
+    phase,
+    master,
+    target,
+    last_changed_at,
+    notes,
+    ...(document.summary === undefined ? {} : { summary: document.summary }),
+    servers: servers.map(({ server, role, role_label, status, is_ok }) => ({
+      server,
+      role,
+      ...(role_label === undefined ? {} : { role_label }),
+      status,
+      is_ok,
+    })),
+    monitors: monitors.map(({ monitor, is_live }) => ({ monitor, is_live })),
+  };
+}
+
+/** Everything about one group that the live page shows. Each part is sent when it has changed. */
+export interface GroupDetails {
+  readonly group: GroupDocument;
+  /** The steps of the latest change of the master, or of the one that is under way, oldest first. */
+  readonly change: readonly EventDocument[];
+  /** What has happened lately, oldest first. */
+  readonly history: readonly TimelineEntry[];
+  readonly lag: LagDocument;
+  readonly addresses: VirtualAddressesDocument;
+}
+
+/** How far the replicas were behind their master in the last hour. */
+export interface LagDocument {
+  /** Time between two samples. */
+  readonly every_seconds: number;
+  readonly servers: readonly {
+    readonly server: string;
+    /** Oldest first; the last one is from now. Null where unknown, and on a master. */
+    readonly lag_bytes: readonly (number | null)[];
+  }[];
+}
+
+export function lagDocument(
+  { order }: GroupSnapshot,
+  lags: ReadonlyMap<string, readonly (number | null)[]>,
+  everyMs: number,
+): LagDocument {
+  const shown = shownAddresses(order);
+  const servers = order.map((server) => ({ server: shown(server), lag_bytes: lags.get(server) ?? [] }));
+  return { every_seconds: everyMs / 1000, servers };
+}

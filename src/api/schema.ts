@@ -1,0 +1,19 @@
+// Building blocks for the schemas of JSON documents. A schema defines a document once: the monitor builds values of the
+// inferred type, and `ts` validates responses against it.
+
+import * as z from 'zod/mini';
+
+/** An object schema that ignores unknown fields. It is built on first use, so a command pays only for what it reads. */
+export function documentSchema<Shape extends z.core.$ZodShape>(shape: () => Shape) {
+  return z.lazy(() => z.object(shape()));
+}
+
+/** A nullable field. A monitor of another version may omit it, which also reads as null. */
+export function orNull<Schema extends z.ZodMiniType>(schema: Schema) {
+  return z.prefault(z.nullable(schema), null);
+}
+
+/** The deeply read-only type of a document. */
+export type Infer<Schema> = Immutable<z.output<Schema>>;
+
+type Immutable<T> = T extends object ? { readonly [Key in keyof T]: Immutable<T[Key]> } : T;

@@ -1,0 +1,127 @@
+// A server within the group resource, with each monitor's observation of it.
+
+import * as z from 'zod/mini';
+import type { MonitorId, View, GroupSnapshot, ServerSnapshot } from '../../sentinel/index.js';
+import { compareAddresses } from '../platform/endpoint/address-order.js';
+import { splitAddress } from '../platform/endpoint/host-port.js';
+import { toSeconds } from '../platform/values/times.js';
+import { labelFor, statusText, type Labels } from '../texts/status-text.js';
+import { factDocument, factDocumentSchema, type FactDocument } from './fact.js';
+import { documentSchema, orNull, type Infer } from './schema.js';
+
+/** One server of a group; the fields down to `last_changed_seconds` make its row in the table. */
+export const serverDocumentSchema = documentSchema(() => ({
+  server: z.string(),
+  role: orNull(z.enum(['master', 'replica'])),
+  /** The word for the role, where the group has its own. */
+  role_label: z.optional(z.string()),
+  master: orNull(z.string()),
+  /** On the master: every other server, in the configured order. Empty on the others. */
+  replicas: z.array(z.string()),
+  status: factDocumentSchema,
+  is_ok: z.boolean(),
+  /** Age of the group's last change of master or order: the same for all its servers, unless all of them work. */
+  last_changed_seconds: orNull(z.number()),
+  host: z.string(),
+  port: z.number(),
+  local_monitor: orNull(z.string()),
+  priority: orNull(z.number()),
+  position: orNull(z.object({ lineage: z.string(), offset: z.number() })),
+  lag_bytes: orNull(z.number()),
+  /** State of a replica's link to its master; null on a master. */
+  link: orNull(z.enum(['up', 'down'])),
+  epoch: z.number(),
+  is_odown: z.boolean(),
+  instance: orNull(z.string()),
+  /** What else its engine reports; absent where that is nothing. */
+  details: z.optional(z.record(z.string(), z.union([z.string(), z.number()]))),
+  /** Time since the server last answered the monitor that is asked. */
+  answered_seconds: orNull(z.number()),
+  evidence: z.array(evidenceDocumentSchema),
+}));
+export type ServerDocument = Infer<typeof serverDocumentSchema>;
+
+/** What the document of a server is made of; `shown` names servers as people know them. */
+export interface ServerDocumentSource {
+  readonly server: ServerSnapshot;
+  readonly snapshot: GroupSnapshot;
+  readonly shown: (server: string) => string;
+  readonly lastChangedSeconds: number | null;
+  readonly labels?: Labels | undefined;
+}
+
+export function serverDocument(source: ServerDocumentSource): ServerDocument {
+  const { server, snapshot, shown, lastChangedSeconds, labels = {} } = source;
+  const isActive = snapshot.workers?.isActiveActive === true;
+  const roleLabel = server.role === null ? undefined : (labels[server.role] ?? (isActive ? 'active' : undefined));
+  return {
+    server: shown(server.server),
+    role: server.role,
+    ...(roleLabel === undefined ? {} : { role_label: roleLabel }),
+    master: snapshot.master === null ? null : shown(snapshot.master),
+    replicas: server.role === 'master' && !isActive ? replicasOf(server, snapshot).map(shown) : [],
+    status: statusDocument(server, labels),
+    is_ok: server.status.kind === 'ok',
+    last_changed_seconds: lastChangedSeconds,
+    ...splitAddress(server.server),
+    local_monitor: server.localMonitor,
+    priority: server.priority,
+    position: server.position && { lineage: server.position.lineage, offset: server.position.offset },
+    lag_bytes: server.lagBytes,
+    link: linkOf(server),
+    epoch: snapshot.epoch,
+    is_odown: server.isOdown,
+    instance: server.instance,
+    ...(server.details === undefined ? {} : { details: server.details }),
+    answered_seconds: toSeconds(server.answeredAgoMs),
+    evidence: server.views.toSorted((a, b) => compareAddresses(a.monitor, b.monitor)).map(evidenceDocument),
+  };
+}
+
+function statusDocument({ status }: ServerSnapshot, labels: Labels): FactDocument {
+  const label = labelFor(status);
+  const word = label === null ? undefined : labels[label];
+  return word === undefined ? factDocument(status, statusText(status)) : { ...factDocument(status, word), label };
+}
+
+function replicasOf(master: ServerSnapshot, { order }: GroupSnapshot): string[] {
+  return order.filter((server) => server !== master.server);
+}
+
+function linkOf({ role, isLinked }: ServerSnapshot): 'up' | 'down' | null {
+  if (role !== 'replica') return null;
+  return isLinked ? 'up' : 'down';
+}
+
+/** What one monitor sees of one server. */
+const evidenceDocumentSchema = documentSchema(() => ({
+  monitor: z.string(),
+  /** `ok`, or the evidence or the fault that speaks against the server. */
+  sees: z.string(),
+  detail: orNull(z.string()),
+  is_down: z.boolean(),
+  role: orNull(z.enum(['master', 'replica'])),
+  follows: orNull(z.string()),
+  link: orNull(z.enum(['up', 'down'])),
+  is_syncing: z.boolean(),
+  answered_seconds: orNull(z.number()),
+}));
+export type EvidenceDocument = Infer<typeof evidenceDocumentSchema>;
+
+function evidenceDocument({ monitor, view }: { monitor: MonitorId; view: View }): EvidenceDocument {
+  return {
+    monitor,
+    sees: view.fault ?? view.evidence ?? 'ok',
+    detail: view.faultDetail,
+    is_down: view.isDown,
+    role: view.role,
+    follows: view.follows,
+    link: view.role === 'replica' ? linkWord(view.isLinked) : null,
+    is_syncing: view.isSyncing,
+    answered_seconds: toSeconds(view.answeredAgoMs),
+  };
+}
+
+function linkWord(isLinked: boolean): 'up' | 'down' {
+  return isLinked ? 'up' : 'down';
+}

@@ -1,0 +1,99 @@
+// The effective configuration of a monitor, with secrets omitted.
+
+import { dirname } from 'node:path';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { virtualAddressText } from '../config/virtual-address.js';
+import { engineOf } from '../engines/registry.js';
+import { toSeconds } from '../platform/values/times.js';
+
+/** Settings by their names in quorate.yaml. Durations are in seconds, sizes in bytes. */
+export type Settings = Readonly<Record<string, unknown>>;
+
+/** The settings of a group that should be the same on every monitor. None of them can be a secret. */
+export function sharedSettings(group: GroupConfig): Settings {
+  return {
+    engine: group.engine,
+    watch_only: group.isWatched,
+    servers: group.servers,
+    quorum: group.quorum,
+    down_after: toSeconds(group.downAfterMs),
+    lease: toSeconds(group.lease?.lengthMs ?? null),
+    watchdog: group.hasWatchdog === true,
+    min_healthy_replicas: group.minHealthyReplicas,
+    reboot_after: toSeconds(group.rebootAfterMs),
+    max_lag: group.maxLagBytes,
+    switchover_timeout: toSeconds(group.switchoverTimeoutMs),
+    action_timeout: toSeconds(group.actionTimeoutMs),
+    parallel_syncs: group.parallelSyncs,
+    virtual_addresses: group.virtualAddresses.map((each) => `${virtualAddressText(each)} on ${each.interfaceName}`),
+    address_mode: group.addressMode,
+    address_conflict: group.virtualAddressConflict,
+    ...(group.confirmDelayMs === undefined ? {} : { confirm_delay: toSeconds(group.confirmDelayMs) }),
+    ...(group.neverPromoted === undefined ? {} : { never_promote: group.neverPromoted.toSorted() }),
+    ...(group.powerFence === undefined ? {} : { power_fence: true }),
+    ...(group.rejoin === undefined ? {} : { rejoin: group.rejoin }),
+    ...(group.dependsOn === undefined ? {} : { depends_on: group.dependsOn }),
+    ...(group.tls === null ? {} : { 'tls.verify': group.tls.isVerified }),
+    ...(group.keepalived === null
+      ? {}
+      : {
+          'keepalived.virtual_router_id': group.keepalived.virtualRouterId,
+          'keepalived.advert_interval': toSeconds(group.keepalived.advertMs),
+        }),
+    ...Object.fromEntries([...leavesOf('labels', group.labels), ...engineSettings(group)]),
+  };
+}
+
+type Leaf = readonly [path: string, value: unknown];
+
+/** The engine's own keys, as it reads them: durations in ms. Other texts are paths and commands, which may hold a secret. */
+function engineSettings({ engine, engineKeys }: GroupConfig): readonly Leaf[] {
+  const { keys, sharedTexts = [] } = engineOf(engine);
+  return (
+    Object.entries(keys)
+      // A mapping that is left out means the same as an empty one.
+      .flatMap(([key, schema]) => leavesOf(key, engineKeys[key] ?? schema.safeParse({}).data))
+      .filter(([path, value]) => ['number', 'boolean'].includes(typeof value) || sharedTexts.includes(path))
+  );
+}
+
+function leavesOf(path: string, value: unknown): readonly Leaf[] {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    return value === undefined ? [] : [[path, value]];
+  return Object.entries(value).flatMap(([key, inner]) => leavesOf(`${path}.${key}`, inner));
+}
+
+/**
+ * The configuration with which a monitor runs, for those who are asked for help. It names every value that is shown, so
+ * that a new key stays hidden until somebody decides that it holds no secret. URLs and commands may hold one.
+ */
+export function shownConfig(config: MonitorConfig): Settings {
+  const { lostAndFound, tls } = config;
+  return {
+    name: config.name,
+    address: config.address,
+    resp_port: config.respPort,
+    http_port: config.httpPort,
+    http_names: config.httpNames,
+    data_dir: dirname(config.stateFile),
+    peers: config.peers,
+    secrets: config.secrets.length,
+    has_password: config.password !== null,
+    tls: tls === null ? null : { plaintext: tls.acceptsPlain ? 'accept' : 'refuse' },
+    lost_and_found:
+      lostAndFound === null ? null : { retention: toSeconds(lostAndFound.keepMs), max_bytes: lostAndFound.maxBytes },
+    notifications: Object.entries(config.notifications).flatMap(([way, settings]) => (settings === null ? [] : [way])),
+    log_level: config.logLevel,
+    groups: config.groups.map(shownGroup),
+  };
+}
+
+function shownGroup(group: GroupConfig): Settings {
+  const { name, auth, tls } = group;
+  return {
+    name,
+    ...sharedSettings(group),
+    auth: auth === null ? null : { user: auth.user, has_password: auth.password !== null },
+    tls: tls === null ? null : { verify: tls.isVerified, has_certificate: tls.cert !== null },
+  };
+}

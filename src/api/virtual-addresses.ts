@@ -1,0 +1,46 @@
+// The state of a group's virtual addresses on one host.
+
+import * as z from 'zod/mini';
+import type { GroupSnapshot } from '../../sentinel/index.js';
+import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
+import { documentSchema, orNull, type Infer } from './schema.js';
+
+/** The virtual addresses of a group as they stand on the host of the answering monitor. */
+export const virtualAddressesDocumentSchema = documentSchema(() => ({
+  group: z.string(),
+  monitor: z.string(),
+  /** The monitor whose host should have the addresses; null before the first group state. */
+  local_monitor: orNull(z.string()),
+  /** In the order of the configuration. */
+  addresses: z.array(virtualAddressDocumentSchema),
+}));
+export type VirtualAddressesDocument = Infer<typeof virtualAddressesDocumentSchema>;
+
+const virtualAddressDocumentSchema = documentSchema(() => ({
+  address: z.string(),
+  interface: z.string(),
+  is_here: z.boolean(),
+  held_seconds: orNull(z.number()),
+  kernel_seconds: orNull(z.number()),
+  seen_at: orNull(z.string()),
+  problem: orNull(z.string()),
+}));
+export type VirtualAddressDocument = Infer<typeof virtualAddressDocumentSchema>;
+
+export function virtualAddressesDocument(
+  { group, self, lease }: GroupSnapshot,
+  reports: readonly VirtualAddressReport[],
+): VirtualAddressesDocument {
+  const addresses = reports.map(
+    (report): VirtualAddressDocument => ({
+      address: report.address,
+      interface: report.interfaceName,
+      is_here: report.isHere,
+      held_seconds: report.heldForMs === null ? null : Math.floor(report.heldForMs / 1000),
+      kernel_seconds: report.kernelSeconds,
+      seen_at: report.seenAt,
+      problem: report.problem,
+    }),
+  );
+  return { group, monitor: self, local_monitor: lease.localMonitor, addresses };
+}

@@ -1,0 +1,86 @@
+import { expect } from 'chai';
+import { monitorId, serverId } from '../../../sentinel/index.js';
+import { createDiagnosis } from '../../../src/api/diagnosis.js';
+import { loadConfig } from '../../../src/config/load.js';
+import type { LinkState } from '../../../src/net/peers/peer.js';
+import type { HostView } from '../../../src/host/preflight/host-view.js';
+import { createFakeSupervisor } from '../../kit/monitor/fake-supervisor.js';
+import { NOW_UNIX_MS, sampleServer, sampleView, sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
+import { createManualTimers } from '../../kit/manual-timers.js';
+import { fakeHost } from '../host/preflight/fake-host.js';
+
+const CONFIG = loadConfig(
+  `monitor: { address: 10.0.0.5, peers: [10.0.0.6, 10.0.0.7], secret_file: secret }
+groups: [{ name: telemetry, servers: [10.0.0.5, 10.0.0.6, 10.0.0.7] }]`,
+  'quorate.yaml',
+  { hostName: 'ts01', readSideFile: () => ({ text: 'sixteen characters and more', isOpenToOthers: false }) },
+);
+const REFUSED: LinkState = {
+  isCaller: true,
+  linkedForMs: null,
+  failure: { problem: 'the secrets differ', hint: 'compare them' },
+};
+
+describe('what a monitor finds out', () => {
+  const self = monitorId('10.0.0.5:26379');
+  const diagnose = (
+    host: Partial<HostView> = {},
+    { timers = createManualTimers(), snapshot = sampleSnapshot() } = {},
+  ) =>
+    createDiagnosis({
+      config: CONFIG,
+      supervisor: createFakeSupervisor([snapshot]),
+      links: {
+        stateOf: (peer) =>
+          peer.startsWith('10.0.0.6') ? REFUSED : { isCaller: true, linkedForMs: 50_000, failure: null },
+      },
+      host: fakeHost(host),
+      secrets: () => ['sixteen characters and more'],
+      certificate: () => null,
+      lastLines: () => ['{}'],
+      timers,
+      nowUnixMs: () => NOW_UNIX_MS,
+    });
+
+  it('includes its links, with the reason where one is missing', async () => {
+    const { links, has_secret, findings } = await diagnose().check(sampleSnapshot());
+    expect(links.map(({ monitor, linked_seconds, problem }) => [monitor, linked_seconds, problem])).to.deep.equal([
+      ['10.0.0.6:26379', null, 'the secrets differ'],
+      ['10.0.0.7:26379', 50, null],
+    ]);
+    expect([has_secret, findings]).to.deep.equal([true, []]);
+  });
+
+  for (const [what, view, problem] of [
+    ['answers', {}, null],
+    ['is fenced', { evidence: 'fenced' }, null],
+    ['refuses connections', { evidence: 'refused' }, 'nothing listens there'],
+    ['is silent', { evidence: 'silent' }, 'does not answer'],
+    ['has never answered', { answeredAgoMs: null }, 'does not answer'],
+    ['refuses the password', { fault: 'wrong-password', faultDetail: 'WRONGPASS' }, 'WRONGPASS'],
+  ] as const) {
+    it(`says whether it reaches a server that ${what}`, async () => {
+      const server = serverId('10.0.0.6:6379');
+      const views = [{ monitor: self, view: sampleView({ server, ...view }) }];
+      const snapshot = sampleSnapshot({ servers: [sampleServer({ server, views })] });
+      expect((await diagnose().check(snapshot)).servers[0]).to.include({ server, problem });
+    });
+  }
+
+  it('includes the problems of its host, and the members that its configuration lacks', async () => {
+    const snapshot = sampleSnapshot({ order: [...sampleSnapshot().order, serverId('10.0.0.8:6379')] });
+    const diagnosis = diagnose({ adviseOn: async () => [{ problem: 'is slow', hint: 'add a line' }] }, { snapshot });
+    const { findings } = await diagnosis.check(snapshot);
+    expect(findings?.map(({ text }) => text)).to.deep.equal([
+      'groups[0].servers: lacks 10.0.0.8:6379 of group telemetry',
+      'groups[0].servers[0]: is slow',
+    ]);
+  });
+
+  it('says so when the host does not answer in time', async () => {
+    const timers = createManualTimers();
+    const check = diagnose({ adviseOn: () => new Promise(() => undefined) }, { timers }).check(sampleSnapshot());
+    timers.advance(6000);
+    expect((await check).findings).to.equal(null);
+  });
+});

@@ -1,0 +1,62 @@
+import { expect } from 'chai';
+import { shownConfig } from '../../../src/api/settings.js';
+import { loadConfig } from '../../../src/config/load.js';
+
+/** Every value that may be a secret, or may have one in it, has this word. */
+const WATCHWORD = 'watchword-of-sixteen';
+
+const FULL_OF_SECRETS = `
+monitor:
+  address: 10.0.0.5
+  peers: [10.0.0.6, 10.0.0.7]
+  secret_file: secret
+  password: ${WATCHWORD}
+  keepalived: { notify_command: /opt/${WATCHWORD}, mail: { to: [a@b.org], from: a@b.org, server: 10.0.0.9 } }
+notifications:
+  amqp: { url: "amqp://user@10.0.0.9", password_file: secret }
+  webhook: { url: "https://example.org/${WATCHWORD}", secret_file: secret }
+  mail: { url: "smtp://user@10.0.0.9", password_file: secret, from: a@b.org, to: [a@b.org] }
+  program: { command: [/bin/tell, --token, ${WATCHWORD}] }
+groups:
+  - name: telemetry
+    servers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
+    auth: { user: quorate, password: ${WATCHWORD} }
+    tls: { ca_file: secret, cert_file: secret, key_file: secret }
+    virtual_addresses: [{ address: 10.0.0.100/32, interface: eth0 }]
+    address_mode: hooks
+    address_hooks: { claim: [/c, ${WATCHWORD}], release: [/r, ${WATCHWORD}], verify: [/v, ${WATCHWORD}] }
+  - name: other
+    servers: [10.0.0.5:6380, 10.0.0.6:6380]
+    virtual_addresses: [{ address: 10.0.0.101/32, interface: eth0 }]
+    address_mode: keepalived
+    keepalived: { virtual_router_id: 51, password: ${WATCHWORD.slice(0, 8)} }
+`;
+
+describe('the configuration that a monitor shows', () => {
+  const config = loadConfig(FULL_OF_SECRETS, 'quorate.yaml', {
+    hostName: 'ts01',
+    readSideFile: () => ({ text: `-----BEGIN ${WATCHWORD}-----`, isOpenToOthers: false }),
+  });
+  const shown = shownConfig(config);
+
+  it('has no secret, password or key, and no URL or command that may have one', () => {
+    expect(JSON.stringify(config).split(WATCHWORD).length).to.be.above(12);
+    expect(JSON.stringify(shown)).to.not.include(WATCHWORD.slice(0, 8));
+  });
+
+  it('says which of them are set', () => {
+    expect(shown).to.deep.include({
+      secrets: 1,
+      has_password: true,
+      notifications: ['amqp', 'webhook', 'mail', 'program'],
+    });
+    expect(shown['groups'])
+      .to.have.nested.property('[0].auth')
+      .that.deep.equals({ user: 'quorate', has_password: true });
+  });
+
+  it('has the settings by the names and in the units of the HTTP interface', () => {
+    expect(shown['groups']).to.have.nested.property('[0].down_after', 5);
+    expect(shown['groups']).to.have.nested.property('[0].virtual_addresses[0]', '10.0.0.100/32 on eth0');
+  });
+});
