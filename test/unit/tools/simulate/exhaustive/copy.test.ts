@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { step, tick } from '../../../../sentinel/core.js';
-import { beginSmallWorld } from '../../../../tools/simulate/exhaustive/initial-world.js';
-import { copyState } from '../../../../tools/simulate/exhaustive/copy.js';
-import { copyWorld, fingerprint } from '../../../../tools/simulate/exhaustive/small-world.js';
-import { Lab, S } from '../../../kit/worlds/lab.js';
+import { step, tick } from '../../../../../sentinel/core.js';
+import { beginSmallWorld } from '../../../../../tools/simulate/exhaustive/initial-world.js';
+import { copyState } from '../../../../../tools/simulate/exhaustive/copy.js';
+import { copyWorld, fingerprint } from '../../../../../tools/simulate/exhaustive/small-world.js';
+import { Lab, S } from '../../../../kit/worlds/lab.js';
 
 describe('a copy of a monitor', () => {
   it('is equal, and does not change with the original', () => {
