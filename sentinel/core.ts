@@ -6,7 +6,6 @@ import { correctServers } from './repair/reconcile.js';
 import { periodsOf, type CoreConfig } from './model/config.js';
 import { nextDeadline } from './deadline.js';
 import { drive } from './failover/drive.js';
-import { onDiscovered, onReset, withKnown } from './members/discovery.js';
 import type { Effect } from './model/effect.js';
 import { answerWaiting, onVote, onVoteRequest } from './consensus/election.js';
 import { endAction } from './failover/end-action.js';
@@ -64,7 +63,7 @@ export interface Start {
 
 /** The state of a monitor that begins to take part in one group. */
 export function create(config: CoreConfig, start: Start): State {
-  const record = withKnown(config, start.record ?? EMPTY_RECORD);
+  const record = start.record ?? EMPTY_RECORD;
   const state: State = {
     config,
     periods: periodsOf(config),
@@ -79,7 +78,7 @@ export function create(config: CoreConfig, start: Start): State {
     guard: newGuard(start.now),
     tokens: { spent: null, last: 0 },
     virtualAddress: newVirtualAddressHold(config.hasVirtualAddress, start.now),
-    isBlank: start.record === null && !config.discovers,
+    isBlank: start.record === null,
     muted: null,
     disputed: null,
     nextPersistAtMs: null,
@@ -103,7 +102,7 @@ export function create(config: CoreConfig, start: Start): State {
     reignSinceMs: start.now,
     reign: newReign(),
     unopened: null,
-    localMonitors: { groupState: null, discovered: null, byServer: new Map(), own: null },
+    localMonitors: { groupState: null, byServer: new Map(), own: null },
     guests: new Map(),
     waitingCandidates: new Map(),
     connections: { groupState: null, isStale: true, wanted: new Map(), knockedAtMs: start.now },
@@ -266,10 +265,6 @@ function onInput(state: State, input: Input): void {
     case 'clockSet':
       state.unixOffsetMs = input.unixOffsetMs;
       return;
-    case 'discovered':
-      return onDiscovered(state, input.monitor, input.former);
-    case 'reset':
-      return onReset(state);
   }
 }
 

@@ -213,8 +213,8 @@ export function maybeCatchUp(state: State, from: MonitorId, groupState: GroupSta
  * a state file was copied from a host of one group to a host of another.
  */
 function isForeign(state: State, from: MonitorId, { voters, next, former }: GroupState): boolean {
-  const { self, discovers } = state.config;
-  if (discovers || state.record.groupState === null || !isMember(state, self)) return false;
+  const { self } = state.config;
+  if (state.record.groupState === null || !isMember(state, self)) return false;
   const named = [...voters, ...(next?.voters ?? []), ...former.map(({ monitor }) => monitor)];
   if (named.includes(self)) return false;
   state.disputed = { by: from, atMs: state.now };

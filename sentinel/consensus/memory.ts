@@ -121,5 +121,5 @@ function isSamePromise(a: DurableRecord, b: DurableRecord): boolean {
   const isSameGroupState =
     a.groupState === b.groupState ||
     (a.groupState !== null && b.groupState !== null && compareGroupStates(a.groupState, b.groupState) === 0);
-  return isSameVote && isSameGroupState && a.longestLeaseMs === b.longestLeaseMs && a.discovered === b.discovered;
+  return isSameVote && isSameGroupState && a.longestLeaseMs === b.longestLeaseMs;
 }

@@ -7,7 +7,6 @@ import { localVerdict } from './trouble.js';
 import { STABLE_MS, extended, noteCrash } from '../state/failures.js';
 import { judge, missingMs, onProbed, suspicionMs, type ServerHealth, type Standpoint } from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
-import { maybeAdopt } from '../members/discovery.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { isKeptHere, localMonitorOf, serverKeptHere, serversOf } from '../members/members.js';
 import { holdsLease, keptMaster } from '../lease/lease.js';
@@ -176,7 +175,6 @@ function onReport(state: State, health: ServerHealth, before: ServerReport | nul
   health.isKeepingUp = isKeepingUp(state, report);
   maybeRaiseHighWaterMark(state, health, { before, report });
   noteTimeline(state, health.server, report);
-  maybeAdopt(state, health, report);
 }
 
 /**

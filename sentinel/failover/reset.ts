@@ -47,7 +47,7 @@ export function planReset(state: State): ResetPlan | Outcome {
   const { config, record } = state;
   const { groupState } = record;
   if (hasQuorum(state)) return membersSet(state);
-  if (groupState === null || config.discovers) return { kind: 'noQuorum', counts: voterCounts(state) };
+  if (groupState === null) return { kind: 'noQuorum', counts: voterCounts(state) };
   const cause = promiseLack(state);
   if (cause !== null) return { kind: 'monitorMuted', monitor: config.self, cause };
   const beats = liveVoters(state).flatMap((voter) => state.peers.get(voter)?.heartbeat ?? []);

@@ -27,7 +27,7 @@ export function newPeer(): Peer {
 
 /**
  * Keeps links to the monitors that the group state names, to those that are to be added, and to removed hosts, which must learn
- * that they were removed. Forgets servers that are no longer watched. In drop-in mode the shell manages the links.
+ * that they were removed. Forgets servers that are no longer watched.
  */
 export function tendConnections(state: State): void {
   const { connections, record, guests } = state;
@@ -40,7 +40,7 @@ export function tendConnections(state: State): void {
   maybeKnock(state);
   if (connections.groupState === record.groupState && !connections.isStale) return;
   Object.assign(connections, { groupState: record.groupState, isStale: false });
-  if (!state.config.discovers) tendLinks(state, wantedPeers(state));
+  tendLinks(state, wantedPeers(state));
 }
 
 /** Links with a monitor that an operator wants to add. */

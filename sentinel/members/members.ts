@@ -5,11 +5,9 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import type { LocalMonitorBook, Peer, State } from '../state/state.js';
 import { compareGroupStates, type Former } from '../model/group-state.js';
 
-/** Every server of the group, in the order of the group state. In drop-in mode: those that this monitor found itself. */
-export function serversOf({ config, record: { groupState, discovered } }: State): readonly ServerId[] {
-  if (!config.discovers) return groupState?.order ?? config.servers;
-  const named = [groupState?.master ?? null, groupState?.target ?? null].filter((server) => server !== null);
-  return union(discovered.servers, named);
+/** Every server of the group, in the order of the group state. */
+export function serversOf({ config, record: { groupState } }: State): readonly ServerId[] {
+  return groupState?.order ?? config.servers;
 }
 
 /** Every monitor whose vote counts. While the voters change, these are the old and the new ones. */
@@ -17,9 +15,9 @@ export function votersOf(state: State): readonly MonitorId[] {
   return union(settledVoters(state), state.record.groupState?.next?.voters ?? []);
 }
 
-/** The current voters by the group state. In drop-in mode: those that this monitor found, and itself. */
-export function settledVoters({ config, record: { groupState, discovered } }: State): readonly MonitorId[] {
-  return config.discovers ? union(discovered.monitors, [config.self]) : (groupState?.voters ?? config.voters);
+/** The current voters by the group state. */
+export function settledVoters({ config, record: { groupState } }: State): readonly MonitorId[] {
+  return groupState?.voters ?? config.voters;
 }
 
 /** The sets of voters that decide: each of them by a majority of its own. Two while the voters change. */
@@ -59,9 +57,9 @@ export function minReplicas(state: State): number {
   return state.config.minHealthyReplicas ?? (servers > 2 ? Math.floor(servers / 2) : 0);
 }
 
-/** Whether the monitor's votes, epochs and views count. In drop-in mode everybody is believed to be a member. */
+/** Whether the monitor's votes, epochs and views count. */
 export function isMember(state: State, monitor: MonitorId): boolean {
-  return state.config.discovers || votersOf(state).includes(monitor);
+  return votersOf(state).includes(monitor);
 }
 
 /** The entry of this monitor among the removed hosts; null while it is a member, and where it never was one. */
@@ -88,11 +86,10 @@ export function serverKeptHere(state: State): ServerId | null {
   return localMonitors.own.server;
 }
 
-/** The local monitors found so far. They are forgotten when the group state or the discovered members change. */
+/** The local monitors found so far. They are forgotten when the group state changes. */
 function localMonitorBook({ localMonitors, record }: State): LocalMonitorBook {
-  if (localMonitors.groupState === record.groupState && localMonitors.discovered === record.discovered)
-    return localMonitors;
-  Object.assign(localMonitors, { groupState: record.groupState, discovered: record.discovered, own: null });
+  if (localMonitors.groupState === record.groupState) return localMonitors;
+  Object.assign(localMonitors, { groupState: record.groupState, own: null });
   localMonitors.byServer.clear();
   return localMonitors;
 }

@@ -52,8 +52,6 @@ export interface CoreConfig {
   readonly isActiveActive?: boolean;
   /** How many replicas are pointed at a new master at the same time; they may answer slowly while they copy. */
   readonly parallelSyncs: number;
-  /** Drop-in mode: servers and monitors that are discovered are added automatically. */
-  readonly discovers: boolean;
   /** Unix time minus the monotonic time of the steps, in ms, measured at the start. */
   readonly unixOffsetMs: number;
   /** Rules that are switched off, so that a simulation can prove that it notices; absent or empty in production. */
@@ -187,7 +185,6 @@ export function smallGroup(given: Partial<CoreConfig> & Members): CoreConfig {
     hasVirtualAddress: false,
     minHealthyReplicas: 0,
     parallelSyncs: 3,
-    discovers: false,
     unixOffsetMs: 0,
     ...given,
   };

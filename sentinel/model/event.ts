@@ -41,9 +41,7 @@ type HealthEvent =
   /** The host of this monitor was removed. */
   | { readonly kind: 'hostRemoved'; readonly monitor: MonitorId; readonly removal: Removal }
   /** A problem of a watched group has begun, or is over. */
-  | { readonly kind: 'problemDetected' | 'problemResolved'; readonly text: string }
-  /** Drop-in mode: servers and monitors that do not answer were forgotten. */
-  | { readonly kind: 'groupReset' };
+  | { readonly kind: 'problemDetected' | 'problemResolved'; readonly text: string };
 
 type ServerEvent =
   /** This monitor finds the server down (sdown). */
@@ -72,8 +70,6 @@ type ServerEvent =
   | { readonly kind: 'serverRestarted'; readonly server: ServerId }
   /** The role of the server has changed. Now it agrees with the group state (`roleMatches`), or differs from it. */
   | { readonly kind: 'roleMatches' | 'roleMismatch'; readonly server: ServerId; readonly role: 'master' | 'replica' }
-  /** Drop-in mode: the master has a replica that was not known. */
-  | { readonly kind: 'replicaFound'; readonly server: ServerId }
   /** A server that differed from the group state was told to follow: it was a master, or followed another server. */
   | { readonly kind: 'serverDemoted' | 'replicaCorrected'; readonly server: ServerId }
   /** The server refuses writes now, or takes them. */
@@ -88,8 +84,6 @@ type ServerEvent =
 type MonitorEvent =
   /** This monitor hears the other one, or has lost the link with it. */
   | { readonly kind: 'monitorConnected' | 'monitorDisconnected'; readonly monitor: MonitorId }
-  /** Drop-in mode: a monitor was found that was not known. */
-  | { readonly kind: 'monitorFound'; readonly monitor: MonitorId }
   /** This monitor cannot vote any more. */
   | { readonly kind: 'monitorMuted'; readonly monitor: MonitorId; readonly cause: MuteCause }
   /** This monitor cannot vote: its state is older than its promises, because `by` remembers a later epoch. */

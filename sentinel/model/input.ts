@@ -53,14 +53,7 @@ export type Input =
   /** An operator is about to restart this host, or has finished. */
   | { readonly kind: 'drained'; readonly isDrained: boolean }
   /** Somebody has set the clock of the host; see `unixOffsetMs` of the state. */
-  | { readonly kind: 'clockSet'; readonly unixOffsetMs: number }
-  /**
-   * Drop-in mode only: a monitor made itself known on one of the servers. `former` is the earlier address of the same
-   * monitor; null for a new one.
-   */
-  | { readonly kind: 'discovered'; readonly monitor: MonitorId; readonly former: MonitorId | null }
-  /** Drop-in mode only: an operator wants to forget every server and monitor that does not answer now. */
-  | { readonly kind: 'reset' };
+  | { readonly kind: 'clockSet'; readonly unixOffsetMs: number };
 
 /** How a change of the virtual addresses ended; the reason is for an operator. */
 export type VirtualAddressResult = { readonly isDone: true } | { readonly isDone: false; readonly reason: string };

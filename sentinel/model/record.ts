@@ -1,4 +1,4 @@
-import type { Epoch, MonitorId, ServerId } from './ids.js';
+import type { Epoch, MonitorId } from './ids.js';
 import type { Position } from './report.js';
 import type { GroupState } from './group-state.js';
 
@@ -17,8 +17,6 @@ export interface DurableRecord {
   readonly longestLeaseMs: number;
   /** How much of the pause in the group state is over at least, in ms. Absent: nothing. */
   readonly pausedMs?: number | undefined;
-  /** Drop-in mode only: the servers and monitors that were discovered. None is forgotten automatically. */
-  readonly discovered: { readonly servers: readonly ServerId[]; readonly monitors: readonly MonitorId[] };
 }
 
 /** The record of a monitor that has promised nothing. */
@@ -28,5 +26,4 @@ export const EMPTY_RECORD: DurableRecord = {
   groupState: null,
   highWaterMark: null,
   longestLeaseMs: 0,
-  discovered: { servers: [], monitors: [] },
 };

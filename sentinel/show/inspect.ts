@@ -117,7 +117,6 @@ function monitorSnapshot(state: State, monitor: MonitorId): MonitorSnapshot {
     promised: isSelf ? state.record.promised : (peer?.heartbeat?.promised ?? null),
     votedFor: isSelf ? state.record.votedFor : null,
     muted: isSelf ? state.muted : (peer?.heartbeat?.muted ?? null),
-    speaksNative: isSelf || (peer?.heartbeat ?? null) !== null,
   };
 }
 

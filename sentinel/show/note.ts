@@ -40,8 +40,6 @@ export type Note =
   | { readonly kind: 'leaseTooLong'; readonly monitor: MonitorId; readonly askedMs: number; readonly maxMs: number }
   /** Two monitors hold different group states of the same version. */
   | { readonly kind: 'groupStatesDiffer'; readonly monitors: readonly [MonitorId, MonitorId] }
-  /** Drop-in mode: the group has as many servers or monitors as are possible. */
-  | { readonly kind: 'groupFull'; readonly group: string; readonly most: number }
   /** There is no group state yet, because several servers claim to be master. `servers`: all of the group, in order. */
   | { readonly kind: 'severalMasters'; readonly masters: readonly ServerId[]; readonly servers: readonly ServerId[] }
   /** There is no group state yet, because these servers do not answer. */

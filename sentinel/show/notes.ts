@@ -12,7 +12,7 @@ import { isTooLate, lateMs } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
 import { witnessesNeeded } from '../model/quorum.js';
 import { masterFence } from '../detection/witnesses.js';
-import { MAX_MEMBERS, forcedTarget } from '../model/group-state.js';
+import { forcedTarget } from '../model/group-state.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
 import {
@@ -42,7 +42,6 @@ export function notesOf(state: State): readonly Note[] {
     ...strangerNotes(state),
     ...monitorNotes(state),
     ...disputeNotes(state),
-    ...discoveryNotes(state),
     ...startNotes(state),
     ...failoverNotes(state),
     ...faultNotes(state),
@@ -86,7 +85,7 @@ function quorumNotes(state: State): readonly Note[] {
 
 /** Before the first group state no monitor has a memory, so more monitors must be present than later. */
 function firstStartOf(state: State): FirstStart | null {
-  if (state.record.groupState !== null || state.config.discovers) return null;
+  if (state.record.groupState !== null) return null;
   return {
     monitor: state.config.self,
     othersNeeded: witnessesNeeded(votersOf(state).length),
@@ -149,13 +148,6 @@ const DISPUTE_MS = 10_000;
 function disputeNotes({ disputed, now, config }: State): readonly Note[] {
   if (disputed === null || now - disputed.atMs > DISPUTE_MS) return [];
   return [{ kind: 'groupStatesDiffer', monitors: [config.self, disputed.by] }];
-}
-
-/** Drop-in mode: a full group takes in no more members until the absent ones are forgotten. */
-function discoveryNotes({ config, record }: State): readonly Note[] {
-  const { servers, monitors } = record.discovered;
-  if (!config.discovers || Math.max(servers.length, monitors.length) < MAX_MEMBERS) return [];
-  return [{ kind: 'groupFull', group: config.group, most: MAX_MEMBERS }];
 }
 
 /** Why there is no first group state yet. Empty without a quorum: then the missing quorum is the reason. */

@@ -102,6 +102,4 @@ export interface MonitorSnapshot {
   readonly promised: Epoch | null;
   readonly votedFor: MonitorId | null;
   readonly muted: MuteCause | null;
-  /** False for a monitor that speaks only the Sentinel protocol. */
-  readonly speaksNative: boolean;
 }

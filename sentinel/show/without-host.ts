@@ -1,6 +1,6 @@
 import { isReachable } from '../detection/successor.js';
 import { viewsOf } from '../detection/verdict.js';
-import { localMonitorOf, usableVoters, votersOf } from '../members/members.js';
+import { localMonitorOf, usableVoters } from '../members/members.js';
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import { isDrained } from '../state/pause.js';
@@ -11,7 +11,7 @@ import type { State } from '../state/state.js';
  * no other monitor could vote. The result is for questions only: it shares data with `state`, which stays as it is.
  */
 export function withoutHost(state: State, host: string): State | null {
-  const { config, now, record } = state;
+  const { config, now } = state;
   const isLost = (id: MonitorId | ServerId): boolean => hostOf(id) === host;
   const self = isLost(config.self) ? usableVoters(state).find((voter) => !isLost(voter)) : config.self;
   if (self === undefined) return null;
@@ -22,8 +22,6 @@ export function withoutHost(state: State, host: string): State | null {
     config: { ...config, self },
     ...(self === config.self ? {} : failuresOf(state, self)),
     isDrained: isDrained(state, self),
-    // In drop-in mode the voters are those that were discovered, and `self`.
-    record: { ...record, discovered: { ...record.discovered, monitors: votersOf(state) } },
     peers: new Map([...state.peers].filter(([monitor]) => monitor !== self && !isLost(monitor))),
     serverHealth: new Map(
       [...state.serverHealth].map(([server, health]) => [
@@ -31,7 +29,7 @@ export function withoutHost(state: State, host: string): State | null {
         isLost(server) ? silenced(health, now) : handedOver(state, health, self),
       ]),
     ),
-    localMonitors: { groupState: null, discovered: null, byServer: new Map(), own: null },
+    localMonitors: { groupState: null, byServer: new Map(), own: null },
     effects: [],
   };
 }

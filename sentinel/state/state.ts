@@ -108,10 +108,9 @@ export interface State {
   effects: Effect[];
 }
 
-/** The remembered answers of `localMonitorOf`. They are valid for this group state and these discoveries. */
+/** The remembered answers of `localMonitorOf`. They are valid for this group state. */
 export interface LocalMonitorBook {
   groupState: DurableRecord['groupState'];
-  discovered: DurableRecord['discovered'] | null;
   readonly byServer: Map<ServerId, MonitorId | null>;
   /** The server of which this monitor is the local monitor; null until that was looked up. */
   own: { readonly server: ServerId | null } | null;

@@ -165,7 +165,6 @@ function monitorSnapshot(watch: SeenWatch, monitor: MonitorId): MonitorSnapshot 
     promised: null,
     votedFor: null,
     muted: null,
-    speaksNative: true,
   };
 }
 

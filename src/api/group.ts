@@ -133,7 +133,6 @@ const monitorDocumentSchema = documentSchema(() => ({
   voted_for: orNull(z.string()),
   /** Why it cannot vote; null when it can. */
   muted: orNull(factDocumentSchema),
-  protocol: z.enum(['quorate', 'sentinel']),
 }));
 export type MonitorDocument = Infer<typeof monitorDocumentSchema>;
 
@@ -145,7 +144,6 @@ function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
     promised_epoch: monitor.promised,
     voted_for: monitor.votedFor,
     muted: monitor.muted === null ? null : factDocument(monitor.muted, muteText(monitor.muted)),
-    protocol: monitor.speaksNative ? 'quorate' : 'sentinel',
   };
 }
 

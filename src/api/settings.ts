@@ -80,8 +80,7 @@ export function shownConfig(config: MonitorConfig): Settings {
     secrets: config.secrets.length,
     has_password: config.password !== null,
     tls: tls === null ? null : { plaintext: tls.acceptsPlain ? 'accept' : 'refuse' },
-    lost_and_found:
-      lostAndFound === null ? null : { retention: toSeconds(lostAndFound.keepMs), max_bytes: lostAndFound.maxBytes },
+    lost_and_found: { retention: toSeconds(lostAndFound.keepMs), max_bytes: lostAndFound.maxBytes },
     notifications: Object.entries(config.notifications).flatMap(([way, settings]) => (settings === null ? [] : [way])),
     log_level: config.logLevel,
     groups: config.groups.map(shownGroup),

@@ -45,13 +45,9 @@ export interface Supervisor {
   cautions(group: string, change: MasterChange): Promise<readonly Caution[]>;
   /** The identity of another monitor in the Sentinel protocol; null until it was heard. */
   runIdOf(monitor: MonitorId): string | null;
-  /** Time since the last hello of a monitor; null without one. It is the only sign of life of a genuine Sentinel. */
-  helloAgoMs(monitor: MonitorId): number | null;
   /** Carries out an operator's request; ends within its own timeout, never rejects. */
   request(group: string, change: Change): Promise<Answer>;
   readonly host: HostControl;
-  /** Drop-in mode: forgets the monitors and replicas of a group that do not answer at this moment. */
-  reset(group: string): void;
   /** Calls back for every event of every group, in order. Returns a function that stops listening. */
   listen(listener: (group: string, event: ReportedEvent) => void): () => void;
   /** What happened to the group, as all its monitors report it, oldest first. */
@@ -104,13 +100,9 @@ export interface GroupSettings {
   /** Null: a majority of the voters. */
   readonly quorum: number | null;
   readonly downAfterMs: number;
-  /** Null: not configured. */
-  readonly failoverTimeoutMs: number | null;
   readonly parallelSyncs: number;
   readonly labels?: Labels;
   readonly rejoin?: 'automatic' | 'manual';
-  /** Drop-in mode: operators have only the Sentinel commands. */
-  readonly discovers: boolean;
 }
 
 /** What the shell counts of one group. */

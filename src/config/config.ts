@@ -8,7 +8,7 @@ import type { KeepalivedConfig, KeepalivedFileConfig } from './keepalived-config
 import type { Labels } from '../texts/status-text.js';
 
 /**
- * The whole configuration of a monitor, from either kind of file. All values are checked, and all named files are read.
+ * The whole configuration of a monitor. All values are checked, and all named files are read.
  */
 export interface MonitorConfig {
   /** For people. */
@@ -17,19 +17,16 @@ export interface MonitorConfig {
   readonly address: string;
   /** `address:respPort`. */
   readonly monitor: MonitorId;
-  /** Addresses to listen on, `*` for all. */
-  readonly listen: readonly string[];
   readonly respPort: number;
-  /** Null: no HTTP. */
-  readonly httpPort: number | null;
+  readonly httpPort: number;
   /** Names by which this monitor may be asked over HTTP, besides its own. */
   readonly httpNames: readonly string[];
   readonly stateFile: string;
   readonly lockFile: string;
   /** Where the history of events is kept. */
   readonly eventFile: string;
-  /** Where the lost writes of a returning master are kept; null: it follows at once. */
-  readonly lostAndFound: LostAndFoundConfig | null;
+  /** Where the lost writes of a returning master are kept. */
+  readonly lostAndFound: LostAndFoundConfig;
   /** What the keepalived.conf of this host says besides its groups; null where keepalived moves no address. */
   readonly keepalived: KeepalivedFileConfig | null;
   readonly notifications: NotificationConfig;
@@ -38,11 +35,9 @@ export interface MonitorConfig {
   readonly secrets: readonly string[];
   /** For both ports and the links; null: none. */
   readonly tls: TlsSettings | null;
-  /** The password that lets a client of the RESP port act; in drop-in mode a client needs it to read, too. */
+  /** The password that lets a client of the RESP port act. */
   readonly password: string | null;
   readonly logLevel: LogLevel;
-  /** Null: standard output. */
-  readonly logFile: string | null;
   readonly groups: readonly GroupConfig[];
   /** Warnings for the operator, one sentence each; none of them keeps the monitor from starting. */
   readonly warnings: readonly string[];
@@ -67,10 +62,7 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
   readonly voters: CoreConfig['voters'];
   /** The servers elect their master themselves, or something else does. Quorate only shows the group. */
   readonly isWatched: boolean;
-  /**
-   * 1 to the number of voters; null: a majority. In drop-in mode it may be more; then the monitors never agree that a
-   * server is down.
-   */
+  /** 1 to the number of voters; null: a majority. */
   readonly quorum: number | null;
   readonly downAfterMs: number;
   readonly lease: CoreConfig['lease'];
@@ -93,8 +85,6 @@ export interface GroupConfig extends Omit<CoreConfig, 'group' | 'self' | 'unixOf
   readonly addressHooks: AddressHooks | null;
   /** The settings of keepalived in the mode `keepalived`; null in other modes. */
   readonly keepalived: KeepalivedConfig | null;
-  /** Only shown, in drop-in mode; Quorate itself does not wait for it. Null in quorate.yaml, which has no such key. */
-  readonly failoverTimeoutMs: number | null;
 }
 
 /** Commands that switch a host off, and that verify that beforehand. `{host}` in an argument stands for its address. */

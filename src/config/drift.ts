@@ -15,7 +15,7 @@ type Members = Pick<GroupState, 'voters' | 'order'>;
 export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
   const known = config.groups.flatMap((group, place) => {
     const groupState = records.get(group.name)?.groupState ?? null;
-    return groupState === null || group.discovers || group.isWatched ? [] : [{ group, place, groupState }];
+    return groupState === null || group.isWatched ? [] : [{ group, place, groupState }];
   });
   return [
     ...known.flatMap(({ group, groupState }) => absentSelf(config, group, groupState)),
@@ -35,10 +35,10 @@ export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
  * stranger to its own group; if all monitors change it, none can vote. Throws AppError E_CONFIG.
  */
 export function requireKnownPort({ monitor, groups }: MonitorConfig, records: Records): void {
-  for (const { name, discovers, isWatched } of groups) {
+  for (const { name, isWatched } of groups) {
     const voters = records.get(name)?.groupState?.voters ?? [];
     const [known, ...more] = voters.filter((voter) => hostOf(voter) === hostOf(monitor));
-    if (known === undefined || known === monitor || more.length > 0 || discovers || isWatched) continue;
+    if (known === undefined || known === monitor || more.length > 0 || isWatched) continue;
     throw new AppError(
       'E_CONFIG',
       `monitor.resp_port: this monitor votes in group ${name} as ${known}, not as ${monitor}`,

@@ -27,6 +27,7 @@ export interface Surroundings {
  * right`. Its cause says why a file that the configuration names cannot be read.
  */
 export function loadConfig(text: string, file: string, surroundings: Surroundings): MonitorConfig {
+  if (/^[ \t]*sentinel[ \t]+monitor[ \t]/im.test(text)) throw sentinelConfError(file);
   const source = parseSource(text);
   if (source.problems.length > 0) throw configError(file, source.problems);
   if (source.data === null || source.data === undefined) throw configError(file, [EMPTY]);
@@ -44,6 +45,12 @@ export function loadConfig(text: string, file: string, surroundings: Surrounding
   if (!parsed.success || issues.length > 0) throw configError(file, inOrder(issues, source), side.fault);
   const warnings = [...side.warnings, ...certificate.warnings];
   return settle(parsed.data, { hostName: surroundings.hostName, texts: side.texts, warnings });
+}
+
+function sentinelConfError(file: string): AppError {
+  return new AppError('E_CONFIG', `${file} is a Redis Sentinel configuration, not a quorate.yaml`, {
+    hint: `Convert it: ts print config ${file} > /etc/quorate/quorate.yaml`,
+  });
 }
 
 /** The file has no mistake: the network of this host may come up later, so the program should be started again. */

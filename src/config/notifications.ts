@@ -19,15 +19,6 @@ interface Login {
   readonly password: string | null;
 }
 
-/** No event is sent anywhere. */
-export const NO_NOTIFICATIONS: NotificationConfig = {
-  amqp: null,
-  webhook: null,
-  mail: null,
-  program: null,
-  syslog: null,
-};
-
 /** `texts` has the contents of the files that the configuration names. */
 export function settleNotifications(
   { notifications }: ConfigTree,

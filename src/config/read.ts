@@ -14,7 +14,7 @@ const FILE_LIMIT_BYTES = 4 * 1024 * 1024;
  * @throws AppError E_CONFIG_FILE when the file itself cannot be read, E_CONFIG when something is wrong in it.
  */
 export function readConfig(file: string, { hostName }: { hostName: string }): MonitorConfig {
-  const main = readMainFile(file);
+  const main = readConfigFile(file, 'Name a readable file with --config; conf/quorate.yaml shows every key.');
   const directory = dirname(resolve(file));
   const interfaces = ownInterfaces();
   const sideTexts = new Set<string>();
@@ -35,12 +35,12 @@ export function readConfig(file: string, { hostName }: { hostName: string }): Mo
   return { ...config, warnings: [...config.warnings, warning] };
 }
 
-function readMainFile(file: string): SideFile {
+/** @throws AppError E_CONFIG_FILE, with this hint. */
+export function readConfigFile(file: string, hint: string): SideFile {
   try {
     return readWhole(file);
   } catch (cause) {
     const reason = errorMessage(cause);
-    const hint = 'Name a readable file with --config; conf/quorate.yaml shows every key.';
     throw new AppError('E_CONFIG_FILE', `cannot read the configuration ${file}: ${reason}`, { cause, hint });
   }
 }

@@ -31,7 +31,6 @@ export function settle(tree: ConfigTree, outside: OutsideValues): MonitorConfig 
     name: monitor.name ?? outside.hostName,
     address: monitor.address,
     monitor: self,
-    listen: [monitor.address],
     respPort: monitor.resp_port,
     httpPort: monitor.http_port,
     httpNames: monitor.http_names,
@@ -50,7 +49,6 @@ export function settle(tree: ConfigTree, outside: OutsideValues): MonitorConfig 
     tls: settleMonitorTls(tree, outside.texts),
     password: monitor.password ?? outside.texts.get('monitor.password_file') ?? null,
     logLevel: monitor.log_level,
-    logFile: null,
     groups: tree.groups.map((group, place) =>
       settleGroup(group, { voters: [self, ...peers], texts: textsUnder(outside.texts, place), monitor }),
     ),
@@ -116,8 +114,6 @@ function settleGroup(
     keepalived: settleKeepalived(group),
     minHealthyReplicas: group.min_healthy_replicas ?? null,
     parallelSyncs: group.parallel_syncs ?? group.servers.length,
-    failoverTimeoutMs: null,
-    discovers: false,
     auth: settleAuth(group, around.texts),
     tls: settleTls(group, around.texts),
   };

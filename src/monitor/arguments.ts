@@ -44,7 +44,12 @@ function parse(args: readonly string[]) {
   try {
     return parseArgs({ args: [...args], options }).values;
   } catch (cause) {
+    const conf = args.find((arg) => /^[^-].*\.conf$/.test(arg));
+    const hint =
+      conf === undefined
+        ? 'Run: quorated --help'
+        : `Convert a sentinel.conf with: ts print config ${conf} > quorate.yaml. Then run: quorated --config quorate.yaml`;
     const message = errorMessage(cause);
-    throw new AppError('E_USAGE', message, { cause, hint: 'Run: quorated --help' });
+    throw new AppError('E_USAGE', message, { cause, hint });
   }
 }

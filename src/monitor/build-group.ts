@@ -124,8 +124,7 @@ function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: 
 /**
  * Removes what an earlier run left unfinished. A directory that cannot be read is logged now, and again when needed.
  */
-async function openLostStore({ config, log, nowUnixMs, timers }: GroupPartsOptions): Promise<LostStore | null> {
-  if (config.lostAndFound === null) return null;
+async function openLostStore({ config, log, nowUnixMs, timers }: GroupPartsOptions): Promise<LostStore> {
   const store = createLostStore({ ...config.lostAndFound, nowUnixMs, nowMs: () => timers.nowMs(), log });
   await store
     .sweep({ isStart: true })
@@ -133,9 +132,9 @@ async function openLostStore({ config, log, nowUnixMs, timers }: GroupPartsOptio
   return store;
 }
 
-function lostAndFoundOf(options: GroupPartsOptions, group: GroupConfig, store: LostStore | null): LostAndFound | null {
+function lostAndFoundOf(options: GroupPartsOptions, group: GroupConfig, store: LostStore): LostAndFound | null {
   const { config, log, nowUnixMs, timers } = options;
-  if (store === null || config.lostAndFound === null || group.lease === null) return null;
+  if (group.lease === null) return null;
   const { keepMs } = config.lostAndFound;
   return createLostAndFound({
     store,

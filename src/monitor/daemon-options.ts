@@ -1,6 +1,4 @@
-import type { DurableRecord } from '../../sentinel/index.js';
 import type { MonitorConfig } from '../config/config.js';
-import type { KnownMonitors } from './known-monitors.js';
 import type { Credentials } from './credentials.js';
 import type { Log } from '../platform/log.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
@@ -13,7 +11,6 @@ import type { EventFile } from '../events/history/event-file.js';
 export interface DaemonOptions {
   readonly config: MonitorConfig;
   readonly credentials: Credentials;
-  readonly knownMonitors: KnownMonitors;
   readonly version: string;
   readonly store: Store;
   readonly eventFile: EventFile;
@@ -25,8 +22,6 @@ export interface DaemonOptions {
   readonly random: () => number;
   /** Unix time in ms. */
   readonly nowUnixMs: () => number;
-  /** For a group that has no record on disk; null: it has no memory. */
-  readonly firstRecord: DurableRecord | null;
   /** Ends the process at once, as a crash would. */
   readonly crash: () => void;
 }

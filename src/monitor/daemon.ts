@@ -10,7 +10,6 @@ import { startGroup, type Group } from './group.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { createPeerLinks, type PeerLinks } from '../net/peers/links.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
-import { knownPeers } from './known-peers.js';
 import type { DaemonOptions } from './daemon-options.js';
 import { HostSteering } from './requests/host-control.js';
 import { createRequests } from './requests/pending-requests.js';
@@ -30,22 +29,11 @@ export interface Daemon {
   start(parts: ReadonlyMap<string, GroupParts | WatchedParts>): void;
   /** Reports an attempt to keep writes from a server. */
   reportFenceAttempt(group: string, report: FenceAttempt): void;
-  /** Drop-in mode: another monitor was found. */
-  discover(group: string, found: FoundMonitor): void;
-  /** Drop-in mode: whether the monitor was found, and not forgotten since. */
-  hasDiscovered(group: string, monitor: MonitorId): boolean;
   /** Reports an observation or an action that concerns a virtual address of the group. */
   reportVirtualAddress(group: string, finding: VirtualAddressFinding): void;
   /** Reports a problem of the group's virtual addresses on this host; null when there is none any more. */
   reportVirtualAddressDoubt(group: string, text: string | null): void;
   close(): Promise<void>;
-}
-
-/** A monitor as its hello describes it. */
-export interface FoundMonitor {
-  readonly monitor: MonitorId;
-  readonly runId: string;
-  readonly speaksNative: boolean;
 }
 
 /** Puts the parts together; no group runs and no peer is dialled before `start`. */
@@ -62,6 +50,7 @@ class RunningDaemon implements Daemon {
   readonly #options: DaemonOptions;
   readonly #groups = new Map<string, Group>();
   readonly #records: Map<string, DurableRecord>;
+  readonly #runIds = new Map<MonitorId, string>();
   readonly #lostAndFound = new Map<string, LostAndFound | null>();
   /** Problems may be found before the group runs. */
   readonly #addressDoubts = new Map<string, string | null>();
@@ -107,22 +96,6 @@ class RunningDaemon implements Daemon {
       this.reportVirtualAddressDoubt(group.name, this.#addressDoubts.get(group.name) ?? null);
     }
     this.#host.tellGroups();
-    // In drop-in mode the links do not depend on the group state.
-    if (config.groups.some((group) => group.discovers)) {
-      for (const peer of knownPeers(config, this.#records)) this.links.add(peer);
-    }
-  }
-
-  discover(group: string, { monitor, runId, speaksNative }: FoundMonitor): void {
-    const former = this.#options.knownMonitors.meet(monitor, runId);
-    if (former !== null) this.links.remove(former);
-    if (speaksNative) this.links.add(monitor);
-    this.#groups.get(group)?.feed({ kind: 'discovered', monitor, former });
-    if (this.links.isLinked(monitor)) this.#groups.get(group)?.feed({ kind: 'linked', peer: monitor });
-  }
-
-  hasDiscovered(group: string, monitor: MonitorId): boolean {
-    return this.#records.get(group)?.discovered.monitors.includes(monitor) === true;
   }
 
   reportFenceAttempt(group: string, report: FenceAttempt): void {
@@ -148,7 +121,7 @@ class RunningDaemon implements Daemon {
   }
 
   #startGroup(group: GroupConfig, parts: GroupParts | WatchedParts): Group {
-    const { config, firstRecord, nowUnixMs, random, timers } = this.#options;
+    const { config, nowUnixMs, random, timers } = this.#options;
     const surroundings: GroupSurroundings = {
       config: { ...group, group: group.name, self: config.monitor },
       unixOffsetMs: () => Math.round(nowUnixMs() - timers.nowMs()),
@@ -162,7 +135,7 @@ class RunningDaemon implements Daemon {
     return startGroup({
       ...surroundings,
       ...parts,
-      record: this.#records.get(group.name) ?? firstRecord,
+      record: this.#records.get(group.name) ?? null,
       seed: Math.floor(random() * 2 ** 31),
       persist: (record) => this.#persist(group.name, record),
       unlink: (peer) => this.#wanted.release(group.name, peer),
@@ -195,28 +168,18 @@ class RunningDaemon implements Daemon {
     return this.#options.store.write(new Map(this.#records));
   }
 
-  /** Also ends the links to monitors that no group knows any more. */
-  #reset(group: string): void {
-    const monitorsOf = (each: Group): readonly MonitorId[] => each.snapshot().monitors.map(({ monitor }) => monitor);
-    const groups = [...this.#groups.values()];
-    const before = groups.flatMap(monitorsOf);
-    this.#groups.get(group)?.feed({ kind: 'reset' });
-    const left = new Set(groups.flatMap(monitorsOf));
-    for (const monitor of before) if (!left.has(monitor)) this.links.remove(monitor);
-  }
-
   #createLinks(): PeerLinks {
     const { config, credentials, log, random, runId, timers, version } = this.#options;
     const { monitor, name } = config;
+    const voters = config.groups.flatMap((group) => this.#records.get(group.name)?.groupState?.voters ?? []);
     return createPeerLinks({
       self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
       ...credentials,
-      expected: knownPeers(config, this.#records),
-      localAddress: config.listen.includes(config.address) ? config.address : null,
+      expected: [...config.peers, ...voters].filter((peer) => peer !== monitor),
+      localAddress: config.address,
       timers,
       log,
       random,
-      acceptsUnknown: config.groups.some((group) => group.discovers),
       onMessage: (from, group, message) => this.#groups.get(group)?.feed({ kind: 'received', from, message }),
       onTopicMessage: (from, message) => [this.#events, this.relays].forEach((part) => part.receive(from, message)),
       onKnocked: (peer) => {
@@ -224,7 +187,7 @@ class RunningDaemon implements Daemon {
       },
       onDouble: (peer, names) => this.#doubles.found(peer, names),
       onLinked: (peer, info) => {
-        this.#options.knownMonitors.meet(peer, info.runId);
+        this.#runIds.set(peer, info.runId);
         for (const [, group] of this.#groups) group.feed({ kind: 'linked', peer });
         this.#events.greet(peer);
       },
@@ -236,7 +199,7 @@ class RunningDaemon implements Daemon {
   }
 
   #createSupervisor(): Supervisor {
-    const { knownMonitors, config, nowUnixMs, runId, version } = this.#options;
+    const { config, nowUnixMs, runId, version } = this.#options;
     return {
       monitor: config.monitor,
       name: config.name,
@@ -254,11 +217,9 @@ class RunningDaemon implements Daemon {
         this.#groups.get(group)?.preview(change) ?? { kind: 'answered', outcome: { kind: 'noMaster' } },
       cautions: async (group, change) => (await this.#groups.get(group)?.cautions?.(change)) ?? [],
       settings: (group) => config.groups.find((each) => each.name === group),
-      runIdOf: (monitor) => (monitor === config.monitor ? runId : knownMonitors.runIdOf(monitor)),
-      helloAgoMs: (monitor) => knownMonitors.helloAgoMs(monitor),
+      runIdOf: (monitor) => (monitor === config.monitor ? runId : (this.#runIds.get(monitor) ?? null)),
       request: (group, change) => this.#host.request(group, change),
       host: this.#host,
-      reset: (group) => this.#reset(group),
       listen: (listener) => this.#events.listen(listener),
       notifications: (group) => this.#events.notifier.states(group),
       testNotifications: (sample) => this.#events.notifier.test(sample),

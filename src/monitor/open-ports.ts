@@ -13,7 +13,7 @@ import { putFailoverFirst } from './failover-first.js';
 import type { HttpServer, HttpServerOptions } from '../ports/http/server.js';
 import { cacheSnapshots } from './snapshot-cache.js';
 import type { Log } from '../platform/log.js';
-import { createRespServer, type RespServerOptions } from '../ports/resp/server.js';
+import { createRespServer } from '../ports/resp/server.js';
 import { processorMs, type Timers } from '../platform/timers.js';
 import { TlsAcceptor } from '../net/tls/acceptor.js';
 
@@ -30,7 +30,6 @@ export interface MonitorPortsOptions {
   readonly timers: Timers;
   /** For tests: a client with rights may make the process end itself. */
   readonly allowsSimulatedFailures: boolean;
-  readonly scriptCounts: RespServerOptions['scriptCounts'];
 }
 
 /** Every way into a monitor: RESP, HTTP with the metrics, and the log of its events. */
@@ -71,9 +70,9 @@ export function createMonitorPorts(options: MonitorPortsOptions): MonitorPorts {
   const resp = createRespServer({
     ...options,
     ...shared,
-    hosts: hostsOf(config),
+    host: config.address,
     port: config.respPort,
-    rights: { password: config.password, isSentinel: config.groups.some((group) => group.discovers) },
+    password: config.password,
     acceptPeer: (socket, args, rest) => daemon.links.accept(socket, args, rest),
   });
   let http: HttpPorts = { servers: [], sources: [] };
@@ -109,8 +108,7 @@ type Shared = Pick<HttpServerOptions, 'tls' | 'supervisor' | 'scheduler' | 'limi
 /** Loaded after the RESP port is open: clients that look for their master do not wait for it. */
 async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Promise<HttpPorts> {
   const { config, credentials } = options;
-  const { httpPort: port } = config;
-  if (port === null) return { servers: [], sources: [] };
+  const { address: host, httpPort: port } = config;
   const { createMetrics } = await import('../ports/metrics/metrics.js');
   const { recordLag } = await import('../ports/page/lag-history.js');
   const { createHttpServer } = await import('../ports/http/server.js');
@@ -120,20 +118,18 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   const lag = recordLag(shared);
   const scheduler = putFailoverFirst(shared);
   const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfThere(RESOLV_CONF))];
-  const servers = hostsOf(config).map((host) =>
-    createHttpServer({
-      ...shared,
-      scheduler,
-      diagnosis,
-      host,
-      port,
-      ownNames,
-      secrets: credentials.secrets,
-      metrics,
-      lag,
-    }),
-  );
-  return { servers, sources: [metrics, lag, scheduler] };
+  const server = createHttpServer({
+    ...shared,
+    scheduler,
+    diagnosis,
+    host,
+    port,
+    ownNames,
+    secrets: credentials.secrets,
+    metrics,
+    lag,
+  });
+  return { servers: [server], sources: [metrics, lag, scheduler] };
 }
 
 /** The monitor looks at its host as `ts check config` does. */
@@ -157,8 +153,4 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
 
 function readIfThere(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
-}
-
-function hostsOf({ listen }: MonitorConfig): readonly string[] {
-  return listen.map((host) => (host === '*' ? '::' : host));
 }

@@ -3,7 +3,7 @@ import { keepLedger, type Ledger } from './checkers/acknowledged.js';
 import { watchBallots } from './checkers/ballots.js';
 import { watchClaims } from './checkers/claims.js';
 import { watchCommits } from './checkers/commits.js';
-import { boundMs, endingOf, noteExcuses, type Ending } from './checkers/convergence.js';
+import { boundMs, noteExcuses, recoveredMaster } from './checkers/convergence.js';
 import { watchLateActions } from './checkers/late-actions.js';
 import { watchLeases } from './checkers/lease-cover.js';
 import { watchHistories } from './checkers/diverged-writes.js';
@@ -34,7 +34,6 @@ import { World } from './world/world.js';
 export interface SeedResult {
   readonly seed: number;
   readonly violation: { readonly rule: string; readonly text: string } | null;
-  readonly ending: Ending['kind'];
   readonly failovers: number;
   readonly acknowledged: number;
   readonly lost: number;
@@ -65,27 +64,26 @@ const REST_MS = 100;
 export function runSeed(scenario: Scenario, options: SeedOptions = {}): SeedResult {
   const run = newRun(scenario, options);
   let violation: SeedResult['violation'] = null;
-  let ending: Ending = { kind: 'open' };
+  let master: ModelServer | null = null;
   try {
     playFaults(run, scenario);
-    ending = settle(run);
-    if (ending.kind === 'well' && scenario.lastingTrouble !== null && canReplace(run.world)) {
+    master = settle(run);
+    if (scenario.lastingTrouble !== null && canReplace(run.world)) {
       run.counts.enduredMs = endure(run.world, scenario.lastingTrouble);
       repair(run.world);
-      ending = settle(run, slowProbeMs(scenario.lastingTrouble));
+      master = settle(run, slowProbeMs(scenario.lastingTrouble));
     }
   } catch (error) {
     violation = violationOf(error);
   }
   const { world, ledger, counts } = run;
-  const writes = ending.kind === 'well' ? ledger.count(ending.master) : { acknowledged: 0, lost: 0 };
+  const writes = master !== null ? ledger.count(master) : { acknowledged: 0, lost: 0 };
   const settledMs = Math.max(0, world.now - counts.faultsEndMs);
   const { failovers, enduredMs } = counts;
   const { seed } = scenario;
   return {
     seed,
     violation,
-    ending: ending.kind,
     failovers,
     enduredMs,
     ...writes,
@@ -182,22 +180,22 @@ function slowProbeMs({ conditions: { delayMs, jitterMs } }: LastingTrouble): num
 }
 
 /** `lateAnswerMs` is added to the timeout of the recovery. */
-function settle({ world, ledger }: Run, lateAnswerMs = 0): Ending {
+function settle({ world, ledger }: Run, lateAnswerMs = 0): ModelServer {
   const beganMs = world.now;
   let timeoutMs = 0;
-  let ending = endingOf(world);
-  while (ending.kind !== 'well') {
+  let master = recoveredMaster(world);
+  while (master === null) {
     timeoutMs = Math.max(timeoutMs, boundMs(world, ledger.isForgiven()) + lateAnswerMs);
     if (world.now - beganMs >= timeoutMs) break;
     world.run(REST_MS);
     revive(world);
     rejoinFailed(world);
-    ending = endingOf(world);
+    master = recoveredMaster(world);
   }
-  if (ending.kind === 'open') throw new Violation('recovery', `not well ${timeoutMs} ms after\n${summaryOf(world)}`);
+  if (master === null) throw new Violation('recovery', `not well ${timeoutMs} ms after\n${summaryOf(world)}`);
   noteExcuses(world, world.now - beganMs - REST_MS);
-  if (ending.kind === 'well') ledger.settle(ending.master);
-  return ending;
+  ledger.settle(master);
+  return master;
 }
 
 function countFailovers(counts: Run['counts']): Observer {

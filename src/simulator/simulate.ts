@@ -27,8 +27,6 @@ export interface Totals {
   /** The seeds that broke a rule, with its name. If there are many, only the first ones. */
   readonly broken: readonly { readonly seed: number; readonly rule: string }[];
   readonly violations: number;
-  /** Runs that ended without a master, and in which every monitor said why. */
-  readonly explained: number;
   readonly acknowledged: number;
   readonly lost: number;
   /** The cases in which a checker saw its rule broken, and accepted that. */
@@ -48,7 +46,6 @@ const NOTHING: Totals = {
   failovers: 0,
   broken: [],
   violations: 0,
-  explained: 0,
   acknowledged: 0,
   lost: 0,
   excused: {},
@@ -117,12 +114,11 @@ function add(totals: Totals, result: SeedResult): Totals {
     failovers: totals.failovers + result.failovers,
     violations: totals.violations + Number(isBroken),
     broken: result.violation === null ? totals.broken : withBroken(totals, result.seed, result.violation.rule),
-    explained: totals.explained + Number(!isBroken && result.ending === 'explained'),
     acknowledged: totals.acknowledged + result.acknowledged,
     lost: totals.lost + result.lost,
     excused: addExcused(totals.excused, result.excused),
     virtualMs: totals.virtualMs + result.virtualMs,
-    recoveredMs: Math.max(totals.recoveredMs, result.ending === 'well' ? result.settledMs : 0),
+    recoveredMs: Math.max(totals.recoveredMs, isBroken ? 0 : result.settledMs),
     enduredMs: Math.max(totals.enduredMs, result.enduredMs),
     first: totals.first ?? (isBroken ? result : null),
   };

@@ -5,15 +5,14 @@ export function unreadableError(file: string, reason: string, cause?: unknown): 
   return new AppError('E_STATE_UNREADABLE', `cannot use the state file ${file}: ${reason}`, { cause, hint: MOVE_AWAY });
 }
 
-/** The file was not written by this program, or was written by a newer one. */
+/** The file was not written by this program. */
 export function foreignError(file: string, reason: string): AppError {
   return new AppError('E_STATE_FOREIGN', `${file} is not a state file of this Quorate: ${reason}`, { hint: MOVE_AWAY });
 }
 
-/** A newer program wrote the state. */
-export function newerError(file: string, version: number, knownVersion: number): AppError {
+export function versionError(file: string, version: number, knownVersion: number): AppError {
   const text = `${file} has format version ${version}, and this program knows only version ${knownVersion}`;
-  const hint = `Nothing was changed. Start a Quorate that knows format version ${version} of state files.`;
+  const hint = `Nothing was changed. Start a Quorate that knows format version ${version} of state files, or move the file away to start this monitor without its state.`;
   return new AppError('E_STATE_FOREIGN', text, { hint });
 }
 

@@ -3,7 +3,7 @@ import * as z from 'zod/mini';
 import type { DurableRecord } from '../../sentinel/index.js';
 import { parseJson } from '../platform/json.js';
 import { stateSchema } from './state-schema.js';
-import { foreignError, newerError, unreadableError } from './state-errors.js';
+import { foreignError, unreadableError, versionError } from './state-errors.js';
 
 /** The data that a monitor must not forget, by group. */
 export type DurableRecords = ReadonlyMap<string, DurableRecord>;
@@ -17,9 +17,7 @@ export interface StoredState {
 }
 
 const FORMAT = 'quorate-state';
-const VERSION = 6;
-/** The versions that this program can read. */
-const READABLE: readonly number[] = [1, 2, 3, 4, 5, VERSION];
+const VERSION = 7;
 
 /** JSON for people to read, with a checksum over everything else in it. */
 export function formatState({ runId, sequence, records }: StoredState): string {
@@ -29,7 +27,7 @@ export function formatState({ runId, sequence, records }: StoredState): string {
 }
 
 /**
- * @throws AppError E_STATE_UNREADABLE for a damaged file, E_STATE_FOREIGN for a file of another program or of a newer
+ * @throws AppError E_STATE_UNREADABLE for a damaged file, E_STATE_FOREIGN for a file of another program or of another
  * version.
  */
 export function parseState(text: string, file: string): StoredState {
@@ -51,8 +49,8 @@ function parseEnvelope(text: string, file: string): Readonly<Record<string, unkn
     throw foreignError(file, `it does not say "format": "${FORMAT}"`);
   }
   const { version } = envelope.data;
-  if (READABLE.includes(version)) return envelope.data;
-  throw newerError(file, version, VERSION);
+  if (version === VERSION) return envelope.data;
+  throw versionError(file, version, VERSION);
 }
 
 const envelopeSchema = z.looseObject({ format: z.string(), version: z.int() });

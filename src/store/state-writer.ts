@@ -24,8 +24,8 @@ export interface StateWriter {
 }
 
 /**
- * The first call replaces the state file, and nothing is written before it. So the file always has this program's
- * version and includes the journal of an earlier run.
+ * The first call replaces the state file, and nothing is written before it. So the file always includes
+ * the journal of an earlier run.
  */
 export function createStateWriter({ fs, file, runId, read }: StateWriterOptions): StateWriter {
   const stateFile = new DurableFile({ fs, file });

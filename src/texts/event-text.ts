@@ -26,7 +26,6 @@ const TEXTS: { readonly [K in Kind]: (event: EventOf<K>, by: string) => string }
   memberRemoved: (event) => `${memberOf(event)} was removed from the group`,
   pauseEnded: () => 'the pause is over: automatic failovers are on again',
   hostRemoved: ({ monitor }) => `the host of ${monitor} was removed from the group`,
-  groupReset: (_event, by) => `${by} has forgotten the servers and monitors that do not answer`,
 
   serverDown: ({ server, evidence }, by) => `${by} finds ${server} down (${evidence})`,
   problemDetected: ({ text }) => text,
@@ -43,7 +42,6 @@ const TEXTS: { readonly [K in Kind]: (event: EventOf<K>, by: string) => string }
   serverRestarted: ({ server }) => `${server} was restarted`,
   roleMatches: ({ server, role }) => `${server} is ${role} now, as the group state says`,
   roleMismatch: ({ server, role }) => `${server} is ${role} now, but the group state says otherwise`,
-  replicaFound: ({ server }) => `a new replica was found: ${server}`,
   serverDemoted: ({ server }) => `${server} said that it was master, and was made a replica`,
   replicaCorrected: ({ server }) => `${server} followed the wrong server, and was told to follow the master`,
   serverFenced: ({ server }) => `${server} refuses writes now`,
@@ -54,7 +52,6 @@ const TEXTS: { readonly [K in Kind]: (event: EventOf<K>, by: string) => string }
 
   monitorConnected: ({ monitor }, by) => `${by} hears ${monitor}`,
   monitorDisconnected: ({ monitor }, by) => `${by} does not hear ${monitor} any more`,
-  monitorFound: ({ monitor }) => `a new monitor was found: ${monitor}`,
   monitorMuted: (event) => `${event.monitor} cannot vote: ${eventDetail(event)}`,
   stateOutdated: (event) => `${event.monitor} cannot vote: ${eventDetail(event)}`,
   monitorUnmuted: ({ monitor }) => `${monitor} can vote again`,

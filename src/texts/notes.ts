@@ -37,11 +37,6 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
         `Monitors ${note.monitors.join(' and ')} have different tables. One of them has an old state file or ` +
         'that of another group, or its host was reset to a snapshot. Find the one that differs from all others, stop quorated there, remove its state file, and start it.'
       );
-    case 'groupFull':
-      return (
-        `The group has ${note.most} servers or monitors, the most that are possible: others are ignored. ` +
-        `SENTINEL RESET ${note.group} forgets those that do not answer.`
-      );
     case 'strangers':
       return (
         `The master ${note.master} has replicas that are no members, and do not count for min_healthy_replicas: ${note.replicas.join(', ')}. ` +

@@ -37,7 +37,6 @@ describe('the archive of npm pack, installed by npm in an empty folder', functio
     const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };
     expect(await run('ts', '--version')).to.equal(`${version}\n`);
     expect(await run('quorated', '--version')).to.equal(`quorated ${version}\n`);
-    expect(await run('quorate-sentinel', '--help')).to.match(/^Usage: quorate-sentinel /);
   });
 
   it('runs a monitor with its live page', async () => {

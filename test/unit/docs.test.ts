@@ -4,8 +4,6 @@ import { expect } from 'chai';
 import { COMMANDS } from '../../src/cli/command-list.js';
 import { COMMON_OPTIONS, OPTIONS } from '../../src/cli/option-list.js';
 import { loadConfig } from '../../src/config/load.js';
-import { confLines } from '../../src/monitor/drop-in/sentinel-conf/lines.js';
-import { parseSentinelConf } from '../../src/monitor/drop-in/sentinel-conf/parse.js';
 import { fencedBlocks, headingIds, inlineCode, linksOf } from '../kit/source/markdown.js';
 import { ROOT, listFiles, readText } from '../kit/source/source-tree.js';
 
@@ -15,12 +13,6 @@ const SURROUNDINGS = {
   hostName: 'ts01',
   isOwnAddress: (host: string) => host === '10.0.0.5',
   readSideFile: () => ({ text: 'sixteen characters and more', isOpenToOthers: false }),
-};
-const CONF_SURROUNDINGS = {
-  workingDirectory: '/',
-  directoryFault: () => null,
-  isExecutable: () => true,
-  addressOf: () => null,
 };
 const SCRIPTS = Object.keys(readJson('package.json').scripts);
 
@@ -55,17 +47,6 @@ describe('the documents', () => {
     const profiles = listFiles('conf/profiles', '.yaml');
     expect(profiles).to.have.length(5);
     for (const path of profiles) expect(loadConfig(readText(path), path, SURROUNDINGS).groups).to.have.length.above(0);
-  });
-
-  it('include a sample for quorate-sentinel that loads unchanged', () => {
-    const conf = parseSentinelConf(confLines(readText('conf/sentinel.conf'), []), CONF_SURROUNDINGS);
-    expect(conf).to.deep.include({ port: 26379, announceIp: '10.0.0.5', warnings: [] });
-    expect(conf.groups[0]).to.deep.include({
-      name: 'telemetry',
-      master: '10.0.0.5:6379',
-      quorum: 2,
-      downAfterMs: 5000,
-    });
   });
 
   it('are all in the index, if they are below docs/', () => {

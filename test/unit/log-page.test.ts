@@ -3,9 +3,6 @@ import { REFUSAL_TEXTS } from '../../src/net/peers/handshake/refusal.js';
 import { inlineCode } from '../kit/source/markdown.js';
 import { listFiles, readText } from '../kit/source/source-tree.js';
 
-/** Reasons that are not logged, or only at a lower level. */
-const UNTOLD = new Set<string>([REFUSAL_TEXTS.probe]);
-
 /** The messages of all calls that write a warning or an error. The first argument is a key or the fields. */
 function messagesIn(source: string): string[] {
   const calls = [...source.matchAll(/[lL]og\.(?:warn\w*|error)\(([^;]*?)\)(?:;|\)|,\n)/g)];
@@ -30,7 +27,7 @@ describe('docs/reference/log.md', () => {
   });
 
   it('explains every reason for which a link is refused', () => {
-    const texts = Object.values(REFUSAL_TEXTS).filter((text) => !UNTOLD.has(text));
+    const texts = Object.values(REFUSAL_TEXTS);
     expect(texts.filter((text) => !page.has(text))).to.deep.equal([]);
   });
 

@@ -4,7 +4,7 @@ import { printable } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { renderTextTable, type Cell } from './text-table.js';
 
-const HEADS = ['Monitor', 'Live', 'Votes', 'Promised', 'Voted For', 'Last Heard', 'Protocol'];
+const HEADS = ['Monitor', 'Live', 'Votes', 'Promised', 'Voted For', 'Last Heard'];
 
 /** What `ts show monitor` prints: the monitors of each group, as the monitor that answers knows them. */
 export function renderMonitorTables(groups: readonly GroupDocument[], style?: Style): string {
@@ -34,6 +34,5 @@ function renderRow(monitor: MonitorDocument, asked: string): readonly Cell[] {
     monitor.promised_epoch === null ? '-' : String(monitor.promised_epoch),
     monitor.voted_for ?? '-',
     monitor.monitor === asked ? 'asked' : formatAge(monitor.heard_seconds),
-    monitor.protocol,
   ];
 }

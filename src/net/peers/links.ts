@@ -30,8 +30,6 @@ export interface PeerLinksOptions extends CallerOptions {
   readonly random: () => number;
   /** A link is dropped after this time without input; 3 s by default, and longer on a slow network. */
   readonly idleTimeoutMs?: number;
-  /** Drop-in mode: monitors that were not added may link too. */
-  readonly acceptsUnknown?: boolean;
   /** Peers of the configuration and of the last run: places are kept for their hosts also before they are added. */
   readonly expected: Iterable<MonitorId>;
   /** The shape of the message is checked; its meaning is not. */
@@ -78,7 +76,6 @@ export interface PeerLinks {
 }
 
 const DEFAULT_IDLE_TIMEOUT_MS = 3000;
-const MAX_PEERS = 256;
 /** Timeout of a handshake; each timeout doubles it for the next one. */
 const PATIENCE_MS = { least: 2000, most: 60_000 };
 /** For the log, when a waiting connection was closed to make room for another. */
@@ -114,7 +111,7 @@ class LinkSet implements PeerLinks {
     this.#renewal = createRenewal({ ...options, lacksTls: (isEncrypted) => this.#caller.lacksTls(isEncrypted) });
     this.#connections = createConnections({
       ...options,
-      isWelcome: (monitor) => this.#isWelcome(monitor),
+      isWelcome: (monitor) => this.#peers.has(monitor),
       onGreeted: (socket) => this.#admission.confirm(socket),
       onAgreed: (encounter) => this.#establish(encounter),
       onRefused: (refused) => this.#tellRefused(refused),
@@ -199,7 +196,7 @@ class LinkSet implements PeerLinks {
     return this.#connections.close();
   }
 
-  #enter(id: MonitorId, isFormer = false): Peer {
+  #enter(id: MonitorId, isFormer: boolean): Peer {
     const address = this.#options.self.monitor < id ? readAddress(id) : null;
     const dialler =
       address &&
@@ -221,8 +218,8 @@ class LinkSet implements PeerLinks {
     const { monitor: id, runId, name, version } = agreed.peer;
     this.#admission.leave(wire.socket);
     // The peer may have been removed during the handshake.
-    if (!this.#isWelcome(id)) return wire.destroy();
-    const peer = this.#peers.get(id) ?? this.#enter(id);
+    const peer = this.#peers.get(id);
+    if (peer === undefined) return wire.destroy();
     const link = createPeerLink({
       wire,
       seal: createFrameSeal(agreed.keys),
@@ -265,11 +262,6 @@ class LinkSet implements PeerLinks {
     peer.failure = { problem: `the link was lost: ${reason}`, hint: START_IT };
     peer.dialler?.again();
     this.#options.onUnlinked(peer.id, reason, isClosed);
-  }
-
-  #isWelcome(monitor: MonitorId): boolean {
-    if (this.#peers.has(monitor)) return true;
-    return this.#options.acceptsUnknown === true && this.#peers.size < MAX_PEERS;
   }
 
   #tellUnreachable(peer: Peer, reason: string): void {

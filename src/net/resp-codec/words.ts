@@ -14,14 +14,6 @@ export function splitWords(line: string): string[] | null {
   return words;
 }
 
-/** Writes a word so that `splitWords` reads the same again. */
-export function quoteWord(word: string): string {
-  const inner = word
-    .replace(/[\\"]/g, '\\$&')
-    .replace(/[^ -\u{10ffff}]/gu, (character) => ESCAPES.get(character) ?? hex(character));
-  return `"${inner}"`;
-}
-
 interface Piece {
   readonly text: string;
   /** Index after this piece. */
@@ -75,14 +67,6 @@ const UNESCAPES: ReadonlyMap<string, string> = new Map([
   ['b', '\b'],
   ['a', '\x07'],
 ]);
-
-const ESCAPES: ReadonlyMap<string, string> = new Map(
-  [...UNESCAPES].map(([letter, meaning]) => [meaning, `\\${letter}`]),
-);
-
-function hex(character: string): string {
-  return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
-}
 
 function skipBlanks(line: string, start: number): number {
   let at = start;

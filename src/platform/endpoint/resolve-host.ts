@@ -1,7 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { systemTimers } from '../timers.js';
 
-/** How long a name may take to be resolved, in ms; only at the start, and only where the configuration allows names. */
 const RESOLVE_TIMEOUT_MS = 5000;
 
 /** One numeric address of a name; null when there is none in time. */

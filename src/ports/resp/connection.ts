@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import type { ClientLimit } from '../../net/client-limits/limits.js';
 import type { LimitedConnection, ConnectionLimits } from '../../net/client-limits/connection-limits.js';
-import { isOwnHost, senderOf } from '../../net/client-limits/sender.js';
+import { senderOf } from '../../net/client-limits/sender.js';
 import type { Scheduler } from '../../net/client-limits/scheduler.js';
 import type { Log } from '../../platform/log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
@@ -12,7 +12,6 @@ import { isSubscriber, type Client } from './context/client.js';
 import type { Context, Result } from './context/context.js';
 import { dispatch } from './dispatch.js';
 import { RequestDecoder } from '../../net/resp-codec/request-decoder.js';
-import { isTrustedAtOnce } from './context/rights.js';
 
 /** Passes a socket on, with the request that asked for it and the bytes after that request. */
 export type AcceptPeer = (socket: Socket, args: string[], rest: Buffer) => void;
@@ -46,7 +45,7 @@ export class Connection implements Client, LimitedConnection {
   libraryName = '';
   libraryVersion = '';
   proto: Proto = 2;
-  isTrusted: boolean;
+  isTrusted = false;
   readonly #options: ConnectionOptions;
   readonly #decoder = new RequestDecoder(STRANGER.request);
   #state: 'reading' | 'waiting' | 'ended' = 'reading';
@@ -68,7 +67,6 @@ export class Connection implements Client, LimitedConnection {
     this.sender = senderOf(socket);
     this.connectedMs = context.nowMs();
     this.activeMs = this.connectedMs;
-    this.isTrusted = isTrustedAtOnce(context.rights, isOwnHost(socket));
     context.clients.add(this);
     socket
       .on('end', this.#onEnd)

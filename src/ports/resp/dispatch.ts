@@ -30,7 +30,7 @@ function hasArity({ arity }: Command, { length }: readonly string[]): boolean {
 
 function answer(command: Command, call: Call): Result | Promise<Result> {
   const { client, context } = call;
-  const refusal = missingRight(command, client, context.rights) ?? missingMode(command, client);
+  const refusal = missingRight(command, client, context.password) ?? missingMode(command, client);
   if (refusal !== null) return counted(context, error(refusal));
   client.lastCommand = command.name;
   const result = command.run(call);

@@ -17,22 +17,20 @@ import { createSubscriptions } from './context/subscriptions.js';
 import { createClientList } from './context/client-list.js';
 import { createCommandTable } from './command-table.js';
 import { Connection, type AcceptPeer } from './connection.js';
-import type { Context, ScriptCounts } from './context/context.js';
+import type { Context } from './context/context.js';
 import { eventChannel, eventChannels } from './views/event-channel.js';
 import { eventPayload } from './views/event-payload.js';
-import type { Rights } from './context/rights.js';
 import { runIdOf } from './views/run-id.js';
 import { createStatistics } from './context/statistics.js';
 
 export interface RespServerOptions {
   readonly supervisor: Supervisor;
-  /** The addresses to bind. */
-  readonly hosts: readonly string[];
+  readonly host: string;
   /** With 0 the system chooses a free port. */
   readonly port: number;
-  readonly rights: Rights;
+  /** Null: nobody can log in. */
+  readonly password: string | null;
   readonly allowsSimulatedFailures: boolean;
-  readonly scriptCounts: () => ScriptCounts;
   /** Takes over the connection of another monitor (`QUORATE LINK ...`); adds its own listeners at once. */
   readonly acceptPeer: AcceptPeer;
   /** Plain without it. */
@@ -66,11 +64,14 @@ const SWEEP_MS = 1000;
 
 /** The port for Redis Sentinel clients: answers what the supervisor knows, and publishes its events. */
 export function createRespServer(options: RespServerOptions): RespServer {
-  const { supervisor, hosts, log, timers } = options;
-  const servers = hosts.map(() =>
-    createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }),
-  );
-  const context = createContext(options, () => portOf(servers[0]) ?? options.port);
+  const { supervisor, host, log, timers } = options;
+  const server = createServer({
+    allowHalfOpen: true,
+    noDelay: true,
+    keepAlive: true,
+    keepAliveInitialDelay: KEEP_ALIVE_MS,
+  });
+  const context = createContext(options, () => portOf(server) ?? options.port);
   const admit = createAdmission(options, context);
   let stopListening = (): void => undefined;
   let cancelSweep: Cancel | null = null;
@@ -85,26 +86,22 @@ export function createRespServer(options: RespServerOptions): RespServer {
     cancelSweep ??= timers.after(SWEEP_MS, sweep);
   };
 
-  for (const server of servers) {
-    server.on('connection', (socket) =>
-      options.tls === undefined ? arrive(socket) : options.tls.accept(socket, arrive),
-    );
-  }
+  server.on('connection', (socket) =>
+    options.tls === undefined ? arrive(socket) : options.tls.accept(socket, arrive),
+  );
   return {
     get port() {
       return context.port();
     },
     async listen() {
-      for (const [place, server] of servers.entries()) {
-        await bind(server, hosts[place] ?? '', options.port);
-        server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
-      }
+      await bind(server, host, options.port);
+      server.on('error', (cause) => log.error({ err: cause }, 'RESP port failed'));
       stopListening = supervisor.listen((group, event) => tell(context, group, event));
     },
     async close() {
       stopListening();
       cancelSweep?.();
-      for (const server of servers) server.close();
+      server.close();
       await context.clients.closeAll();
     },
   };
@@ -129,8 +126,8 @@ function createContext(options: RespServerOptions, port: () => number): Context 
   };
 }
 
-function portOf(server: Server | undefined): number | null {
-  const address = server?.address() ?? null;
+function portOf(server: Server): number | null {
+  const address = server.address();
   return address === null || typeof address === 'string' ? null : address.port;
 }
 

@@ -12,7 +12,7 @@ export function watchClaims(): Observer {
         askedMs.set(`${to.monitor} ${from} ${message.seq}`, message.lease.lengthMs);
     },
     onEffect: (host, effect) => {
-      if (host.foreign !== null || effect.kind !== 'send') return;
+      if (effect.kind !== 'send') return;
       const { disk } = host;
       const { message } = effect;
       const lengthMs =

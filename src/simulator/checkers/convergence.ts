@@ -1,25 +1,11 @@
 import { SAVE_RETRY_MS, type GroupSnapshot } from '../../../sentinel/index.js';
-import { hasNoChangeUnderway, hasOneMaster, isWell, snapshotsOf } from '../model/group-health.js';
+import { isWell, snapshotsOf } from '../model/group-health.js';
 import type { ModelServer } from '../model/model-server.js';
 import type { Site } from '../model/site.js';
 
-/** The state of a world after the end of its faults. */
-export type Ending =
-  /** One master takes writes, all monitors show the same group state, and there is no problem. */
-  | { readonly kind: 'well'; readonly master: ModelServer }
-  /** The monitors cannot decide without a foreign voter, which they never hear, and every monitor says so. */
-  | { readonly kind: 'explained' }
-  | { readonly kind: 'open' };
-
-/** Judges the world as clients and operators see it. */
-export function endingOf(site: Site): Ending {
-  const snapshots = snapshotsOf(site);
-  const master = hasOneMaster(site, snapshots) ? masterOf(site) : undefined;
-  const isRecovered = hasForeign(site) ? hasNoChangeUnderway(site, snapshots) : isWell(site, snapshots);
-  if (master !== undefined && isRecovered) return { kind: 'well', master };
-  const isTold = snapshots.length > 0 && snapshots.every(({ notes }) => notes.length > 0);
-  const isStuck = master === undefined || snapshots.every(({ notes }) => notes.some(({ kind }) => kind === 'noQuorum'));
-  return isTold && isStuck && hasForeign(site) ? { kind: 'explained' } : { kind: 'open' };
+/** The only writable server, once all monitors agree on it and report no problem; null until then. */
+export function recoveredMaster(site: Site): ModelServer | null {
+  return isWell(site) ? ([...site.servers.values()].find((server) => server.isWritable) ?? null) : null;
 }
 
 /**
@@ -39,10 +25,9 @@ export function boundMs(site: Site, hasLostData: boolean): number {
   );
 }
 
-/** Counts a recovery that was accepted although it is not complete, or took `tookMs`, more than the usual limit. */
+/** Counts a recovery that was accepted although it took `tookMs`, more than the usual limit. */
 export function noteExcuses(site: Site, tookMs: number): void {
-  if (hasForeign(site) && !isWell(site)) site.excuse('recovery/foreign-voter');
-  else if (tookMs >= usualBoundMs(site)) site.excuse('recovery/longer-limit');
+  if (tookMs >= usualBoundMs(site)) site.excuse('recovery/longer-limit');
 }
 
 function usualBoundMs(site: Site): number {
@@ -66,13 +51,4 @@ function looksEmptied(site: Site, snapshots: readonly GroupSnapshot[]): boolean 
 function isHistoryOwed(snapshots: readonly GroupSnapshot[]): boolean {
   const views = snapshots.flatMap(({ servers }) => servers.flatMap((server) => server.views));
   return views.some(({ view }) => view.divergence?.kind === 'failed');
-}
-
-/** Whether there is a foreign voter. The other monitors never hear it, and their notes always say so. */
-function hasForeign(site: Site): boolean {
-  return [...site.hosts.values()].some(({ foreign }) => foreign !== null);
-}
-
-function masterOf(site: Site): ModelServer | undefined {
-  return [...site.servers.values()].find((server) => server.isWritable);
 }

@@ -151,7 +151,7 @@ function checkCover(
 ): void {
   const isHeld = (voter: MonitorId): boolean => {
     const host = site.hosts.get(voter);
-    if (host === undefined || host.foreign !== null) return false;
+    if (host === undefined) return false;
     if (host === localMonitor) return true;
     const bond = bound.get(host.monitor);
     if (bond?.localMonitor === localMonitor.monitor && (atMs <= bond.untilMs || host.state === null)) return true;

@@ -31,7 +31,6 @@ export const EXCUSES = [
   'acknowledged-writes/came-back-empty',
   'confirm-delay/restarted',
   'confirm-delay/crash-loop',
-  'recovery/foreign-voter',
   'recovery/longer-limit',
 ] as const;
 

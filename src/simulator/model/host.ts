@@ -1,7 +1,6 @@
 import {
   newPipeline,
   type DurableRecord,
-  type Epoch,
   type MonitorId,
   type Pipeline,
   type ServerId,
@@ -18,8 +17,6 @@ export interface Host {
   /** The last part of its address. */
   readonly n: number;
   readonly clock: Clock;
-  /** The memory of a monitor that speaks only the Sentinel protocol; null for all others. */
-  readonly foreign: ForeignVoter | null;
   /** Null while it does not run. */
   state: State | null;
   /** What the next start of the process reads. */
@@ -76,19 +73,12 @@ export interface Clock {
   readonly offsetMs: number;
 }
 
-/** A voter that votes once per epoch for the first candidate that asks, and does nothing else. */
-export interface ForeignVoter {
-  epoch: Epoch;
-  votedFor: MonitorId | null;
-}
-
 /** A monitor that has never run. */
-export function newHost({ monitor, n, clock, foreign }: Pick<Host, 'monitor' | 'n' | 'clock' | 'foreign'>): Host {
+export function newHost({ monitor, n, clock }: Pick<Host, 'monitor' | 'n' | 'clock'>): Host {
   return {
     monitor,
     n,
     clock,
-    foreign,
     state: null,
     disk: null,
     backup: null,

@@ -13,19 +13,15 @@ export function electoratesOf(
 ): readonly (readonly MonitorId[])[] {
   const groupState = record?.groupState ?? null;
   const host = site.hosts.keys().next().value;
-  if (host === undefined || site.configOf(host).discovers) return [[...site.hosts.keys()]];
+  if (host === undefined) return [[]];
   if (groupState === null) return [site.configOf(host).voters];
   return groupState.next === null ? [groupState.voters] : [groupState.voters, groupState.next.voters];
 }
 
-/**
- * The newest group state on the disks. Null when there is none, or when monitors are discovered: a group state does not name all of
- * them then.
- */
+/** The newest group state on any disk. */
 export function newestGroupState(site: Site): GroupState | null {
   let newest: GroupState | null = null;
-  for (const { monitor, disk } of site.hosts.values()) {
-    if (site.configOf(monitor).discovers) return null;
+  for (const { disk } of site.hosts.values()) {
     const groupState = disk?.groupState ?? null;
     if (groupState !== null && (newest === null || isNewer(groupState, newest))) newest = groupState;
   }
@@ -57,9 +53,9 @@ export function holdsForMajority(voters: readonly MonitorId[], holds: (voter: Mo
   return false;
 }
 
-/** The monitor on the server's host; null when there is none, or when it speaks only the Sentinel protocol. */
+/** The monitor on the server's host; null when there is none. */
 export function localMonitorOf(site: Site, server: ModelServer): Host | null {
-  for (const host of site.hosts.values()) if (host.n === server.n) return host.foreign === null ? host : null;
+  for (const host of site.hosts.values()) if (host.n === server.n) return host;
   return null;
 }
 

@@ -5,15 +5,15 @@ import type { World } from '../world/world.js';
  * avoided.
  */
 export function loseDisk(world: World, n: number): void {
-  const others = [...world.hosts.values()].filter((host) => host.n !== n && host.foreign === null);
+  const others = [...world.hosts.values()].filter((host) => host.n !== n);
   const isSafe = others.every(({ disk }) => disk !== null && disk.promised > 0);
-  if (isSafe && world.host(n).foreign === null) world.processes.loseDisk(world.host(n));
+  if (isSafe) world.processes.loseDisk(world.host(n));
 }
 
 /** Ends a monitor, and puts an old copy in the place of its state file. */
 export function restoreDisk(world: World, n: number): void {
   const host = world.host(n);
-  if (host.backup === null || host.foreign !== null) return;
+  if (host.backup === null) return;
   host.forgotten = host.disk?.groupState ?? null;
   world.processes.loseDisk(host, host.backup);
 }

@@ -18,8 +18,6 @@ export interface ScenarioOptions {
   readonly servers: number | null;
   /** Some hosts have a monitor and no server. */
   readonly hasArbiters: boolean;
-  /** Some monitors speak only the Sentinel protocol. */
-  readonly hasForeign: boolean;
   readonly hasLeases: boolean;
   /** Hosts are added and removed. */
   readonly hasMemberChanges?: boolean;
@@ -35,7 +33,7 @@ export interface ScenarioOptions {
   readonly fence?: Fence;
   /** Clock rates may differ by more than the margin covers. */
   readonly hasWildClocks: boolean;
-  /** The seed chooses among the kinds of worlds: arbiters, foreign voters, changes of members, leases, who acts. */
+  /** The seed chooses among the kinds of worlds: arbiters, changes of members, leases, who acts. */
   readonly isMixed?: boolean;
 }
 
@@ -44,7 +42,6 @@ export interface Scenario {
   readonly seed: number;
   readonly monitors: number;
   readonly servers: number;
-  readonly foreign: number;
   /** How many of the hosts are members at first. Default: all. */
   readonly members?: number;
   readonly settings: Partial<CoreConfig>;
@@ -85,7 +82,7 @@ const KINDS: readonly Partial<ScenarioOptions>[] = [
   { hasMemberChanges: true },
   {},
   { hasArbiters: true },
-  { hasForeign: true },
+  {},
   {},
   { isSynchronous: true },
   { hasMemberChanges: true, isActedOnAtHome: true },
@@ -114,8 +111,8 @@ function mixedOptions(seed: number): Partial<ScenarioOptions> {
 
 function drawPlain(seed: number, options: ScenarioOptions): Scenario {
   const world = drawWorld(seed, options);
-  // Foreign voters and new voters do not remember what an old state file lacks.
-  const isKnown = !options.hasForeign && options.hasMemberChanges !== true;
+  // New voters do not remember what an old state file lacks.
+  const isKnown = options.hasMemberChanges !== true;
   const drawn = isKnown ? { ...world, faults: withOldState(world) } : world;
   const scenario = options.isActedOnAtHome === true ? { ...drawn, ...actedOnAtHome(drawn) } : drawn;
   if (options.hasMemberChanges !== true) return scenario;
@@ -129,15 +126,11 @@ function drawPlain(seed: number, options: ScenarioOptions): Scenario {
 
 function drawWorld(seed: number, options: ScenarioOptions): Scenario {
   const random = createSeededRandom(seed);
-  const monitors =
-    options.monitors ??
-    random.pick(options.hasArbiters || options.hasForeign ? SIZES.filter((size) => size > 2) : SIZES);
+  const monitors = options.monitors ?? random.pick(options.hasArbiters ? SIZES.filter((size) => size > 2) : SIZES);
   const servers = Math.min(monitors, options.servers ?? drawServers(random, monitors, options.hasArbiters));
-  const foreign = options.hasForeign ? random.between(1, Math.floor((monitors - 1) / 2)) : 0;
   const { downAfterMs, rebootAfterMs, lengthMs, replicaTimeoutMs } = drawTimes(random, seed);
   const marginMs = Math.max(100, lengthMs / 10);
-  const lease =
-    options.hasLeases && !options.hasForeign ? { lengthMs, marginMs, unfenceableMs: replicaTimeoutMs + 500 } : null;
+  const lease = options.hasLeases ? { lengthMs, marginMs, unfenceableMs: replicaTimeoutMs + 500 } : null;
   const majority = Math.floor(monitors / 2) + 1;
   const minHealthyReplicas = lease === null || servers < 3 ? 0 : Math.floor(servers / 2);
   const size = { monitors, servers, lengthMs, downAfterMs };
@@ -145,15 +138,11 @@ function drawWorld(seed: number, options: ScenarioOptions): Scenario {
     seed,
     monitors,
     servers,
-    foreign,
     settings: {
       downAfterMs,
       rebootAfterMs,
       lease,
-      hasVirtualAddress: lease !== null && foreign === 0,
-      // Monitors that speak only the Sentinel protocol are discovered on the servers. No monitor waits for their
-      // memory.
-      discovers: foreign > 0,
+      hasVirtualAddress: lease !== null,
       quorum: random.chance(300) ? random.between(1, majority) : majority,
       maxLagBytes: random.pick([0, 500, 2000]),
       minHealthyReplicas: lease === null ? 0 : null,
@@ -166,7 +155,7 @@ function drawWorld(seed: number, options: ScenarioOptions): Scenario {
     exempt: servers > 2 && random.chance(100) ? [random.between(1, servers - 1)] : [],
     writeEveryMs: random.between(20, 60),
     faults: [...drawFaults(random, size), ...drawLastFaults(seed, size)],
-    lastingTrouble: random.chance(400) && foreign === 0 ? drawLastingTrouble(random, monitors) : null,
+    lastingTrouble: random.chance(400) ? drawLastingTrouble(random, monitors) : null,
   };
 }
 

@@ -51,8 +51,8 @@ export class Processes {
   }
 
   start(host: Host): void {
-    if (host.state !== null || host.foreign !== null) return;
-    const { agenda, seed, observers, hosts } = this.#site;
+    if (host.state !== null) return;
+    const { agenda, seed, observers } = this.#site;
     host.wants.clear();
     Object.assign(host, { life: host.life + 1, tickAtMs: 0, startedAtMs: agenda.now, awakeSinceMs: agenda.now });
     const initial = { seed: seed * 31 + host.n, now: ownTime(host, agenda.now), record: host.disk };
@@ -61,7 +61,6 @@ export class Processes {
     observers.onStart(host);
     this.#turn(host);
     if (host.drainedSinceMs !== null) this.feed(host, { kind: 'drained', isDrained: true });
-    if (config.discovers) for (const other of hosts.values()) this.link(host, other);
   }
 
   /**
@@ -110,15 +109,10 @@ export class Processes {
 
   /** Opens a link between two monitors, if both want it and the network lets them. */
   link(a: Host, b: Host): void {
-    if (a === b || !isThere(a) || !isThere(b) || !this.#site.network.isOpen(a.n, b.n)) return;
-    if (!this.#wants(a, b) || !this.#wants(b, a)) return;
+    if (a === b || a.state === null || b.state === null || !this.#site.network.isOpen(a.n, b.n)) return;
+    if (!a.wants.has(b.monitor) || !b.wants.has(a.monitor)) return;
     this.#later(a, NOTICE_MS, () => this.feed(a, { kind: 'linked', peer: b.monitor }));
     this.#later(b, NOTICE_MS, () => this.feed(b, { kind: 'linked', peer: a.monitor }));
-  }
-
-  #wants(host: Host, other: Host): boolean {
-    if (host.foreign !== null || this.#site.configOf(host.monitor).discovers) return true;
-    return host.wants.has(other.monitor);
   }
 
   #want(host: Host, { kind, peer }: Extract<Effect, { kind: 'link' | 'unlink' }>): void {
@@ -132,7 +126,7 @@ export class Processes {
 
   #knock(host: Host, peer: MonitorId): void {
     const other = this.#site.hosts.get(peer);
-    if (other === undefined || this.#wants(other, host) || !this.#site.network.carries(host.n, other.n)) return;
+    if (other === undefined || other.wants.has(host.monitor) || !this.#site.network.carries(host.n, other.n)) return;
     this.#later(other, NOTICE_MS, () => this.feed(other, { kind: 'knocked', peer: host.monitor }));
   }
 
@@ -290,10 +284,6 @@ export class Processes {
         return act(host, effect, this.#context);
     }
   }
-}
-
-function isThere(host: Host): boolean {
-  return host.state !== null || host.foreign !== null;
 }
 
 /** After a crash a random number of the unwritten records is on disk, the oldest first. */

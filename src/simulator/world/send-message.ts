@@ -27,32 +27,10 @@ export function sendMessage(host: Host, { to, message }: Envelope, context: Acti
 
 /** A message to a stopped process waits in its socket. */
 function deliver(to: Host, from: Host, message: Message, context: ActionContext): void {
-  if (to.foreign !== null) return answerAsSentinel(to, from, message, context);
   context.later(to, 0, () => {
     context.site.observers.onDelivered(to, from.monitor, message);
     context.feed(to, { kind: 'received', from: from.monitor, message });
   });
-}
-
-/** A foreign Sentinel votes once per epoch, for the first candidate that asks. It has no group state. */
-function answerAsSentinel(voter: Host, candidate: Host, message: Message, context: ActionContext): void {
-  const { foreign } = voter;
-  if (foreign === null || message.kind !== 'voteRequest') return;
-  if (message.epoch > foreign.epoch) Object.assign(foreign, { epoch: message.epoch, votedFor: candidate.monitor });
-  const isGranted = foreign.epoch === message.epoch && foreign.votedFor === candidate.monitor;
-  const answer: Message = {
-    kind: 'vote',
-    epoch: message.epoch,
-    isGranted,
-    refusal: isGranted ? null : { kind: 'epochPromised', epoch: foreign.epoch, to: foreign.votedFor },
-    freeInMs: 0,
-    promised: foreign.epoch,
-    groupState: null,
-    highWaterMark: null,
-  };
-  const envelope = { to: candidate.monitor, message: answer };
-  context.site.observers.onEffect(voter, { kind: 'send', ...envelope });
-  sendMessage(voter, envelope, context);
 }
 
 function hostOfMonitor(site: Site, monitor: MonitorId): Host {

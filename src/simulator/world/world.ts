@@ -5,7 +5,6 @@ import {
   type Change,
   type CoreConfig,
   type Effect,
-  type Epoch,
   type Input,
   type MonitorId,
   type ServerId,
@@ -27,8 +26,6 @@ export interface WorldOptions {
   readonly servers?: number;
   /** How many of the hosts belong to the group at first. The others can be added later. Default: all. */
   readonly members?: number;
-  /** How many monitors speak only the Sentinel protocol. These are the last ones. */
-  readonly foreign?: number;
   readonly settings?: Partial<CoreConfig>;
   /** Settings in which the monitor of a host differs from the others. */
   readonly settingsOf?: (n: number) => Partial<CoreConfig>;
@@ -73,7 +70,7 @@ export class World implements Site {
   readonly #configs = new Map<MonitorId, CoreConfig>();
 
   constructor(options: WorldOptions = {}) {
-    const { monitors = 3, servers = 3, seed = 1, foreign = 0 } = options;
+    const { monitors = 3, servers = 3, seed = 1 } = options;
     this.#options = options;
     this.seed = seed;
     this.sabotage = options.sabotage ?? new Set();
@@ -86,12 +83,11 @@ export class World implements Site {
         .map((server) => [server.id, server]),
     );
     this.hosts = new Map(
-      numbers(monitors).map((n, place) => {
+      numbers(monitors).map((n) => {
         const host = newHost({
           monitor: this.monitor(n),
           n,
           clock: options.clockOf?.(n) ?? { rate: 1, offsetMs: 0 },
-          foreign: place >= monitors - foreign ? { epoch: 0 as Epoch, votedFor: null } : null,
         });
         return [host.monitor, host];
       }),

@@ -29,7 +29,6 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   monitorLate: { monitor, lateMs: 700 },
   leaseTooLong: { monitor, askedMs: 9000, maxMs: 5000 },
   groupStatesDiffer: { monitors: [monitor, monitor] },
-  groupFull: { group, most: 64 },
   severalMasters: { masters: [server], servers: [server] },
   serversAwaited: { servers: [server] },
   noMaster: { servers: [server] },

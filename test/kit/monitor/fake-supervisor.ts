@@ -47,7 +47,6 @@ export function createFakeSupervisor(
     cautions: async () => [],
     settings: (group) => (find(group) === undefined ? undefined : SETTINGS),
     runIdOf: () => null,
-    helloAgoMs: () => null,
     request: async (group, change) => {
       fake.requests.push({ group, change });
       return fake.answer;
@@ -59,7 +58,6 @@ export function createFakeSupervisor(
       undrain: async () => fake.answer,
       rebalance: async () => fake.answer,
     },
-    reset: () => undefined,
     listenToFenceAttempts: () => () => undefined,
     listen: (listener) => {
       listeners.add(listener);
@@ -85,7 +83,5 @@ const SETTINGS = {
   engine: 'redis',
   quorum: 2,
   downAfterMs: 5000,
-  failoverTimeoutMs: 180_000,
   parallelSyncs: 1,
-  discovers: false,
 };

@@ -95,7 +95,6 @@ export function sampleMonitor(changes: Partial<MonitorSnapshot> = {}): MonitorSn
     promised: epoch(7),
     votedFor: monitorId('10.0.0.5:26379'),
     muted: null,
-    speaksNative: true,
     ...changes,
   };
 }

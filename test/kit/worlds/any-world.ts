@@ -5,7 +5,6 @@ export const ANY_WORLD: ScenarioOptions = {
   monitors: null,
   servers: null,
   hasArbiters: false,
-  hasForeign: false,
   hasLeases: true,
   hasWildClocks: false,
 };

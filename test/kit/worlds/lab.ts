@@ -31,7 +31,7 @@ export function groupStateOf(change: Partial<GroupState> = {}): GroupState {
 }
 
 export function recordOf(change: Partial<DurableRecord> = {}): DurableRecord {
-  const nothing = { highWaterMark: null, longestLeaseMs: 0, discovered: { servers: [], monitors: [] } };
+  const nothing = { highWaterMark: null, longestLeaseMs: 0 };
   return { promised: E(1), votedFor: M(5), groupState: groupStateOf(), ...nothing, ...change };
 }
 

@@ -65,7 +65,6 @@ function prepareLine(setup: Setup, line: string): boolean {
   else if (word === 'members') setup.members = Number(first);
   else if (word === 'seed') setup.seed = Number(first);
   else if (word === 'setting') setup.settings = { ...setup.settings, [first]: rest[0] === 'null' ? null : numbers[0] };
-  else if (word === 'discovers') setup.settings = { ...setup.settings, discovers: true };
   else if (word === 'never') setup.settings = { ...setup.settings, neverPromoted: numbers.map(S) };
   else if (word === 'rejoin') setup.settings = { ...setup.settings, rejoin: 'manual' };
   else if (word === 'stateless') setup.settings = { ...setup.settings, picksFirstMaster: true };

@@ -50,11 +50,6 @@ export const VERBS: readonly Verb[] = [
     /^server (\d+) does as told$/,
     ({ world }, [n]) => void Object.assign(world.server(Number(n)), { failsToPromote: false, failsToHold: false }),
   ],
-  [
-    /^(\d+) finds monitor (\d+)$/,
-    ({ world }, [n, found]) =>
-      world.feed(Number(n), { kind: 'discovered', monitor: world.monitor(Number(found)), former: null }),
-  ],
   [/^write (\d+)$/, (play, [bytes]) => write(play, Number(bytes))],
   [/^kill monitor (\d+)$/, ({ world }, [n]) => world.kill(Number(n))],
   [/^restart monitor (\d+)$/, ({ world }, [n]) => world.start(Number(n))],

@@ -1,12 +1,10 @@
 import { expect } from 'chai';
 import { startTestServer, type TestServer } from '../../unit/ports/resp/test-server.js';
 
-const RIGHTS = { password: null, isSentinel: false };
-
 describe('the answers during a flood on the RESP port', () => {
   let bed: TestServer;
   beforeEach(async () => {
-    bed = await startTestServer({ rights: RIGHTS });
+    bed = await startTestServer({ password: null });
   });
   afterEach(() => bed.close());
 

@@ -2,13 +2,13 @@ import { expect } from 'chai';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Redis } from 'ioredis';
-import { startSentinel, type RealProcess } from '../../unit/monitor/drop-in/hello/real-process.js';
+import { startSentinel, type RealProcess } from '../../kit/servers/redis-sentinel.js';
 import { freshHost } from '../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../kit/servers/redis-server.js';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { groupSnapshot, monitorSnapshot, SELF, serverSnapshot } from '../../unit/ports/resp/loopback-cluster.js';
-import { startTestServer, type TestServer } from '../../unit/ports/resp/test-server.js';
+import { PASSWORD, startTestServer, type TestServer } from '../../unit/ports/resp/test-server.js';
 
 const GROUP = 'telemetry';
 
@@ -145,15 +145,22 @@ describe('resp/server with real clients', () => {
       ['CLIENT', 'KILL', 'TYPE', 'x'],
       ['HELLO', '9'],
       ['HELLO', '3', 'FOO'],
-      ['AUTH', 'x'],
       ['ACL', 'WHOAMI'],
       ['COMMAND', 'COUNT'],
       ['SENTINEL', 'IS-MASTER-DOWN-BY-ADDR', '127.0.0.1', '1', 'x', '*'],
       ['SENTINEL', 'SIMULATE-FAILURE', 'x'],
     ];
+    it('AUTH has the same answer if no password is set', async () => {
+      const open = await startTestServer({ password: null });
+      const answer = await runCommand('redis-cli', ['-p', String(open.server.port), 'AUTH', 'x']).finally(() =>
+        open.close(),
+      );
+      expect(answer).to.equal(await askSentinel('AUTH', 'x'));
+    });
+
     for (const words of SAME) {
       it(`${words.join(' ')} has the same answer`, async () => {
-        expect(await cli(...words)).to.equal(await askSentinel(...words));
+        expect(await cli('-a', PASSWORD, '--no-auth-warning', ...words)).to.equal(await askSentinel(...words));
       });
     }
   });

@@ -3,11 +3,8 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ROOT } from '../../kit/source/source-tree.js';
 
-describe('the programs of a monitor', () => {
-  for (const name of ['quorated', 'quorate-sentinel']) {
-    it(`${name} starts, and prints its help`, () => {
-      const help = execFileSync(join(ROOT, 'bin', name), ['--help'], { encoding: 'utf8' });
-      expect(help).to.match(new RegExp(`^Usage: ${name} `));
-    });
-  }
+describe('quorated', () => {
+  it('starts, and prints its help', () => {
+    expect(execFileSync(join(ROOT, 'bin/quorated'), ['--help'], { encoding: 'utf8' })).to.match(/^Usage: quorated /);
+  });
 });

@@ -8,7 +8,6 @@ describe('with a version of Node that is too old', () => {
 
   for (const [program, status] of [
     ['quorated', 64],
-    ['quorate-sentinel', 64],
     ['ts', 64],
     ['setup', 1],
   ] as const) {

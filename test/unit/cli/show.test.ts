@@ -171,17 +171,16 @@ billing    redis     no-quorum  10.0.1.5  1/1        3/3         7        50s
         heardAgoMs: null,
         promised: null,
         votedFor: null,
-        speaksNative: false,
       }),
     ];
     bed.supervisor.snapshots = [sampleSnapshot({ monitors })];
     const { exitCode, stdout } = await ts(['show', 'monitor', ...at]);
     expect(`\n${stdout}`).to.equal(`
-Monitor         Live    Votes                  Promised    Voted For       Last Heard    Protocol
---------------  ------  ---------------------  ----------  --------------  ------------  ----------
-10.0.0.5:26379  yes     yes                    7           10.0.0.5:26379  asked         quorate
-10.0.0.6:26379  yes     no (the disk is full)  7           10.0.0.5:26379  0s            quorate
-10.0.0.7:26379  no      -                      -           -               -             sentinel
+Monitor         Live    Votes                  Promised    Voted For       Last Heard
+--------------  ------  ---------------------  ----------  --------------  ------------
+10.0.0.5:26379  yes     yes                    7           10.0.0.5:26379  asked
+10.0.0.6:26379  yes     no (the disk is full)  7           10.0.0.5:26379  0s
+10.0.0.7:26379  no      -                      -           -               -
 `);
     expect(exitCode).to.equal(1);
     const { stdout: json } = await ts(['show', 'monitor', '--json', ...at]);

@@ -96,7 +96,6 @@ function recordOf(voters: readonly number[], order: readonly number[]): DurableR
     votedFor: null,
     highWaterMark: null,
     longestLeaseMs: 0,
-    discovered: { servers: [], monitors: [] },
   };
   return { promised: epoch(1), groupState, ...rest };
 }

@@ -1,6 +1,5 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { NO_NOTIFICATIONS } from '../../../src/config/notifications.js';
 import { loadConfig } from '../../../src/config/load.js';
 import { AppError } from '../../../src/platform/errors.js';
 
@@ -36,14 +35,13 @@ describe('loadConfig', () => {
       name: 'ts01',
       address: '10.0.0.5',
       monitor: '10.0.0.5:26379',
-      listen: ['10.0.0.5'],
       respPort: 26379,
       httpPort: 8379,
       httpNames: [],
       stateFile: '/var/lib/quorate/state.json',
       lockFile: '/var/lib/quorate/lock',
       eventFile: '/var/lib/quorate/events.jsonl',
-      notifications: NO_NOTIFICATIONS,
+      notifications: { amqp: null, webhook: null, mail: null, program: null, syslog: null },
       keepalived: null,
       lostAndFound: {
         directory: '/var/lib/quorate/lost-and-found',
@@ -55,7 +53,6 @@ describe('loadConfig', () => {
       tls: null,
       password: null,
       logLevel: 'info',
-      logFile: null,
       groups: [
         {
           name: 'telemetry',
@@ -80,9 +77,7 @@ describe('loadConfig', () => {
           minHealthyReplicas: null,
           actionTimeoutMs: 1000,
           parallelSyncs: 2,
-          failoverTimeoutMs: null,
           isWatched: false,
-          discovers: false,
           auth: null,
           tls: null,
         },

@@ -9,7 +9,6 @@ import { readConfig } from '../../../src/config/read.js';
 import { buildGroupParts } from '../../../src/monitor/build-group.js';
 import { createCredentials } from '../../../src/monitor/credentials.js';
 import { createDaemon } from '../../../src/monitor/daemon.js';
-import { createKnownMonitors } from '../../../src/monitor/known-monitors.js';
 import { createMonitorPorts } from '../../../src/monitor/open-ports.js';
 import { openEventFile } from '../../../src/events/history/event-file.js';
 import { openProgressFile } from '../../../src/events/notifications/progress-file.js';
@@ -40,7 +39,6 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${WATCHWOR
   const surroundings = { config, credentials, timers, log, nowUnixMs: Date.now };
   const daemon = createDaemon({
     ...surroundings,
-    knownMonitors: createKnownMonitors({ timers }),
     version: '0.1.0',
     store,
     eventFile: await openEventFile({ file: config.eventFile, log, timers }),
@@ -48,16 +46,13 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${WATCHWOR
     channels: [],
     runId: store.runId,
     random: Math.random,
-    firstRecord: null,
     crash: () => undefined,
   });
   const lastLines = () => ['{"msg":"started"}'];
-  const scriptCounts = () => ({ running: 0, queued: 0 });
   const ports = createMonitorPorts({
     ...surroundings,
     daemon,
     lastLines,
-    scriptCounts,
     allowsSimulatedFailures: false,
   });
   await ports.listen();

@@ -35,9 +35,9 @@ describe('the cached state of the groups for clients', () => {
   it('is made again after an event', () => {
     const { fake, close, lookAgain } = setUp();
     lookAgain();
-    fake.emitEvent('another', { kind: 'groupReset' });
+    fake.emitEvent('another', { kind: 'pauseEnded' });
     expect(lookAgain()).to.equal(1);
-    fake.emitEvent('telemetry', { kind: 'groupReset' });
+    fake.emitEvent('telemetry', { kind: 'pauseEnded' });
     expect(lookAgain()).to.equal(2);
     close();
     expect(fake.listeners.size).to.equal(0);
@@ -49,7 +49,7 @@ describe('the cached state of the groups for clients', () => {
     timers.advance(99);
     expect(lookAgain(100)).to.equal(1);
     expect(lookAgain()).to.equal(2);
-    fake.emitEvent('telemetry', { kind: 'groupReset' });
+    fake.emitEvent('telemetry', { kind: 'pauseEnded' });
     expect(lookAgain(100)).to.equal(3);
   });
 

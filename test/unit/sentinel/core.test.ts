@@ -3,7 +3,6 @@ import { deadline, inspect, takeEffects, tick } from '../../../sentinel/core.js'
 import { E, Lab, M, S, recordOf, reportOf, groupStateOf } from '../../kit/worlds/lab.js';
 import { World } from '../../../src/simulator/world/world.js';
 import { agreedMaster, isWell } from '../../../src/simulator/model/group-health.js';
-import { MAX_MEMBERS } from '../../../sentinel/model/group-state.js';
 
 describe('the core', () => {
   it('hands out its effects once', () => {
@@ -93,56 +92,9 @@ describe('the core', () => {
   });
 });
 
-describe('discovery', () => {
-  const settings = { discovers: true, servers: [S(5)], voters: [M(6)], quorum: 2 };
-
-  it('adds the replicas that the master reports and the monitors that announce themselves, and keeps them on disk', () => {
-    const lab = new Lab({ record: null, settings });
-    lab.pass(10).see(5, reportOf('master', { replicas: [S(6), S(7)] }));
-    lab.feed({ kind: 'discovered', monitor: M(5), former: null });
-    lab.feed({ kind: 'discovered', monitor: M(5), former: null });
-    expect(lab.emitted().filter((name) => name === 'replicaFound' || name === 'monitorFound')).to.have.length(3);
-    expect(lab.wanted('persist').at(-1)?.record.discovered).to.deep.equal({
-      servers: [S(5), S(6), S(7)],
-      monitors: [M(5)],
-    });
-    expect(inspect(lab.state).order).to.deep.equal([S(5), S(6), S(7)]);
-  });
-
-  it('counts its own monitor once after a change of its address', () => {
-    const before = new Lab({ record: null, settings: { ...settings, voters: [5, 6, 7].map(M) } });
-    const moved = new Lab({ self: 9, record: before.state.record, settings });
-    expect(inspect(moved.state).monitors.map(({ monitor }) => monitor)).to.have.members([5, 7, 9].map(M));
-  });
-
-  it('ignores the replicas that a replica reports', () => {
-    const lab = new Lab({ record: null, settings });
-    lab.pass(10).see(5, reportOf('replica', { replicas: [S(9)] }));
-    expect(inspect(lab.state).order).to.deep.equal([S(5)]);
-  });
-
-  it('adds as many members as a group can have, and a note says that others are ignored until a reset', () => {
-    const lab = new Lab({ record: null, settings });
-    const replicas = Array.from({ length: MAX_MEMBERS + 8 }, (_, n) => S(6 + n));
-    lab.pass(10).see(5, reportOf('master', { replicas }));
-    for (let n = 7; n < MAX_MEMBERS + 15; n += 1) lab.feed({ kind: 'discovered', monitor: M(n), former: null });
-    const { servers, monitors } = lab.state.record.discovered;
-    expect([servers.length, monitors.length]).to.deep.equal([MAX_MEMBERS, MAX_MEMBERS]);
-    expect(lab.notes().join(' ')).to.match(/others are ignored. SENTINEL RESET \S+ forgets/);
-    lab.feed({ kind: 'reset' });
-    expect(lab.emitted()).to.include('groupReset');
-    expect(lab.state.record.discovered.monitors.length).to.be.below(MAX_MEMBERS);
-  });
-
-  it('forgets only monitors that do not answer: one that knew nobody would be a majority by itself', () => {
-    const lab = new Lab({ record: null, settings });
-    for (const n of [5, 7, 8]) lab.feed({ kind: 'discovered', monitor: M(n), former: null });
-    lab.meet().feed({ kind: 'reset' });
-    expect(lab.state.record.discovered.monitors).to.have.members([M(5), M(7)]);
-  });
-
-  it('is off when the configuration names all monitors and servers', () => {
-    const lab = Lab.well().feed({ kind: 'discovered', monitor: M(9), former: null });
+describe('a replica that only the master reports', () => {
+  it('does not become a member', () => {
+    const lab = Lab.well();
     lab.see(5, reportOf('master', { replicas: [S(9)] }));
     expect(inspect(lab.state).monitors).to.have.length(3);
     expect(inspect(lab.state).servers).to.have.length(3);

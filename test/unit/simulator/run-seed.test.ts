@@ -9,7 +9,6 @@ describe('a simulated world', () => {
     ['leases', {}, 8],
     ['no leases', { hasLeases: false }, 6],
     ['arbiters', { hasArbiters: true }, 5],
-    ['foreign Sentinels', { hasForeign: true }, 5],
     ['synchronous commits', { monitors: 3, isSynchronous: true }, 2],
     ['synchronous commits and changes of members', { monitors: 3, isSynchronous: true, hasMemberChanges: true }, 2],
     ['pauses, drains and other policies', { monitors: 3, hasPolicies: true }, 2],
@@ -46,7 +45,6 @@ describe('a simulated world', () => {
     [815_004_844, { isActedOnAtHome: true }, 'links get fast again after lost elections'],
     [817_001_826, {}, 'a host is paused while its master is demoted'],
     [817_012_562, { hasLeases: false }, 'a master that looks empty has no successor for some time'],
-    [817_015_338, { hasForeign: true }, 'a monitor loses its disk beside a foreign voter'],
     [
       817_016_574,
       { isActedOnAtHome: true },

@@ -20,7 +20,6 @@ const WORLDS: ScenarioOptions = {
   monitors: 3,
   servers: null,
   hasArbiters: false,
-  hasForeign: false,
   hasLeases: true,
   hasWildClocks: false,
 };

@@ -11,10 +11,9 @@ import {
   type Message,
   type State,
 } from '../../../sentinel/index.js';
-import { joinAddress } from '../../../src/platform/endpoint/host-port.js';
+import { EMPTY_RECORD } from '../../../sentinel/model/record.js';
 import { parseInfo } from '../../../src/engines/redis/connection/info.js';
 import { reportOf } from '../../../src/engines/redis/session/report.js';
-import { parseHello } from '../../../src/monitor/drop-in/hello/payload.js';
 import { decodeBatch, encodeBatch, encodeMessage } from '../../../src/net/peers/message-codec.js';
 import { formatState, parseState } from '../../../src/store/state-format.js';
 
@@ -40,7 +39,7 @@ const GROUP_STATE = {
 /** The value as one field of a line. */
 const word = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
 
-/** Values that no correct peer, server or Sentinel sends. */
+/** Values that no correct peer or server sends. */
 const STRANGE = [
   '',
   ' ',
@@ -67,11 +66,11 @@ const STRANGE = [
 ];
 
 describe('values that the core gets from outside', () => {
-  const config = smallGroup({ self: SELF, servers: [MASTER], voters: [SELF, PEER], discovers: true });
+  const config = smallGroup({ self: SELF, servers: [MASTER], voters: [SELF, PEER] });
   let state: State;
 
   beforeEach(() => {
-    state = create(config, { seed: 1, now: 0, record: null });
+    state = create(config, { seed: 1, now: 0, record: EMPTY_RECORD });
   });
 
   /** Gives these inputs to the core. Returns the records that it saves and the messages that it sends. */
@@ -105,7 +104,7 @@ describe('values that the core gets from outside', () => {
       { kind: 'voteRequest', epoch: 4, purpose: 'failover', groupState: GROUP_STATE },
     ]) {
       for (const strange of eachDamaged(message)) {
-        state = create(config, { seed: 1, now: 0, record: null });
+        state = create(config, { seed: 1, now: 0, record: EMPTY_RECORD });
         const { records } = take(decoded([{ g: 'g', m: strange }]));
         kept += records.length;
         expectReadable(records);
@@ -125,21 +124,10 @@ describe('values that the core gets from outside', () => {
       { kind: 'linked', peer: PEER },
       { kind: 'probed', server: MASTER, result },
     ]);
-    expect(records.at(-1)?.discovered.servers).to.include('10.0.0.7:6379');
+    expect(report.replicas).to.include('10.0.0.7:6379');
     expectReadable(records);
     const heard = decodeBatch(Buffer.from(encodeBatch(said.map((message) => encodeMessage('g', message)))));
     expect(heard.isValid && heard.entries.every((entry) => entry.isValid && entry.leftOut === null)).to.equal(true);
-  });
-
-  it('can be saved and read again, whatever another Sentinel says in its hello', () => {
-    const sound = ['10.0.0.7', '26379', ID, '1', 'g', '10.0.0.5', '6379', '1'];
-    for (const value of ['10.0.0.7', ...STRANGE]) {
-      const hello = parseHello(sound.with(0, word(value)).join(','));
-      if (hello === null) continue;
-      const monitor = monitorId(joinAddress(hello.ip, hello.port));
-      expectReadable(take([{ kind: 'discovered', monitor, former: null }]).records);
-    }
-    expect(state.record.discovered.monitors).to.include('10.0.0.7:26379');
   });
 });
 

@@ -12,7 +12,6 @@ const recordsOf = (promised: number, groups = 1): ReadonlyMap<string, DurableRec
     groupState: null,
     highWaterMark: null,
     longestLeaseMs: 0,
-    discovered: { servers: [], monitors: [] },
   };
   return new Map(
     Array.from({ length: groups }, (_, place) => [`group-${place}`, { ...empty, promised: epoch(promised) }]),

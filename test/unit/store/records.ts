@@ -23,7 +23,6 @@ export function record(promised: number): DurableRecord {
     },
     highWaterMark: { lineage: 'abc', offset: 2 ** 50, ancestors: [{ lineage: 'def', forkOffset: 7 }] },
     longestLeaseMs: 0,
-    discovered: { servers: [], monitors: [] },
   };
 }
 

@@ -1,6 +1,5 @@
 import {
   chmodSync,
-  copyFileSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -73,24 +72,6 @@ describe('openStore', () => {
     expect(second.records.get('telemetry')).to.deep.equal(record(7));
   });
 
-  it('reads a file of version 1, and saves it as version 6', async () => {
-    copyFileSync(new URL('state-version-1.json', import.meta.url), file());
-    const store = await open();
-    const groupState = store.records.get('telemetry')?.groupState;
-    expect(groupState).to.deep.include({ former: [], next: null, version: 3 });
-    await store.write(store.records);
-    expect(readFileSync(file(), 'utf8')).to.include('"version": 6').and.to.include('"former": []');
-  });
-
-  it('reads the single ancestor of a position in version 3', async () => {
-    copyFileSync(new URL('state-version-3.json', import.meta.url), file());
-    const highWaterMarks = [...(await open()).records.values()].map(({ highWaterMark }) => highWaterMark);
-    expect(highWaterMarks).to.deep.equal([
-      { lineage: 'def', offset: 1200, ancestors: [{ lineage: 'abc', forkOffset: 1000 }] },
-      { lineage: 'abc', offset: 7, ancestors: [] },
-    ]);
-  });
-
   it('makes the file unreadable for other users', async () => {
     await (await open()).write(recordsOf(1));
     expect(statSync(file()).mode & 0o777).to.equal(0o600);
@@ -145,10 +126,11 @@ describe('openStore', () => {
       ['a list', '[]', 'E_STATE_FOREIGN', /does not say "format"/],
       [
         'a newer version',
-        changed((state) => (state['version'] = 7)),
+        changed((state) => (state['version'] = 8)),
         'E_STATE_FOREIGN',
-        /has format version 7, and this program knows only version 6/,
+        /has format version 8, and this program knows only version 7/,
       ],
+      ['an older version', changed((state) => (state['version'] = 6)), 'E_STATE_FOREIGN', /has format version 6, and/],
     ];
     for (const [title, content, code, text] of cases) {
       it(`refuses ${title} and does not change it`, async () => {

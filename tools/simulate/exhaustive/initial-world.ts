@@ -113,5 +113,4 @@ const RECORD: DurableRecord = {
   groupState: GROUP_STATE,
   highWaterMark: { lineage: 'h0', offset: 1000, ancestors: [] },
   longestLeaseMs: LEASE.lengthMs,
-  discovered: { servers: [], monitors: [] },
 };

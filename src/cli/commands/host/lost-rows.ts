@@ -20,7 +20,7 @@ export async function printLostRows(io: Io, id: string, options: LostRowsOptions
     throw new AppError('E_USAGE', `${id} has no tables`, { hint: `ts lost show ${id} names its files.` });
   const names = options.csv === undefined ? tables.map(({ sql }) => sql) : [tableNamed(tables, options.csv).csv];
   const directory = join(
-    readOwnConfig(io, options).lostAndFound?.directory ?? '',
+    readOwnConfig(io, options).lostAndFound.directory,
     encodeURIComponent(entry.group),
     basename(id),
   );

@@ -1,5 +1,3 @@
-import { hostname } from 'node:os';
-import { resolve } from 'node:path';
 import type { MonitorId } from '../../../../sentinel/index.js';
 import { canonicalHost, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
@@ -9,26 +7,22 @@ import { printableLines } from '../../../platform/values/printable.js';
 
 /** `ts print config SENTINEL_CONF`: turns the configuration of a redis-sentinel into a quorate.yaml. */
 export async function printConfig(io: Io, file: string, { host }: PrintOptions): Promise<number> {
-  const { readWhatCanBe } = await import('../../../monitor/drop-in/sentinel-conf/read.js');
-  const { toMonitorConfig } = await import('../../../monitor/drop-in/sentinel-conf/to-monitor-config.js');
-  const { monitorsOf, toQuorateYaml } = await import('../../../monitor/drop-in/sentinel-conf/to-quorate-yaml.js');
+  const { readConfigFile } = await import('../../../config/read.js');
+  const { readSentinelConf } = await import('../../../config/sentinel-conf/read.js');
+  const { ownerOf, toQuorateYaml } = await import('../../../config/sentinel-conf/to-quorate-yaml.js');
   const { resolveHost } = await import('../../../platform/endpoint/resolve-host.js');
   const { localAddressTowards } = await import('../../../platform/endpoint/own-address.js');
-  const { conf, refused } = await readWhatCanBe({ args: [file], workingDirectory: resolve('.'), resolveHost });
-  const [first] = conf.groups;
+  const hint = 'Name the configuration file of a redis-sentinel.';
+  const conf = await readSentinelConf(file, { readText: (path) => readConfigFile(path, hint).text, resolveHost });
+  const [first] = conf.groups.values();
   if (first === undefined) {
-    const lines = refused.map(({ message }) => message).join('\n');
-    throw new AppError('E_CONFIG', `${file} has no \`sentinel monitor\` line that can be read\n${lines}`.trimEnd(), {
-      hint: 'Name the file of a redis-sentinel.',
-    });
+    const reasons = conf.omitted.filter((text) => text.startsWith('sentinel monitor'));
+    throw new AppError('E_CONFIG', [`${file} has no valid \`sentinel monitor\` line`, ...reasons].join('\n'), { hint });
   }
-  const config = toMonitorConfig(conf, {
-    hostName: hostname(),
-    localAddress: await localAddressTowards(first.master),
-  });
-  const remarks = [...refused.map(({ message }) => message), ...config.warnings];
-  const self = host === undefined ? config.monitor : findHost(monitorsOf(config), host);
-  io.stdout.write(printableLines(toQuorateYaml({ config, self, remarks })));
+  const owner = ownerOf(conf, await localAddressTowards(first.master));
+  const monitors = [...new Set([owner, ...conf.peers])];
+  const self = host === undefined ? owner : findHost(monitors, host);
+  io.stdout.write(printableLines(toQuorateYaml(conf, self, monitors)));
   return EXIT.ok;
 }
 

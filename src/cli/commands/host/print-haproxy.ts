@@ -1,6 +1,5 @@
 import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
-import { HTTP_PORT } from '../../../platform/endpoint/host-port.js';
 import type { GroupOptions } from '../../client/options.js';
 import type { Io } from '../../terminal/io.js';
 import { groupsNamed, ownConfigFile, readOwnConfig } from './own-config.js';
@@ -12,6 +11,6 @@ export async function printHaproxy(io: Io, options: GroupOptions): Promise<numbe
   const { haproxyFile } = await import('./haproxy-file.js');
   const tls = (await readHostConfig(ownConfigFile(io, options)))?.tls ?? null;
   const caFile = tls === null ? null : (tls.caFile ?? '@system-ca');
-  io.stdout.write(haproxyFile({ groups, wanted, httpPort: httpPort ?? HTTP_PORT, caFile }));
+  io.stdout.write(haproxyFile({ groups, wanted, httpPort, caFile }));
   return EXIT.ok;
 }

@@ -6,7 +6,7 @@ import { renderTrace, shorten } from '../../../simulator/trace-text.js';
 
 /** The summary of a run, in one line. Below it is a line for each excuse that a checker has used. */
 export function renderTotals(totals: Totals): string {
-  const { seeds, failovers, violations, acknowledged, lost, explained, recoveredMs, enduredMs } = totals;
+  const { seeds, failovers, violations, acknowledged, lost, recoveredMs, enduredMs } = totals;
   const { seedsPerSecond, failoversPerSecond } = ratesOf(totals);
   const excused = Object.entries(totals.excused);
   const summary = [
@@ -17,7 +17,6 @@ export function renderTotals(totals: Totals): string {
     `${acknowledged} writes acknowledged, ${lost} lost within the lag`,
     `recovered within ${Math.round(recoveredMs)} ms`,
     ...(enduredMs > 0 ? [`a master within ${Math.round(enduredMs)} ms while faults last`] : []),
-    ...(explained > 0 ? [`${explained} ended without a master, and the notes say why`] : []),
     `${seedsPerSecond.toFixed(1)} seeds/s`,
     `${failoversPerSecond.toFixed(1)} failovers/s`,
   ].join('; ');

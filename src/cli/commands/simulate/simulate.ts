@@ -61,7 +61,6 @@ export function parseSimulation(flags: SimulateFlags): Simulation {
       servers,
       isMixed,
       hasArbiters: false,
-      hasForeign: false,
       hasLeases: true,
       hasWildClocks: false,
     },

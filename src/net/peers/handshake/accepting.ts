@@ -30,7 +30,6 @@ export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
 
   const onLink = (text: string): HandshakeStep => {
     const read = readOpening(text);
-    if (read.kind === 'probe') return refuse('probe');
     if (read.kind === 'otherProtocol') return refuse('other-protocol', { theirProtocol: read.protocol });
     if (read.kind === 'malformed') return refuse('malformed');
     const peer = read.greeting;

@@ -5,7 +5,7 @@ import { countSchema as count, monitorSchema as monitor } from '../../../platfor
 import { MAX_SECRETS } from '../../../platform/secrets.js';
 
 /** Version of the protocol between monitors. Both ends must have the same. */
-export const LINK_PROTOCOL = 13;
+export const LINK_PROTOCOL = 14;
 
 /** First words of every command of a handshake. */
 export const LINK_COMMAND = ['QUORATE', 'LINK'] as const;
@@ -44,10 +44,9 @@ export interface Challenge extends Greeting {
   readonly chosen: number | null;
 }
 
-/** A greeting of the other end that was read. A `probe` only asks whether this port speaks the protocol at all. */
+/** A greeting of the other end that was read. */
 export type Read<T extends Greeting> =
   | { readonly kind: 'greeting'; readonly greeting: T }
-  | { readonly kind: 'probe' }
   | { readonly kind: 'otherProtocol'; readonly protocol: number }
   | { readonly kind: 'malformed' };
 
@@ -67,16 +66,11 @@ const openingSchema: z.ZodMiniType<Opening> = z.object({
   proofs: z.array(hex(64)).check(z.maxLength(MAX_SECRETS)),
 });
 const challengeSchema: z.ZodMiniType<Challenge> = z.object({ ...greeting, chosen: z.nullable(count) });
-const headSchema = z.object({ protocol: z.int(), isProbe: z.optional(z.boolean()) });
+const headSchema = z.object({ protocol: z.int() });
 
 /** As JSON, which the other end reads with `readOpening` or `readChallenge`. */
 export function encodeGreeting(words: Opening | Challenge): string {
   return JSON.stringify({ protocol: LINK_PROTOCOL, ...words });
-}
-
-/** The text of a greeting that only asks whether this is a monitor. The answer is always a refusal. */
-export function encodeProbe(): string {
-  return JSON.stringify({ protocol: LINK_PROTOCOL, isProbe: true });
 }
 
 /** Reads the first message of the dialler. */
@@ -94,7 +88,6 @@ function read<T extends Greeting>(text: string, shape: z.ZodMiniType<T>): Read<T
   const json = parseJson(text);
   const head = headSchema.safeParse(json);
   if (!head.success) return { kind: 'malformed' };
-  if (head.data.isProbe === true) return { kind: 'probe' };
   if (head.data.protocol !== LINK_PROTOCOL) return { kind: 'otherProtocol', protocol: head.data.protocol };
   const words = shape.safeParse(json);
   return words.success ? { kind: 'greeting', greeting: words.data } : { kind: 'malformed' };

@@ -15,7 +15,7 @@ export interface RefusedHandshake {
 /** Tells the operator why two monitors do not link, once a minute for each reason and address. */
 export function tellRefusal(limitedLog: RateLimitedLog, { refusal, remote, dialled }: RefusedHandshake): void {
   const { reason, theirProtocol, claimed } = refusal;
-  if (reason === 'probe' || (reason === 'closed' && dialled === null)) return;
+  if (reason === 'closed' && dialled === null) return;
   const peer = dialled ?? claimed;
   const protocols = theirProtocol === null ? {} : { ourProtocol: LINK_PROTOCOL, theirProtocol };
   const fields = { peer, claimed, remote, reason, ...protocols };

@@ -14,7 +14,6 @@ export type RefusalReason =
   | 'unknown-there'
   | 'wrong-direction'
   | 'malformed'
-  | 'probe'
   | 'not-quorate'
   | 'no-tls'
   | 'timeout'
@@ -41,7 +40,6 @@ export const REFUSAL_TEXTS: Readonly<Record<RefusalReason, string>> = {
   'meant-for-another': 'link refused: the peer looks for another monitor at this address',
   'wrong-direction': 'link refused: of two monitors the one with the smaller id must dial, not the other',
   malformed: 'link refused: the peer sent something that is no handshake',
-  probe: 'asked whether this is a monitor',
   'not-quorate': 'link refused: the program at this address is not a Quorate monitor',
   'no-tls': 'link refused: the two monitors cannot agree on TLS',
   timeout: 'link refused: the handshake took too long',
@@ -64,7 +62,6 @@ export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
   'unknown-here': SAME_PEERS,
   'unknown-there': SAME_PEERS,
   malformed: 'see what listens there',
-  probe: 'see what listens there',
   'not-quorate': 'correct peers, or stop that program',
   'no-tls': 'set monitor.tls on both hosts',
   timeout: 'look at the load of both hosts, and at the network',

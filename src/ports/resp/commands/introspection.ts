@@ -57,7 +57,7 @@ function describeByName({ context }: Call, name: string): Reply {
 /** Name, arity, flags, three places of keys (there are none), categories, tips, keys, subcommands. */
 function describe(command: Command): Reply {
   const none: Reply = { kind: 'set', items: [] };
-  const flags: Reply = { kind: 'set', items: command.need === 'nothing' ? [status('no_auth')] : [] };
+  const flags: Reply = { kind: 'set', items: ['auth', 'hello'].includes(command.name) ? [status('no_auth')] : [] };
   const subcommands = array((command.subcommands ?? []).map(describe));
   const zero = integer(0);
   return array([

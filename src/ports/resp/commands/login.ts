@@ -4,25 +4,24 @@ import { auditWrongPassword } from '../context/audit-request.js';
 import { NAME_REFUSED, isClientName } from '../context/client-name.js';
 import type { Call, Command } from '../context/context.js';
 import { REDIS_VERSION } from '../views/redis-version.js';
-import { isClosed } from '../context/rights.js';
 
 /** AUTH and HELLO: clients log in with them. */
 export const LOGIN_COMMANDS: readonly Command[] = [
-  { name: 'auth', arity: -2, need: 'nothing', run: auth },
-  { name: 'hello', arity: -1, need: 'nothing', run: hello },
+  { name: 'auth', arity: -2, need: 'reading', run: auth },
+  { name: 'hello', arity: -1, need: 'reading', run: hello },
 ];
 
 function auth(call: Call): Reply {
   const [, first = '', second] = call.args;
   if (call.args.length > 3) return SYNTAX_ERROR;
-  if (second === undefined && call.context.rights.password === null) return error(NO_PASSWORD);
+  if (second === undefined && call.context.password === null) return error(NO_PASSWORD);
   return (second === undefined ? login(call, DEFAULT_USER, first) : login(call, first, second)) ?? OK;
 }
 
 /** Null: the login succeeded. Where no password is set, every password is accepted, but gives no rights. */
 function login(call: Call, user: string, given: string): Reply | null {
   const { client, context } = call;
-  const { password } = context.rights;
+  const { password } = context;
   if (password === null) return user === DEFAULT_USER ? null : error(WRONG_PASSWORD);
   if (!context.attempts.hasRoom(client.sender)) {
     context.limits.reach('passwords', client.address);
@@ -47,8 +46,6 @@ const NO_PASSWORD =
   'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?';
 const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled.';
 const TOO_MANY_ATTEMPTS = 'ERR Too many wrong passwords came from your address. Wait some seconds.';
-const HELLO_NEEDS_AUTH =
-  'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time';
 
 function hello(call: Call): Reply {
   const { client, args } = call;
@@ -59,7 +56,6 @@ function hello(call: Call): Reply {
   if (version !== undefined && version !== '2' && version !== '3') return error('NOPROTO unsupported protocol version');
   const refusal = takeHelloOptions(call);
   if (refusal !== null) return refusal;
-  if (!client.isTrusted && isClosed(call.context.rights)) return error(HELLO_NEEDS_AUTH);
   if (version !== undefined) client.proto = version === '3' ? 3 : 2;
   return greeting(call);
 }

@@ -6,7 +6,7 @@ import type { Call, Command, Result } from '../context/context.js';
 
 /** Subscriptions to events, and PUBLISH, with which genuine Sentinels send their hello messages. */
 export const PUBSUB_COMMANDS: readonly Command[] = [
-  { name: 'publish', arity: 3, need: 'neighbour', run: publishHello },
+  { name: 'publish', arity: 3, need: 'right', run: publishHello },
   { name: 'subscribe', arity: -2, need: 'reading', isForSubscribers: true, run: (call) => subscribe(call, 'channels') },
   {
     name: 'psubscribe',

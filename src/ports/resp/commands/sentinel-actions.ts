@@ -21,7 +21,7 @@ export const SENTINEL_ACTIONS: readonly Subcommand[] = [
     arity: 3,
     need: 'right',
     instead: 'ts remove host',
-    help: ['<pattern>', 'Forget the monitors and replicas of these masters that do not answer; the number of masters.'],
+    help: ['<pattern>', 'Not supported: use ts remove host.'],
     run: reset,
   },
   {
@@ -39,15 +39,8 @@ async function failover({ args, context }: Call): Promise<Reply> {
   return failoverReply(await context.supervisor.request(group, { kind: 'failover', acceptLossBytes: 0 }));
 }
 
-/**
- * A genuine Sentinel forgets all other Sentinels here, and then finds the running ones again. Quorate does not: for a
- * moment, one monitor alone would be a majority.
- */
 function reset({ args, context: { supervisor } }: Call): Reply {
-  const groups = supervisor.groupNames().filter(compileGlob(args[2] ?? ''));
-  if (groups.some((group) => supervisor.settings(group)?.discovers === false)) return error(MEMBERS_ARE_VOTED);
-  for (const group of groups) supervisor.reset(group);
-  return integer(groups.length);
+  return supervisor.groupNames().some(compileGlob(args[2] ?? '')) ? error(MEMBERS_ARE_VOTED) : integer(0);
 }
 
 const MEMBERS_ARE_VOTED =

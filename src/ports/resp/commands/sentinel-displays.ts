@@ -5,7 +5,7 @@ import type { Call } from '../context/context.js';
 import { groupView, NO_MASTER_YET, NO_SUCH_MASTER, settled } from '../views/group-lookup.js';
 import type { Field, GroupView } from '../views/instance-view.js';
 import { masterFields } from '../views/master-fields.js';
-import { heardByHello, peerFields } from '../views/peer-fields.js';
+import { peerFields } from '../views/peer-fields.js';
 import { replicaFields } from '../views/replica-fields.js';
 import { runIdOf } from '../views/run-id.js';
 
@@ -88,9 +88,7 @@ function sentinels(call: Call): Reply {
   const nameOf = runIdOf(supervisor);
   return inGroup(call, (group) => {
     const peers = group.snapshot.monitors.filter((monitor) => !monitor.isSelf);
-    return array(
-      peers.map((peer) => instance(peerFields(group, heardByHello(peer, supervisor.helloAgoMs(peer.monitor)), nameOf))),
-    );
+    return array(peers.map((peer) => instance(peerFields(group, peer, nameOf))));
   });
 }
 

@@ -26,7 +26,7 @@ export const SENTINEL_QUORUM: readonly Subcommand[] = [
   {
     name: 'is-master-down-by-addr',
     arity: 6,
-    need: 'neighbour',
+    need: 'right',
     help: ['<ip> <port> <current-epoch> <runid>', 'Tell whether the master at ip:port is down for this monitor.'],
     run: isMasterDown,
   },

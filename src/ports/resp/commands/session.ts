@@ -5,7 +5,7 @@ import type { Call, Command, Result } from '../context/context.js';
 /** Small commands about the connection and the process. */
 export const SESSION_COMMANDS: readonly Command[] = [
   { name: 'ping', arity: -1, need: 'reading', isForSubscribers: true, run: ping },
-  { name: 'quit', arity: -1, need: 'nothing', isForSubscribers: true, isHidden: true, run: quit },
+  { name: 'quit', arity: -1, need: 'reading', isForSubscribers: true, isHidden: true, run: quit },
   { name: 'role', arity: 1, need: 'reading', run: role },
   { name: 'shutdown', arity: -1, need: 'reading', run: shutdown },
 ];

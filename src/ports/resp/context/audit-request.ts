@@ -31,12 +31,12 @@ function writeEntry(
   { name }: Command,
   { outcome, durationMs }: { outcome: Result; durationMs: number },
 ): void {
-  const { audit, rights, supervisor } = context;
+  const { audit, supervisor } = context;
   const words = args.slice(name.split('|').length);
   const isError = outcome?.kind === 'error';
   audit.write({
     port: 'RESP',
-    by: !client.isTrusted ? null : rights.password === null ? 'own host' : 'password',
+    by: client.isTrusted ? 'password' : null,
     from: client.address,
     request: name.replace('|', ' ').toUpperCase(),
     group: words.find((word) => supervisor.settings(word) !== undefined) ?? null,

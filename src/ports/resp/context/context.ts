@@ -6,13 +6,14 @@ import type { Subscriptions } from './subscriptions.js';
 import type { Client } from './client.js';
 import type { ClientList } from './client-list.js';
 import type { Reply } from '../../../net/resp-codec/reply.js';
-import type { Guarded, Rights } from './rights.js';
+import type { Guarded } from './rights.js';
 import type { Statistics } from './statistics.js';
 
 /** Everything that a command can use. */
 export interface Context {
   readonly supervisor: Supervisor;
-  readonly rights: Rights;
+  /** Null: nobody can log in. */
+  readonly password: string | null;
   /** How many wrong passwords each sender has tried. */
   readonly attempts: Budgets;
   readonly limits: ClientLimits;
@@ -32,14 +33,6 @@ export interface Context {
   readonly nowMs: () => number;
   readonly unixNowMs: () => number;
   readonly sentinelState: SentinelState;
-  readonly scriptCounts: () => ScriptCounts;
-}
-
-/** How many scripts of a sentinel.conf there are at this moment. */
-export interface ScriptCounts {
-  readonly running: number;
-  /** With those that run, as in Redis Sentinel. */
-  readonly queued: number;
 }
 
 /** State that only INFO and two other answers need. */

@@ -5,17 +5,16 @@ import type { InfoField } from './info-process.js';
 
 /** The section that exporters read: one line a group. */
 export function sentinelSection(context: Context): readonly InfoField[] {
-  const { supervisor, sentinelState, scriptCounts, nowMs } = context;
+  const { supervisor, sentinelState, nowMs } = context;
   const groups = supervisor.groupNames();
-  const { running, queued } = scriptCounts();
   const tilts = [...sentinelState.tiltSinceMs.values()];
   const tiltSeconds = tilts.length === 0 ? -1 : Math.floor((nowMs() - Math.min(...tilts)) / 1000);
   return [
     ['sentinel_masters', groups.length],
     ['sentinel_tilt', tilts.length === 0 ? 0 : 1],
     ['sentinel_tilt_since_seconds', tiltSeconds],
-    ['sentinel_running_scripts', running],
-    ['sentinel_scripts_queue_length', queued],
+    ['sentinel_running_scripts', 0],
+    ['sentinel_scripts_queue_length', 0],
     ['sentinel_simulate_failure_flags', crashFlags(context)],
     ...groups.flatMap((group, place) => groupLine(context, group, place)),
   ];

@@ -24,7 +24,7 @@ export function masterFields(group: SettledView): readonly Field[] {
     ['num-slaves', String(snapshot.servers.length - 1)],
     ['num-other-sentinels', String(snapshot.monitors.filter((monitor) => !monitor.isSelf).length)],
     ['quorum', String(snapshot.quorum)],
-    ['failover-timeout', String(settings.failoverTimeoutMs ?? USUAL_FAILOVER_TIMEOUT_MS)],
+    ['failover-timeout', String(USUAL_FAILOVER_TIMEOUT_MS)],
     ['parallel-syncs', String(settings.parallelSyncs)],
   ];
 }

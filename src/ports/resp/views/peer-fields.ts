@@ -3,15 +3,6 @@ import { wireAddress } from './wire-address.js';
 import type { RunIdOf } from './event-payload.js';
 import { wholeMs, type Field, type GroupView } from './instance-view.js';
 
-/** How long a genuine Sentinel counts as live after its last hello; it sends one every two seconds. */
-const HELLO_LIFE_MS = 10_000;
-
-/** A genuine Sentinel has no link with this monitor: only its hellos show that it lives. */
-export function heardByHello(peer: MonitorSnapshot, helloAgoMs: number | null): MonitorSnapshot {
-  if (peer.isLive || peer.speaksNative || helloAgoMs === null) return peer;
-  return { ...peer, isLive: helloAgoMs < HELLO_LIFE_MS, heardAgoMs: helloAgoMs };
-}
-
 /** SENTINEL SENTINELS: another monitor of a group. */
 export function peerFields(group: GroupView, peer: MonitorSnapshot, runIdOf: RunIdOf): readonly Field[] {
   const { host, port } = wireAddress(peer.monitor);

@@ -14,6 +14,7 @@ describe('peers/links, tested by a program at the other end', () => {
   const started: BedMonitor[] = [];
   const start = async (host: string, options: BedOptions = {}) => {
     const monitor = await startMonitor(host, options);
+    monitor.links.add(STRANGER);
     started.push(monitor);
     return monitor;
   };
@@ -23,7 +24,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('send the messages of one turn as one frame', async () => {
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
+    const acceptor = await start(ACCEPTOR);
     const stranger = await shakeHands(acceptor, STRANGER);
     for (let number = 0; number < 3; number += 1) acceptor.links.send(STRANGER, 'g', probeRequestFor(number));
     const frame = await stranger.next();
@@ -34,7 +35,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('use a second connection only when its handshake is complete', async () => {
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
+    const acceptor = await start(ACCEPTOR);
     const first = await shakeHands(acceptor, STRANGER);
     const second = await callAsStranger(acceptor.id);
     second.send('QUORATE', 'LINK', greeting(acceptor, STRANGER, 'e'.repeat(32)));
@@ -50,7 +51,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('do not report a link as lost if the same process replaces it, and read both until the old one is closed', async () => {
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
+    const acceptor = await start(ACCEPTOR);
     const first = await shakeHands(acceptor, STRANGER);
     const second = await shakeHands(acceptor, STRANGER);
     for (const stranger of [second, first]) stranger.send('FRAME', JSON.stringify([{ g: 'g', m: PROBE_REQUEST }]));
@@ -63,7 +64,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('report two processes with the identity of one monitor, but not a restart', async () => {
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
+    const acceptor = await start(ACCEPTOR);
     for (const instance of ['a', 'b', 'c']) await shakeHands(acceptor, STRANGER, instance.repeat(32));
     expect(acceptor.events.filter((event) => event.startsWith('double'))).to.deep.equal([]);
     await shakeHands(acceptor, STRANGER, 'b'.repeat(32));
@@ -74,7 +75,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('close the link of a peer that does not read', async () => {
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
+    const acceptor = await start(ACCEPTOR);
     const stranger = await shakeHands(acceptor, STRANGER);
     stranger.socket.pause();
     const change = { kind: 'failover', acceptLossBytes: 0 } as const;
@@ -95,7 +96,7 @@ describe('peers/links, tested by a program at the other end', () => {
   ];
   for (const [what, bytes, reason] of DAMAGED) {
     it(`close a link that carries ${what}`, async () => {
-      const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
+      const acceptor = await start(ACCEPTOR);
       const stranger = await shakeHands(acceptor, STRANGER);
       stranger.socket.write(bytes);
       await waitFor('dropped', () => acceptor.events.length === 2);
@@ -105,7 +106,7 @@ describe('peers/links, tested by a program at the other end', () => {
   }
 
   it('ignore a message that they do not understand, and keep the link', async () => {
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
+    const acceptor = await start(ACCEPTOR);
     const stranger = await shakeHands(acceptor, STRANGER);
     stranger.send(
       'FRAME',
@@ -121,7 +122,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('accept frames that are split at any byte', async () => {
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
+    const acceptor = await start(ACCEPTOR);
     const stranger = await shakeHands(acceptor, STRANGER);
     const body = JSON.stringify([{ g: 'grüße', m: PROBE_REQUEST }]);
     for (const byte of Buffer.from(`*2\r\n$5\r\nFRAME\r\n$${Buffer.byteLength(body)}\r\n${body}\r\n`)) {
@@ -134,7 +135,7 @@ describe('peers/links, tested by a program at the other end', () => {
   });
 
   it('end a handshake that takes longer than a minute', async () => {
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true, timers: hurried(600) });
+    const acceptor = await start(ACCEPTOR, { timers: hurried(600) });
     const stranger = await callAsStranger(acceptor.id);
     stranger.send('QUORATE', 'LINK', greeting(acceptor, STRANGER));
     expect((await stranger.next())?.[1]).to.equal('CHALLENGE');

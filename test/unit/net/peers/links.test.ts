@@ -208,15 +208,6 @@ describe('peers/links', () => {
     await waitFor('the line', () => monitor.logged.some(({ text }) => text === 'peer cannot be reached'));
   });
 
-  it('accept unknown monitors if the options allow it', async () => {
-    const dialler = await start(DIALLER);
-    const acceptor = await start(ACCEPTOR, { acceptsUnknown: true });
-    dialler.links.add(acceptor.id);
-    await waitFor('linked', () => acceptor.links.isLinked(dialler.id));
-    acceptor.links.send(dialler.id, 'g', PROBE_REQUEST);
-    await waitFor('the message came', () => dialler.received.length === 1);
-  });
-
   it('close a link on which nothing arrives', async () => {
     const { dialler } = await linked({ idleTimeoutMs: 80 }, { idleTimeoutMs: 10_000 });
     await waitFor('dropped', () => dialler.events.length >= 2);

@@ -56,6 +56,11 @@ const CASES: readonly Case[] = [
   ['PUBLISH x y', '-ERR Only HELLO messages are accepted by Sentinel instances.\r\n'],
   ['PUBLISH __sentinel__:hello 1,2,3', ':1\r\n'],
   ['INFO nonsense', '$0\r\n\r\n'],
+  ['SENTINEL RESET other*', ':0\r\n'],
+  [
+    'SENTINEL RESET *',
+    '-ERR SENTINEL RESET is not supported by this monitor. Members are added and removed by a vote: ts remove host.\r\n',
+  ],
   ['SENTINEL MYID', bulk('a'.repeat(40))],
   ['SENTINEL GET-MASTER-ADDR-BY-NAME telemetry', bulks('127.0.0.5', '6379')],
   ['SENTINEL GET-MASTER-ADDR-BY-NAME nope', '*-1\r\n', '_\r\n'],
@@ -90,6 +95,10 @@ describe('resp/commands', () => {
 
   for (const [words, resp2, resp3 = resp2] of CASES) {
     it(`${words.slice(0, 60).replaceAll('\x01', '^A')} has the same answer as in Redis Sentinel`, async () => {
+      if (words.startsWith('AUTH')) {
+        await bed.close();
+        bed = await startTestServer({ password: null });
+      }
       const client = await bed.client();
       expect(await client.ask(...words.split(' '))).to.equal(resp2);
       await client.ask('HELLO', '3');
@@ -166,15 +175,6 @@ describe('resp/commands', () => {
       .and.include('used_cpu_user:');
     expect(await client.ask('INFO', 'sentinel', 'SENTINEL')).to.include(
       '# Sentinel\r\nsentinel_masters:1\r\nsentinel_tilt:0\r\nsentinel_tilt_since_seconds:-1\r\nsentinel_running_scripts:0\r\nsentinel_scripts_queue_length:0\r\nsentinel_simulate_failure_flags:0\r\nmaster0:name=telemetry,status=ok,address=127.0.0.5:6379,slaves=2,sentinels=3\r\n',
-    );
-  });
-
-  it('INFO counts the scripts', async () => {
-    await bed.close();
-    bed = await startTestServer({ scriptCounts: () => ({ running: 2, queued: 3 }) });
-    const client = await bed.client();
-    expect(await client.ask('INFO', 'sentinel')).to.include(
-      'sentinel_running_scripts:2\r\nsentinel_scripts_queue_length:3\r\n',
     );
   });
 

@@ -72,9 +72,7 @@ export function fakeSupervisor(): FakeSupervisor {
     engine: 'redis',
     quorum: 2,
     downAfterMs: 5000,
-    failoverTimeoutMs: 60_000,
     parallelSyncs: 1,
-    discovers: false,
   };
   return createFakeSupervisor([groupSnapshot()], {
     monitor: SELF,

@@ -18,11 +18,11 @@ describe('resp/server', () => {
   afterEach(() => bed.close());
 
   describe('with a password', () => {
-    beforeEach(() => start({ rights: { password: 'secret', isSentinel: true } }));
+    beforeEach(() => start({ password: 'secret' }));
 
     it('an unknown command is refused before the missing password', async () => {
       const client = await bed.client();
-      client.write('NOPE\r\nCLIENT x\r\nSENTINEL MASTER\r\nPING\r\nSENTINEL MASTERS\r\n');
+      client.write('NOPE\r\nCLIENT x\r\nSENTINEL MASTER\r\nCLIENT LIST\r\nSENTINEL FAILOVER x\r\n');
       const wanted =
         "-ERR unknown command 'NOPE', with args beginning with: \r\n-ERR unknown subcommand 'x'. Try CLIENT HELP.\r\n-ERR wrong number of arguments for 'sentinel|master' command\r\n-NOAUTH Authentication required.\r\n-NOAUTH Authentication required.\r\n";
       expect(await client.take(wanted)).to.equal(wanted);
@@ -35,18 +35,16 @@ describe('resp/server', () => {
       [['AUTH', 'other', 'secret'], /^-WRONGPASS /],
       [['HELLO', '3', 'AUTH', 'default', 'secret', 'SETNAME', 'me'], /^%6/],
       [['HELLO', '3', 'AUTH', 'default', 'wrong'], /^-WRONGPASS /],
-      [['HELLO', '3'], /^-NOAUTH HELLO must be called with the client already authenticated/],
+      [['HELLO', '3'], /^%6/],
     ];
     for (const [words, reply] of LOGINS) {
       it(`${words.join(' ')} gets the answer ${reply.source}`, async () => {
         const client = await bed.client();
-        client.command(...words);
-        client.command('PING', 'end');
-        const isIn = !reply.source.startsWith('^-');
-        const end = isIn ? '$3\r\nend\r\n' : '-NOAUTH Authentication required.\r\n';
-        let text = '';
-        while (!text.endsWith(end)) text += await client.take('x');
-        expect(text).to.match(reply);
+        expect(await client.ask(...words)).to.match(reply);
+        const isIn = words.includes('AUTH') && !reply.source.startsWith('^-');
+        expect(await client.ask('CLIENT', 'KILL', 'ID', '99')).to.equal(
+          isIn ? ':0\r\n' : '-NOAUTH Authentication required.\r\n',
+        );
       });
     }
 
@@ -182,9 +180,9 @@ describe('resp/server', () => {
   });
 
   it('a client over the limit is refused, and can connect later', async () => {
-    await start({ maxClients: 1 });
+    await start({ maxClients: 1, password: 'secret' });
     const first = await bed.client();
-    expect(await first.ask('PING')).to.equal('+PONG\r\n');
+    expect(await first.ask('AUTH', 'secret')).to.equal('+OK\r\n');
     const second = await bed.client();
     expect(await second.rest()).to.equal('-ERR max number of clients reached\r\n');
     expect(await first.ask('INFO', 'stats')).to.include('rejected_connections:1\r\n');
@@ -197,7 +195,7 @@ describe('resp/server', () => {
   it('QUORATE LINK passes on the connection with the following bytes', async () => {
     const taken: { socket: Socket; args: string[]; rest: string }[] = [];
     await start({
-      rights: { password: 'secret', isSentinel: true },
+      password: 'secret',
       acceptPeer: (socket, args, rest) => void taken.push({ socket, args, rest: rest.toString() }),
     });
     const client = await bed.client();
@@ -250,11 +248,10 @@ async function listenError(host: string, port: number): Promise<unknown> {
   const server = createRespServer({
     ...createReception(),
     supervisor: fakeSupervisor(),
-    hosts: [host],
+    host,
     port,
-    rights: { password: null, isSentinel: false },
+    password: null,
     allowsSimulatedFailures: false,
-    scriptCounts: () => ({ running: 0, queued: 0 }),
     acceptPeer: (socket) => socket.destroy(),
     log: pino({ level: 'silent' }),
   });

@@ -4,11 +4,6 @@ import { createManualTimers } from '../../../kit/manual-timers.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { startTestServer, type TestServer } from './test-server.js';
 
-const QUORATED = { password: null, isSentinel: false };
-const WITH_PASSWORD = { password: 'secret', isSentinel: false };
-const DROP_IN = { password: null, isSentinel: true };
-const DROP_IN_WITH_PASSWORD = { password: 'secret', isSentinel: true };
-
 /** The commands that client libraries need. */
 const LOOKING = [
   'PING',
@@ -58,10 +53,10 @@ describe('an unknown client on the RESP port', () => {
     return all;
   };
 
-  for (const rights of [QUORATED, WITH_PASSWORD]) {
-    describe(`of quorated ${rights.password === null ? 'without' : 'with'} a password`, () => {
+  for (const password of [null, 'secret']) {
+    describe(`of quorated ${password === null ? 'without' : 'with'} a password`, () => {
       beforeEach(async () => {
-        bed = await startTestServer({ rights });
+        bed = await startTestServer({ password });
       });
 
       it('may send the commands that client libraries need', async () => {
@@ -80,7 +75,7 @@ describe('an unknown client on the RESP port', () => {
   }
 
   it('is told which setting to change, or which command of ts does the same', async () => {
-    bed = await startTestServer({ rights: QUORATED });
+    bed = await startTestServer({ password: null });
     expect(await answers(['SENTINEL FAILOVER telemetry', 'CLIENT LIST'])).to.deep.equal([
       '-NOPERM SENTINEL FAILOVER needs a login, and this monitor has no password: run ts failover, or set monitor.password_file\r\n',
       '-NOPERM CLIENT LIST needs a login, and this monitor has no password: set monitor.password_file\r\n',
@@ -88,40 +83,26 @@ describe('an unknown client on the RESP port', () => {
   });
 
   it('gets no rights from a login if there is no password', async () => {
-    bed = await startTestServer({ rights: QUORATED });
+    bed = await startTestServer({ password: null });
     const [answer] = await answers(['SENTINEL FAILOVER telemetry'], ['AUTH', 'default', 'anything']);
     expect(answer).to.match(/^-NOPERM /);
   });
 
   it('may change something after a login', async () => {
-    bed = await startTestServer({ rights: WITH_PASSWORD });
+    bed = await startTestServer({ password: 'secret' });
     for (const answer of await answers(ACTING, ['AUTH', 'secret'])) expect(answer).to.match(/^[^-]/);
     expect(bed.supervisor.requests).to.have.length(1);
   });
 
-  it('may change something in drop-in mode from the own host, and send the commands of a Sentinel', async () => {
-    bed = await startTestServer({ rights: DROP_IN });
-    for (const answer of await answers([...ACTING, ...NEIGHBOURLY])) expect(answer).to.match(/^[^-]/);
-  });
-
-  it('may not even read in drop-in mode with a password', async () => {
-    bed = await startTestServer({ rights: DROP_IN_WITH_PASSWORD });
-    for (const request of ['PING', 'SENTINEL MASTERS', 'PUBLISH __sentinel__:hello x', 'HELLO 3', 'CLIENT LIST']) {
-      const client = await bed.client();
-      client.write(`${request}\r\n`);
-      expect(await client.take('-NOAUTH '), request).to.equal('-NOAUTH ');
-    }
-  });
-
   it('cannot end a monitor with SIMULATE-FAILURE if it was started without the option for that', async () => {
-    bed = await startTestServer({ rights: WITH_PASSWORD, allowsSimulatedFailures: false });
+    bed = await startTestServer({ password: 'secret', allowsSimulatedFailures: false });
     const [answer] = await answers(['SENTINEL SIMULATE-FAILURE crash-after-election'], ['AUTH', 'secret']);
     expect(answer).to.match(/^-ERR .* started with --allow-simulated-failures/);
     expect(bed.supervisor.crashPoints).to.deep.equal([]);
   });
 
   it('leaves a line in the log when it requests a change, and so does a client with a login', async () => {
-    bed = await startTestServer({ rights: WITH_PASSWORD });
+    bed = await startTestServer({ password: 'secret' });
     await answers(['SENTINEL FAILOVER telemetry', 'PING', 'AUTH wrong']);
     await answers(['SENTINEL FAILOVER telemetry'], ['AUTH', 'secret']);
     const shown = bed.reception.entries.map(({ by, request, group, given, outcome }) => [
@@ -140,7 +121,7 @@ describe('an unknown client on the RESP port', () => {
   });
 
   it('may try some passwords and must then wait, but clients at other addresses need not', async () => {
-    bed = await startTestServer({ rights: WITH_PASSWORD });
+    bed = await startTestServer({ password: 'secret' });
     const client = await bed.client('127.71.1.1');
     for (let n = 0; n < 11; n += 1) expect(await client.ask('AUTH', `${n}`)).to.match(/^-WRONGPASS /);
     expect(await client.ask('AUTH', 'secret')).to.match(/^-ERR Too many wrong passwords/);
@@ -149,7 +130,7 @@ describe('an unknown client on the RESP port', () => {
   });
 
   it('may have 16 subscriptions with short names', async () => {
-    bed = await startTestServer({ rights: QUORATED });
+    bed = await startTestServer({ password: null });
     const client = await bed.client();
     await client.ask('HELLO', '3');
     const names = Array.from({ length: 17 }, (_, n) => `*[${n}]`);
@@ -159,7 +140,7 @@ describe('an unknown client on the RESP port', () => {
   });
 
   it('may send only small requests', async () => {
-    bed = await startTestServer({ rights: QUORATED });
+    bed = await startTestServer({ password: null });
     for (const request of ['*2\r\n$4\r\nPING\r\n$4000000\r\n', `PING ${'x'.repeat(9000)}`]) {
       const client = await bed.client();
       client.write(request);
@@ -172,7 +153,7 @@ describe('an unknown client on the RESP port', () => {
     let timers: ReturnType<typeof createManualTimers>;
     beforeEach(async () => {
       timers = createManualTimers();
-      bed = await startTestServer({ rights: QUORATED, timers });
+      bed = await startTestServer({ password: null, timers });
     });
 
     it('is disconnected if a request does not end', async () => {
@@ -206,7 +187,7 @@ describe('an unknown client on the RESP port', () => {
   });
 
   it('loses its connection to a newer one from its address, but not after a login', async () => {
-    bed = await startTestServer({ rights: WITH_PASSWORD, maxClientsOfOneSender: 3 });
+    bed = await startTestServer({ password: 'secret', maxClientsOfOneSender: 3 });
     const operator = await bed.client();
     await operator.ask('AUTH', 'secret');
     const [first, second] = [await bed.client(), await bed.client()];
@@ -221,7 +202,7 @@ describe('an unknown client on the RESP port', () => {
 
   it('cannot take a connection from the links of monitors', async () => {
     let links = 0;
-    bed = await startTestServer({ rights: QUORATED, maxClients: 2, acceptPeer: () => void (links += 1) });
+    bed = await startTestServer({ password: null, maxClients: 2, acceptPeer: () => void (links += 1) });
     for (let n = 0; n < 5; n += 1) {
       (await bed.client()).write('QUORATE LINK HELLO {}\r\n');
       await waitFor('a link', () => links > n);
@@ -236,7 +217,7 @@ describe('an unknown client on the RESP port', () => {
 describe('a flood on the RESP port', () => {
   let bed: TestServer;
   beforeEach(async () => {
-    bed = await startTestServer({ rights: QUORATED });
+    bed = await startTestServer({ password: null });
   });
   afterEach(() => bed.close());
 

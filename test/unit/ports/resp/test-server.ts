@@ -15,7 +15,9 @@ export interface TestServer {
   close(): Promise<void>;
 }
 
-/** Drop-in mode without a password: this host may send all commands. */
+export const PASSWORD = 'secret';
+
+/** Clients are logged in, unless the test sets `password` itself. */
 export async function startTestServer(changes: Partial<RespServerOptions> = {}): Promise<TestServer> {
   const supervisor = fakeSupervisor();
   const reception = createReception();
@@ -23,11 +25,10 @@ export async function startTestServer(changes: Partial<RespServerOptions> = {}):
   const server = createRespServer({
     ...reception,
     supervisor,
-    hosts: ['127.0.0.1'],
+    host: '127.0.0.1',
     port: 0,
-    rights: { password: null, isSentinel: true },
+    password: PASSWORD,
     allowsSimulatedFailures: true,
-    scriptCounts: () => ({ running: 0, queued: 0 }),
     acceptPeer: (socket) => socket.destroy(),
     log: pino({ level: 'silent' }),
     ...changes,
@@ -40,6 +41,7 @@ export async function startTestServer(changes: Partial<RespServerOptions> = {}):
     async client(from) {
       const client = await wireClient(server.port, from);
       clients.push(client);
+      if (changes.password === undefined) await client.ask('AUTH', PASSWORD);
       return client;
     },
     async close() {

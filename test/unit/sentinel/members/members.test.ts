@@ -55,18 +55,12 @@ describe('members', () => {
     expect(localMonitorOf(lab.state, serverId('[fd00::5]:6379'))).to.equal(monitorId('[fd00::5]:26379'));
   });
 
-  it('the members are those in the group state, or in drop-in mode those that this monitor has discovered', () => {
-    const discovered = { servers: [S(9), S(6)], monitors: [M(9)] };
-    const record = recordOf({ groupState: groupStateOf({ order: [S(7), S(6)] }), discovered });
+  it('the members are those in the group state', () => {
+    const record = recordOf({ groupState: groupStateOf({ order: [S(7), S(6)] }) });
     const configured = new Lab({ record });
     expect([serversOf(configured.state), votersOf(configured.state)]).to.deep.equal([
       [S(7), S(6)],
       [M(5), M(6), M(7)],
-    ]);
-    const dropIn = new Lab({ record, settings: { discovers: true } });
-    expect([serversOf(dropIn.state), votersOf(dropIn.state)]).to.deep.equal([
-      [S(9), S(6), S(5)],
-      [M(9), M(6)],
     ]);
   });
 

@@ -26,12 +26,6 @@ describe('a scenario', () => {
     }
   });
 
-  it('always has a majority of voters that are not foreign', () => {
-    for (const { monitors, foreign } of draw({ hasForeign: true })) {
-      expect(foreign).to.be.within(1, Math.ceil(monitors / 2) - 1);
-    }
-  });
-
   it('has clocks that the margin covers, unless the options ask for others', () => {
     const widest = (scenarios: readonly Scenario[]): number =>
       Math.max(...scenarios.map(({ clocks }) => spread(clocks.map(({ rate }) => rate))));

@@ -52,7 +52,7 @@ describe('ts print config', () => {
     const { exitCode, stdout, stderr } = await print(SENTINEL_CONF);
     expect([exitCode, stderr]).to.deep.equal([0, '']);
     expect(stdout).to.equal(`\
-# For /etc/quorate/quorate.yaml. The file \`secret\` beside it is made on one host, and copied to the others:
+# For /etc/quorate/quorate.yaml. Create the file \`secret\` beside it on one host, and copy it to the others:
 #   head -c 32 /dev/urandom | base64 > /etc/quorate/secret
 
 monitor:
@@ -69,9 +69,11 @@ groups:
     auth:
       password: for-servers
 
-# Not as before: line 11 'tls-port 26380': TLS is not supported in this file; quorate.yaml has groups[].tls
-# Not as before: the scripts of telemetry do not run: notifications.program is similar, but has other arguments
-# New: a master without the promise of a majority, or without any replica that answers, refuses writes (lease, min_healthy_replicas).
+# Not converted: sentinel failover-timeout (line 9): not needed; another monitor resumes an interrupted failover at once
+# Not converted: sentinel notification-script (line 10): use notifications.program, which passes other arguments
+# Not converted: tls-port (line 11): use monitor.tls for clients and peers, and groups[].tls for the servers
+# Check: monitor.password protects changes only; unlike requirepass, it lets any client read
+# New: a master that loses the majority of the monitors, or too many replicas, refuses writes (lease, min_healthy_replicas).
 # New: a replica that lacks more than 1 MB is not promoted unless you allow it (max_lag).
 `);
     expect(await check(stdout)).to.deep.equal({
@@ -103,7 +105,18 @@ groups:
       'sentinel monitor billing 10.0.1.5 6379 9',
       /the quorum of billing was 9/,
     ],
-    ['a user', 'sentinel auth-user telemetry bob', /auth:\n {6}user: bob\n {6}password: for-servers\n/],
+    ['a bind that begins with loopback', 'bind 127.0.0.1 -::1 10.0.0.4', /address: 10.0.0.4\n/],
+    ['an announced address', 'SENTINEL Announce-IP "10.0.0.3"\r', /address: 10.0.0.3\n/],
+    ['another port', 'port 26380', /resp_port: 26380\n {2}peers: \[10.0.0.6:26379,/],
+    ['a log level', 'loglevel warning', /log_level: warn\n/],
+    ['an invalid number', 'port 99999', /port \(line 22\): a number is missing or out of range/],
+    ['an unknown directive', 'constructor 1', /constructor \(line 22\): Quorate has no equivalent/],
+    ['an unknown group', 'sentinel auth-pass other x', /auth-pass \(line 22\): no `sentinel monitor` line/],
+    ['unbalanced quotes', 'requirepass "open', /requirepass \(line 22\): unbalanced quotes\n/],
+    ['an ACL user', 'user bob on >x +@all', /user \(line 22\): any client may read/],
+    ['a client-reconfig-script', 'sentinel client-reconfig-script telemetry /x', /with the event master-changed/],
+    ['an include with a pattern', 'include /x/*.conf', /patterns are not expanded/],
+    ['a user', 'sentinel auth-user telemetry bob', /auth:\n {6}password: for-servers\n {6}user: bob\n/],
     ['a password that looks like a number', 'sentinel auth-pass telemetry 0123', /password: "0123"\n/],
     [
       'a master-reboot-down-after-period',
@@ -118,6 +131,15 @@ groups:
     });
   }
 
+  it('follows includes, resolves names, and accepts settings before their group', async () => {
+    writeFileSync(join(dir, 'group.conf'), '# comment\nsentinel monitor g localhost 6379 1\n');
+    const { stdout } = await print(`sentinel down-after-milliseconds g 2000\ninclude ${dir}/group.conf\n`);
+    expect(stdout)
+      .to.match(/servers: \["?(127.0.0.1|::1)"?\]\n {4}down_after: 2s\n/)
+      .and.not.include('Not converted');
+    expect((await print(`include ${dir}/sentinel.conf\n`)).stderr).to.include('includes itself');
+  });
+
   it('says what is missing in a file that no Sentinel has rewritten', async () => {
     const { stdout } = await print('bind 10.0.0.5\nsentinel monitor telemetry 10.0.0.5 6379 1\n');
     expect(stdout)
@@ -130,6 +152,6 @@ groups:
     expect(await print('port 6379\nsentinel monitor x\n')).to.deep.include({ exitCode: 64, stdout: '' });
     const program = join(import.meta.dirname, '../../../../../bin/ts');
     const { status, stderr } = spawnSync(program, ['print', 'config', join(dir, 'none')], { encoding: 'utf8' });
-    expect([status, stderr.includes('No such file or directory [E_CONFIG_FILE]')]).to.deep.equal([64, true]);
+    expect([status, /no such file or directory.*\[E_CONFIG_FILE\]/.test(stderr)]).to.deep.equal([64, true]);
   });
 });

@@ -2,19 +2,16 @@ import { expect } from 'chai';
 import { Redis } from 'ioredis';
 import { runCommand } from '../../kit/run-command.js';
 import { waitFor } from '../../kit/wait-for.js';
-import { MASTER_NAME, SentinelSite } from './sentinel-site.js';
+import { runToEnd } from '../../kit/process/programs.js';
+import { ALL, MASTER_NAME, PASSWORD, SentinelSite } from './sentinel-site.js';
 
-const ALL = [1, 2, 3];
-
-describe('three quorate-sentinel that replace redis-sentinel', () => {
+describe('three monitors that replace redis-sentinel', () => {
   let site: SentinelSite;
   let client: Redis | null = null;
 
   beforeEach(async () => {
     site = new SentinelSite(67);
-    await site.startServers();
-    for (const n of ALL) await site.startSentinel(n);
-    await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+    await site.migrate();
   });
 
   afterEach(async () => {
@@ -32,7 +29,7 @@ describe('three quorate-sentinel that replace redis-sentinel', () => {
     return client;
   };
 
-  it('find the replicas and each other, and answer clients like a Sentinel', async () => {
+  it('answer clients like a Sentinel', async () => {
     for (const n of ALL) {
       expect(await site.ask(n, 'SENTINEL', 'CKQUORUM', MASTER_NAME)).to.match(/^OK 3 usable Sentinels/);
       const [master] = await site.records(n, 'MASTER');
@@ -45,7 +42,7 @@ describe('three quorate-sentinel that replace redis-sentinel', () => {
         'num-slaves': '2',
         'num-other-sentinels': '2',
         'down-after-milliseconds': '1000',
-        'failover-timeout': '10000',
+        'failover-timeout': '180000',
       });
       const replicas = await site.records(n, 'REPLICAS');
       expect(replicas.map(({ name }) => name)).to.have.members(['127.0.67.2:6379', '127.0.67.3:6379']);
@@ -87,7 +84,18 @@ describe('three quorate-sentinel that replace redis-sentinel', () => {
     await waitFor('first writes', () => acknowledged > 50);
     // A monitor that has just recovered may still be busy.
     await waitFor('SENTINEL FAILOVER to be carried out', async () => {
-      const args = ['-h', site.address(3), '-p', '26379', 'SENTINEL', 'FAILOVER', MASTER_NAME];
+      const args = [
+        '-h',
+        site.address(3),
+        '-p',
+        '26379',
+        '-a',
+        PASSWORD,
+        '--no-auth-warning',
+        'SENTINEL',
+        'FAILOVER',
+        MASTER_NAME,
+      ];
       const answer = (await runCommand('redis-cli', args)).trim();
       expect(answer).to.match(/^(OK|INPROG Failover already in progress)$/);
       return answer === 'OK';
@@ -118,5 +126,29 @@ describe('three quorate-sentinel that replace redis-sentinel', () => {
     await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
     await site.server(site.addresses.indexOf(now.replace(':6379', '')) + 1).kill('SIGKILL');
     await waitFor('a third master', async () => ![now, 'none'].includes(await site.master(2)), 15_000);
+  });
+});
+
+describe('quorated in the place of redis-sentinel', () => {
+  let site: SentinelSite;
+  beforeEach(() => void (site = new SentinelSite(68)));
+  afterEach(() => site.close());
+
+  it('fails over if three monitors share one address with the master, so that it has no local monitor', async () => {
+    await site.migrate((n) => ({ address: site.address(1), port: 26378 + n }));
+    await site.server(1).kill('SIGKILL');
+    await waitFor('another master', async () => /68\.[23]:6379/.test(await site.master(3)), 15_000);
+    await site.waitForAddress(await site.master(3), ALL);
+    await site.server(1).restart();
+    await site.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+  });
+
+  it('refuses a sentinel.conf, and says how to convert it', async () => {
+    const file = site.writeConf(1, { address: site.address(1), port: 26379 });
+    for (const args of [[file], ['--config', file]]) {
+      const { code, output } = await runToEnd('quorated', ...args);
+      expect(code).to.equal(64);
+      expect(output).to.include(`ts print config ${file}`);
+    }
   });
 });

@@ -4,9 +4,12 @@ import { askRedis } from '../../../tools/local-hosts/redis-client.js';
 import { startProcess } from '../../../tools/local-hosts/process-handle.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { waitFor } from '../../kit/wait-for.js';
+import { ts } from '../../kit/process/programs.js';
 import { Site } from '../../kit/process/site.js';
 
 export const MASTER_NAME = 'mymaster';
+export const PASSWORD = 'for-operators';
+export const ALL = [1, 2, 3];
 
 /** The address and port of one monitor. */
 interface Endpoint {
@@ -14,12 +17,12 @@ interface Endpoint {
   readonly port: number;
 }
 
-/** Servers with monitors that use the configuration of a redis-sentinel: quorate-sentinel and genuine Sentinels. */
+/** Servers that move from redis-sentinel to quorated. */
 export class SentinelSite extends Site {
   readonly #endpoints = new Map<number, Endpoint>();
 
   /** Writes the file that a redis-sentinel on this host would have. @returns its path */
-  writeConf(n: number, endpoint: Endpoint, lines: readonly string[] = []): string {
+  writeConf(n: number, endpoint: Endpoint): string {
     this.#endpoints.set(n, endpoint);
     const dir = join(this.dir, `sentinel-${n}`);
     mkdirSync(dir, { recursive: true });
@@ -32,23 +35,31 @@ export class SentinelSite extends Site {
       `sentinel monitor ${MASTER_NAME} ${this.address(1)} 6379 2`,
       `sentinel down-after-milliseconds ${MASTER_NAME} 1000`,
       `sentinel failover-timeout ${MASTER_NAME} 10000`,
-      ...lines,
+      `sentinel announce-ip ${endpoint.address}`,
     ];
     writeFileSync(file, `${text.join('\n')}\n`);
     return file;
   }
 
-  async startSentinel(n: number, endpoint?: Endpoint, lines: readonly string[] = []): Promise<void> {
-    const file = this.writeConf(n, endpoint ?? { address: this.address(n), port: 26379 }, lines);
-    await this.launch(n, 'quorate-sentinel', [file]);
-  }
-
-  async startGenuineSentinel(n: number): Promise<void> {
-    // Otherwise it would announce the local address of its connections, and on one machine that is 127.0.0.1.
-    const announced = `sentinel announce-ip ${this.address(n)}`;
-    const args = [this.writeConf(n, { address: this.address(n), port: 26379 }, [announced])];
-    const launch = { name: `redis-sentinel ${n}`, command: 'redis-sentinel', args, cwd: this.dir };
-    this.adopt(n, await startProcess({ launch: { ...launch, logFile: this.logFile(n) }, timers }));
+  /** Follows the migration guide: runs three Sentinels, converts their files, stops them all, and starts quorated. */
+  async migrate(endpointOf = (n: number): Endpoint => ({ address: this.address(n), port: 26379 })): Promise<void> {
+    const hosts = ALL.map((n) => ({ n, conf: this.writeConf(n, endpointOf(n)) }));
+    await this.startServers();
+    for (const { n, conf } of hosts) {
+      const launch = { name: `redis-sentinel ${n}`, command: 'redis-sentinel', args: [conf], cwd: this.dir };
+      this.adopt(n, await startProcess({ launch: { ...launch, logFile: `${conf}.log` }, timers }));
+    }
+    await this.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
+    for (const n of ALL) await this.monitor(n).stop(3000);
+    writeFileSync(join(this.dir, 'secret'), 'sixteen characters and more', { mode: 0o600 });
+    for (const { n, conf } of hosts) {
+      const file = join(this.dir, `quorate-${n}.yaml`);
+      const { stdout } = await ts('print', 'config', conf);
+      const own = `  data_dir: ${this.dataDir(n)}\n  http_port: ${8378 + n}\n  password: ${PASSWORD}\n`;
+      writeFileSync(file, stdout.replace('monitor:\n', `monitor:\n${own}`), { mode: 0o600 });
+      await this.launch(n, 'quorated', ['--config', file]);
+    }
+    await this.waitForAcquaintance(ALL, { others: 2, replicas: 2 });
   }
 
   async ask(n: number, ...command: [string, ...string[]]): Promise<unknown> {
