@@ -1,4 +1,6 @@
-/** Every failure that an operator can meet has a code; docs/reference/errors.md explains each, and a test compares the two. */
+// Error codes, exit codes, and accessors for caught values of unknown type.
+
+/** Documented in docs/reference/errors.md; a test keeps the two in sync. */
 export const ERROR_CODES = [
   'E_CONFIG',
   'E_CONFIG_FILE',
@@ -39,23 +41,22 @@ export const ERROR_CODES = [
 
 export type ErrorCode = (typeof ERROR_CODES)[number];
 
-/** Exit codes of every program. */
 export const EXIT = {
   ok: 0,
   degraded: 1,
   noQuorum: 2,
   unreachable: 3,
-  /** A daemon could not start: port, disk, state file. */
+  /** A daemon failed to start. */
   failed: 1,
   usage: 64,
-  /** A rule that must always hold was broken: a defect of Quorate. */
+  /** An invariant was violated. */
   bug: 70,
 } as const;
 
-/** An operating failure: something that the operator can repair. */
+/** An operational failure that the operator can fix, as opposed to a bug. */
 export class AppError extends Error {
   readonly code: ErrorCode;
-  /** What to do about it, as one sentence; may be empty. */
+  /** The suggested fix; may be empty. */
   readonly hint: string;
 
   constructor(code: ErrorCode, message: string, options: { hint?: string; cause?: unknown } = {}) {

@@ -1,9 +1,11 @@
+// Structured logging as JSON lines. Writes never block: if the reader falls too far behind, lines are dropped.
+
 import { openSync } from 'node:fs';
 import { destination as openDestination, pino, stdTimeFunctions } from 'pino';
 import { AppError, errorMessage } from './errors.js';
 import { loggedError } from './logged-error.js';
 
-/** Lines of JSON: a constant message, and the data in fields. */
+/** Messages are constant; variable data goes in the fields. */
 export interface Log {
   debug<T extends object>(fields: T & Without<LineKey>, message: string): void;
   info<T extends object>(fields: T & Without<LineKey>, message: string): void;
@@ -11,36 +13,31 @@ export interface Log {
   error<T extends object>(fields: T & Without<LineKey>, message: string): void;
 }
 
-/** The keys of every line. A field with the same name would repeat the key, and strict readers refuse such JSON. */
+/** Reserved field names. Reusing one would produce a duplicate key, which strict JSON parsers reject. */
 type LineKey = 'level' | 'time' | 'pid' | 'monitor' | 'msg';
 type Without<K extends string> = { readonly [Each in K]?: never };
 
-/** A log, and what only its owner may do with it. */
 export interface OwnedLog {
   readonly log: Log;
-  /** Resolves when the waiting lines are written or cannot be written. Waits as long as a reader does not read. */
+  /** Flushes the backlog. Waits indefinitely for a stalled reader. */
   readonly close: () => Promise<void>;
-  /** The latest lines, oldest first; also those that could not be written. */
+  /** Oldest first, including lines that could not be written. */
   readonly lastLines: () => readonly string[];
 }
 
 export interface LogOptions {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
-  /** Absolute path of a file to append to, or standard output. */
+  /** A file is given by its absolute path and is appended to. */
   readonly destination: 'stdout' | { readonly file: string };
-  /** Name of the monitor, in every line. */
+  /** The monitor's name, included in every line. */
   readonly name: string;
-  /** The destination can no longer be written. */
+  /** Called when writing fails. */
   readonly onFault: (error: Error) => void;
 }
 
-/** Most bytes that wait for a slow reader. Beyond this new lines are dropped, so that the monitor is not delayed. */
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
 
-/**
- * Opens the log. Writing never delays the monitor.
- * @throws AppError E_CONFIG_FILE when the file cannot be opened.
- */
+/** Throws E_CONFIG_FILE if the file cannot be opened. */
 export function createLog({ level, destination, name, onFault }: LogOptions): OwnedLog {
   const descriptor = destination === 'stdout' ? STDOUT : openFile(destination.file);
   const stream = openDestination({ dest: descriptor, sync: false, maxLength: MAX_BACKLOG_BYTES });
@@ -62,7 +59,6 @@ export function createLog({ level, destination, name, onFault }: LogOptions): Ow
   return { log, close, lastLines: () => lastLines.read() };
 }
 
-/** Says how many lines are missing, as soon as the waiting ones are written. */
 function reportDroppedLines(stream: ReturnType<typeof openDestination>, log: Pick<Log, 'warn'>): void {
   let lines = 0;
   stream.on('drop', () => {

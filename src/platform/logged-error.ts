@@ -1,17 +1,14 @@
-/** What the log shows of an error. */
+// Serializes errors for the log without leaking secrets. Client libraries attach the failed command to their errors,
+// which for AUTH includes the password, so only an allowlist of fields is logged.
+
 export interface LoggedError {
   readonly type: string;
   readonly message: string;
   readonly stack?: string;
-  /** The code of an AppError or of an error of the operating system. */
   readonly code?: string;
   readonly cause?: LoggedError;
 }
 
-/**
- * Every error goes into the log through this function. Client libraries attach the failed command to their errors, with
- * its arguments: for AUTH, the password. So only the fields named here are shown.
- */
 export function loggedError(error: unknown, depth = 1): LoggedError {
   if (!(error instanceof Error)) return { type: typeof error, message: withoutArguments(String(error)) };
   const { name, message, stack, cause } = error;
@@ -24,10 +21,10 @@ export function loggedError(error: unknown, depth = 1): LoggedError {
   };
 }
 
-/** An error may be its own cause. */
+/** Cause chains can be cyclic. */
 const MAX_CAUSES = 5;
 
-/** Redis repeats the arguments of a command that it does not know, AUTH under another name for example. */
+/** Redis echoes the arguments of an unknown command, such as a renamed AUTH. */
 export function withoutArguments(text: string): string {
   return text.replaceAll(/, with args beginning with: .*/g, '');
 }

@@ -1,7 +1,8 @@
-/** Starts each task when the earlier ones have ended, even if they failed; the first one at once. */
+// Mutual exclusion for asynchronous tasks.
+
+/** Runs each task once the previous one has settled, or synchronously if there is none. */
 export type Mutex = <T>(work: () => Promise<T>) => Promise<T>;
 
-/** For tasks that must not overlap. */
 export function createMutex(): Mutex {
   let last: Promise<unknown> | null = null;
   return (work) => {

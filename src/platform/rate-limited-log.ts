@@ -1,8 +1,8 @@
-import type { Log } from './log.js';
-import type { Cancel, Timers } from './timers.js';
-
 // Rate limiting for warnings that a client, a faulty peer or a full disk could trigger thousands of times. Warnings
 // with the same key are duplicates. The number of keys is capped, which bounds both memory and log volume.
+
+import type { Log } from './log.js';
+import type { Cancel, Timers } from './timers.js';
 
 const MINUTE_MS = 60_000;
 const MAX_KEYS = 256;

@@ -1,12 +1,13 @@
+// Parsing, validation and comparison of shared secrets.
+
 import { timingSafeEqual } from 'node:crypto';
 
-/** Shortest secret that is accepted, in characters. */
 export const MIN_SECRET_LENGTH = 16;
 
-/** Secrets that may be valid at the same time. */
+/** Several secrets are valid at once during a rotation. */
 export const MAX_SECRETS = 16;
 
-/** The secrets in a file, one a line, without the white space around them. The first one is preferred. */
+/** One secret per line. The first is preferred. */
 export function parseSecrets(text: string): readonly string[] {
   return text
     .split('\n')
@@ -14,15 +15,14 @@ export function parseSecrets(text: string): readonly string[] {
     .filter((line) => line !== '');
 }
 
-/** Why these cannot be the secrets of a monitor, as the rest of a sentence that begins with their file; null when they can. */
+/** Returns a phrase to follow the file name in an error message, or null if the secrets are valid. */
 export function whyNotSecrets(secrets: readonly string[]): string | null {
-  if (secrets.length === 0) return 'holds no secret';
-  if (secrets.length > MAX_SECRETS) return `holds more than ${MAX_SECRETS} secrets`;
+  if (secrets.length === 0) return 'contains no secret';
+  if (secrets.length > MAX_SECRETS) return `contains more than ${MAX_SECRETS} secrets`;
   const short = secrets.findIndex((secret) => secret.length < MIN_SECRET_LENGTH);
-  return short < 0 ? null : `holds a secret of less than ${MIN_SECRET_LENGTH} characters (number ${short + 1})`;
+  return short < 0 ? null : `contains a secret shorter than ${MIN_SECRET_LENGTH} characters (number ${short + 1})`;
 }
 
-/** Takes the same time wherever the first difference is, so that nobody can find out a secret letter by letter. */
 export function constantTimeEqual(a: string, b: string): boolean {
   const [one, other] = [Buffer.from(a), Buffer.from(b)];
   return one.length === other.length && timingSafeEqual(one, other);

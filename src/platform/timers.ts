@@ -1,37 +1,36 @@
+// Clocks, timers and timeouts. Code outside the core gets its time from `Timers`, so tests can substitute a manual
+// clock.
+
 import { uptime } from 'node:os';
 import { performance } from 'node:perf_hooks';
 
-/** The only clock of the shell, so that tests can give another one. */
 export interface Timers {
-  /** Monotonic time in ms. It goes on while the host is suspended. */
+  /** Monotonic, and keeps running while the host is suspended. */
   nowMs(): number;
-  /** Runs once, after `ms`; the returned function cancels it. */
   after(ms: number, run: () => void): Cancel;
 }
 
 export type Cancel = () => void;
 
-/** Resolves after `ms`. */
 export function pause(timers: Timers, ms: number): Promise<void> {
   return new Promise((resolve) => void timers.after(ms, resolve));
 }
 
-/** The clocks of the system, each in ms. */
 export interface Clocks {
-  /** Stands still while the host is suspended. */
+  /** Stops during suspend. */
   readonly monotonicMs: () => number;
-  /** Goes on during a suspension, but needs a file read, and is exact to 10 ms. */
+  /** Runs during suspend, but costs a file read and has a resolution of 10 ms. */
   readonly uptimeMs: () => number;
-  /** Goes on during a suspension, too, but can be set. */
+  /** Runs during suspend, but can be stepped. */
   readonly wallMs: () => number;
 }
 
-/** Smaller leaps of the wall clock are no suspension, in ms. */
+/** Smaller jumps of the wall clock are ignored. */
 const JUMP_MS = 100;
 
 /**
- * The monotonic clock plus the time for which the host was suspended, because leases end meanwhile. A leap of the wall
- * clock shows when to check; the uptime shows how long the suspension was.
+ * Adds suspended time to the monotonic clock, because leases expire during suspend. A jump of the wall clock triggers
+ * the check, and the uptime supplies the duration.
  */
 export function createNow({ monotonicMs, uptimeMs, wallMs }: Clocks): () => number {
   let ahead = wallMs() - monotonicMs();
@@ -61,12 +60,12 @@ export const systemTimers: Timers = {
   },
 };
 
-/** How long one reading of the processor time is used, in ms. */
+/** How long a CPU time sample is reused. */
 const READING_MS = 0.5;
 
 /**
- * To read the processor time costs as much as a small request. So for a moment after each reading the process is assumed
- * to run without a break. The result never goes back.
+ * Sampling CPU time costs as much as serving a small request, so this clock extrapolates briefly from each sample,
+ * assuming that the process is not preempted. It is monotonic.
  */
 export function createProcessorClock(readMs: () => number, monotonicMs: () => number): () => number {
   let reading = { ms: 0, atMs: Number.NEGATIVE_INFINITY };
@@ -79,7 +78,7 @@ export function createProcessorClock(readMs: () => number, monotonicMs: () => nu
   };
 }
 
-/** Processor time that this process has used, in ms. It stands still while other processes have the processor. */
+/** The CPU time consumed by this process. */
 export const processorMs = createProcessorClock(readProcessorMs, () => performance.now());
 
 function readProcessorMs(): number {
@@ -87,16 +86,14 @@ function readProcessorMs(): number {
   return (user + system) / 1000;
 }
 
-/** Work that must not take for ever. */
 export interface TimeoutOptions<T> {
   readonly timers: Timers;
   readonly timeoutMs: number;
   readonly work: Promise<T>;
-  /** Gives the outcome when the time is over; `work` goes on, but its result is ignored. */
   readonly onTimeout: () => T | Promise<T>;
 }
 
-/** The outcome of `work`, or of `onLimit` when the work takes longer than its limit. */
+/** Settles like `work`, or with the result of `onTimeout` if time runs out. The work is not cancelled. */
 export function within<T>({ timers, timeoutMs, work, onTimeout }: TimeoutOptions<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const cancel = timers.after(timeoutMs, () => resolve(onTimeout()));

@@ -1,29 +1,29 @@
+// The audit log: one line for each request that changes state or inspects other clients.
+
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Log } from '../../platform/log.js';
 import type { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { senderOf } from './sender.js';
 
-/** A request that changes something, or looks at other clients. */
 export interface AuditEntry {
   readonly port: 'RESP' | 'HTTP';
-  /** What gives the client the right to the request; null: it has no right, and was refused. */
+  /** How the client was authorized; null if the request was denied. */
   readonly by: 'password' | 'secret' | 'own host' | null;
-  /** The name that the sender of an HTTP request gave. */
+  /** The user name that an HTTP client claims. */
   readonly user?: string;
-  /** Address and port of the client. */
+  /** The client's address and port. */
   readonly from: string;
-  /** Command, or method and path. */
+  /** The RESP command, or the HTTP method and path. */
   readonly request: string;
   readonly group: string | null;
-  /** Arguments of the command, or the body. Secrets are never included. */
+  /** The arguments or the body, never including secrets. */
   readonly given: string;
-  /** `done`, `failed` for a test that has found a problem, or the code of the refusal; `text` then has its message. */
+  /** `done`, `failed` for a test that found a problem, or an error code with its message in `text`. */
   readonly outcome: string;
   readonly text?: string;
   readonly durationMs: number;
 }
 
-/** Logs who did what. */
 export interface Audit {
   write(entry: AuditEntry): void;
 }
@@ -31,11 +31,11 @@ export interface Audit {
 export interface AuditOptions {
   readonly log: Pick<Log, 'info'>;
   readonly limitedLog: RateLimitedLog;
-  /** Called for each request of a client that has the right to it. */
+  /** Called for authorized requests only. */
   readonly onRequest: (entry: AuditEntry) => void;
 }
 
-/** One log line per request. Refusals of one sender are counted, so that a flood of them does not fill the log. */
+/** Denied requests are aggregated per sender, so that they cannot flood the log. */
 export function createAudit({ log, limitedLog, onRequest }: AuditOptions): Audit {
   return {
     write: (entry) => {

@@ -1,13 +1,14 @@
-/** A connection that takes a place. */
+// Caps connections and buffered bytes, per sender and in total. A full port evicts the longest-idle connection of the
+// sender that has the most, so no sender can lock the others out.
+
 export interface LimitedConnection {
   readonly sender: string;
-  /** When the connection was last of use to its client; the lowest value is closed first. Null: never closed. */
+  /** Null exempts the connection from eviction. */
   lastActiveMs(): number | null;
-  /** Closes the connection and frees its place for another one. */
+  /** Must close the connection and `release` it. */
   evict(): void;
 }
 
-/** The connections of one sender, and how many bytes of them wait to be processed here or read by the client. */
 interface SenderUsage {
   readonly connections: Set<LimitedConnection>;
   bufferedBytes: number;
@@ -16,9 +17,9 @@ interface SenderUsage {
 export interface ConnectionLimitsOptions {
   readonly max: number;
   readonly maxPerSender: number;
-  /** Most bytes that all guests may hold. Above it, senders with more than their share are disconnected. */
+  /** Unprocessed input plus unsent output. Above this total, each sender is held to an equal share. */
   readonly maxBufferedBytes?: number;
-  /** Called when this sender has so many connections that one is closed or refused. */
+  /** Called before a connection is evicted or refused, with the sender responsible. */
   readonly onFull: (limit: 'connections' | 'connections_per_sender', sender: string) => void;
 }
 

@@ -1,49 +1,43 @@
+// Fair scheduling of client requests on a bounded share of CPU time. The same thread renews the master's lease and must
+// never be late for it. Senders are served round-robin in two tiers with separate budgets, so a flood in the bulk tier
+// cannot starve the light users in the priority tier.
+
 import type { Cancel, Timers } from '../../platform/timers.js';
 import { Budgets } from './budgets.js';
 
-/** Handles some requests of a client. Returns soon after `isOver` is true; returns true when there is more to do. */
+/** Must return soon after `shouldYield` becomes true. Returns true if work remains. */
 export type Work = (shouldYield: () => boolean) => boolean;
 
-/** Decides which client is served when. The same thread renews the master's lease and must never be late for that. */
 export interface Scheduler {
-  /**
-   * Runs the work at once if there is time for this sender, else when its turn comes; repeats it until nothing is left.
-   */
+  /** Runs the work to completion in slices, starting synchronously if the budget allows. */
   schedule(sender: string, work: Work): void;
-  /** Drops all waiting work. */
+  /** Discards queued work. */
   close(): void;
 }
 
 export interface SchedulerOptions {
   readonly timers: Timers;
-  /** Processor time of this process, in ms: what a sender uses up. */
+  /** The CPU clock against which senders are charged. */
   readonly processorMs: () => number;
-  /** Called about once a second while a sender asks for more than its share. */
+  /** Called about once a second while a sender exceeds its share. */
   readonly onThrottled: (sender: string) => void;
-  /** A sender that has used less than this lately is modest. In ms of processor time; 0.25 by default. */
+  /** Senders below this recent CPU time get the priority tier. */
   readonly priorityMs?: number;
 }
 
-/**
- * Two budgets in ms of processor time: `most` at once, then `perMs` in each ms. Modest senders share one, all others
- * the second. So a flood cannot use up the time of modest senders.
- */
+/** Each tier's burst size and sustained rate, in milliseconds of CPU time. */
 const SHARES = { priority: { max: 1, perMs: 0.3 }, bulk: { max: 1, perMs: 0.1 } };
-/** A sender that uses no more than this is modest. */
 const PRIORITY_THRESHOLD = { max: 0.25, perMs: 0.1 };
-/** Interval between two rounds of serving the waiting senders. */
 const ROUND_MS = 1;
-/** Time for one client in the turn of its sender. */
 const SLICE_MS = 0.25;
 const REPORT_AFTER_MS = 1000;
 
-/** The waiting work of one sender. */
 interface Queue {
   readonly jobs: Work[];
   sinceMs: number;
 }
 
-/** Senders that share a budget, in the order in which they are served. */
+/** Senders that share a budget, in service order. */
 interface Tier {
   readonly budget: Budgets;
   readonly queues: Map<string, Queue>;
@@ -71,7 +65,7 @@ export class FairScheduler implements Scheduler {
       return;
     }
     const tier = this.#usage.hasRoom(sender) ? this.#priority : this.#bulk;
-    // A new sender does not overtake those that already wait.
+    // A new sender must not overtake queued ones.
     if (tier.queues.size > 0 || !tier.budget.hasRoom('')) return this.#enqueue(tier, sender, [work]);
     if (this.#runSlice(tier, sender, work)) this.#enqueue(this.#bulk, sender, [work]);
   }
@@ -83,7 +77,7 @@ export class FairScheduler implements Scheduler {
   }
 
   #enqueue({ queues }: Tier, sender: string, jobs: readonly Work[]): void {
-    // Serving the sender may have brought more work from it.
+    // The slice that just ran may have queued more work for this sender.
     const queue = this.#priority.queues.get(sender) ?? queues.get(sender);
     if (queue !== undefined) queue.jobs.push(...jobs);
     else queues.set(sender, { jobs: [...jobs], sinceMs: this.#options.timers.nowMs() });
@@ -108,7 +102,7 @@ export class FairScheduler implements Scheduler {
   #round(): void {
     this.#cancelRound = null;
     for (const tier of [this.#priority, this.#bulk]) {
-      // A sender that was moved to the end comes up again in this loop, until the budget is used up.
+      // Map iteration revisits re-inserted senders, so this cycles until the budget is spent.
       for (const [sender, queue] of tier.queues) {
         if (!tier.budget.hasRoom('')) break;
         this.#serve(tier, sender, queue);
@@ -117,7 +111,7 @@ export class FairScheduler implements Scheduler {
     if (this.#priority.queues.size + this.#bulk.queues.size > 0) this.#planRound();
   }
 
-  /** One visit. A sender whose work is not done then waits behind all others. */
+  /** A sender whose job outlasts the slice moves to the back of the bulk tier. */
   #serve(tier: Tier, sender: string, queue: Queue): void {
     const work = queue.jobs.shift();
     const hasMore = work !== undefined && this.#runSlice(tier, sender, work);

@@ -1,4 +1,5 @@
-/** An answer to a client, independent of the version of the Redis protocol. */
+// Redis protocol replies: a version-independent representation, its constructors, and the RESP2 and RESP3 encodings.
+
 export type Reply =
   | { readonly kind: 'status'; readonly text: string }
   /** `text` begins with the code: `ERR ...`, `NOAUTH ...`. */
@@ -14,10 +15,10 @@ export type Reply =
   /** `format` has three letters, such as `txt`. */
   | { readonly kind: 'verbatim'; readonly format: string; readonly text: string };
 
-/** Version of the Redis serialization protocol; a client begins with 2 and changes with HELLO. */
+/** A connection starts with RESP2 and switches with HELLO. */
 export type Proto = 2 | 3;
 
-/** The bytes of a reply. RESP2 has no maps, sets, pushes and verbatim texts: they become arrays and bulk strings. */
+/** In RESP2, maps, sets and pushes degrade to arrays, and verbatim strings to bulk strings. */
 export function encodeReply(reply: Reply, proto: Proto): Buffer {
   const parts: string[] = [];
   append(reply, proto, parts);
@@ -61,7 +62,7 @@ function append(reply: Reply, proto: Proto, parts: string[]): void {
 
 const SIGN = { 2: { array: '*', push: '*', set: '*' }, 3: { array: '*', push: '>', set: '~' } } as const;
 
-/** A line break inside a line would let a client's text forge a second reply. */
+/** Prevents reply injection through line breaks in client-supplied text. */
 function oneLine(text: string): string {
   return text.replaceAll(/[\r\n]/g, ' ');
 }
@@ -78,13 +79,11 @@ function appendMap(entries: readonly (readonly [string, Reply])[], proto: Proto,
   }
 }
 
-/** Short forms of the replies that commands give. */
 export const OK: Reply = { kind: 'status', text: 'OK' };
 export const NULL: Reply = { kind: 'null' };
 export const SYNTAX_ERROR: Reply = { kind: 'error', text: 'ERR syntax error' };
 export const NOT_AN_INTEGER: Reply = { kind: 'error', text: 'ERR value is not an integer or out of range' };
 
-/** `text` begins with the code: `ERR ...`. */
 export const error = (text: string): Reply => ({ kind: 'error', text });
 export const status = (text: string): Reply => ({ kind: 'status', text });
 export const bulk = (text: string): Reply => ({ kind: 'bulk', text });
@@ -93,7 +92,7 @@ export const array = (items: readonly Reply[]): Reply => ({ kind: 'array', items
 export const bulks = (texts: readonly string[]): Reply => array(texts.map(bulk));
 export const map = (entries: readonly (readonly [string, Reply])[]): Reply => ({ kind: 'map', entries });
 
-/** The argument as a whole number as C's string2ll reads it: no sign `+`, blanks or leading zeros; null otherwise. */
+/** Parses like Redis's `string2ll`: 64 bits, with no plus sign, whitespace or leading zeros. */
 export function readInteger(text: string): number | null {
   if (!/^(0|-?[1-9][0-9]{0,18})$/.test(text)) return null;
   const exact = BigInt(text);

@@ -1,27 +1,27 @@
+// An incremental, linear-time decoder for Redis requests, both multibulk and inline. Error messages match Redis 7.0.
+
 import { ByteQueue } from './byte-queue.js';
 import { splitWords } from './words.js';
 
-/** One request of a client, or an error after which its bytes can no longer be understood. */
 export type Decoded =
   | { readonly kind: 'command'; readonly args: readonly Buffer[] }
-  /** An empty line or array. It is a step of its own, so that a flood of them delays nobody else. */
+  /** An empty line or array. It is reported so that the caller can yield during a flood of them. */
   | { readonly kind: 'nothing' }
-  /** `text` is the whole error text without the leading `-`; the connection must be closed after it. */
+  /** Fatal: send `text` as an error reply, then close the connection. */
   | { readonly kind: 'protocolError'; readonly text: string; readonly isTooLarge: boolean };
 
 type Request = Exclude<Decoded, { readonly kind: 'nothing' }>;
 
-/** Bounds of one request. */
 export interface DecoderLimits {
-  /** Whether the client is authenticated. This changes only error texts: Redis names limits that a login would lift. */
+  /** Affects only the wording of errors, as in Redis. */
   readonly isAuthenticated: boolean;
   readonly maxArgs: number;
   readonly maxBulkBytes: number;
-  /** The size of a whole request with its framing. */
+  /** Includes framing. */
   readonly maxRequestBytes: number;
 }
 
-/** For clients that have not logged in: enough for every client library, and for the greeting of a monitor. */
+/** Enough for any client library's login and for a peer's greeting. */
 export const UNAUTHENTICATED_LIMITS: DecoderLimits = {
   isAuthenticated: false,
   maxArgs: 32,
@@ -29,7 +29,7 @@ export const UNAUTHENTICATED_LIMITS: DecoderLimits = {
   maxRequestBytes: 8192,
 };
 
-/** Far above any request that a monitor understands. */
+/** Far above the size of any supported request. */
 export const AUTHENTICATED_LIMITS: DecoderLimits = {
   isAuthenticated: true,
   maxArgs: 1024,
@@ -85,14 +85,14 @@ interface State {
   progress: Progress;
 }
 
-/** How far the current request is decoded; indexes count from its first byte. */
+/** Offsets are relative to the start of the current request. */
 interface Progress {
   cursor: number;
-  /** No line end before this index: a line that arrives in pieces is searched only once. */
+  /** Where the search for a line terminator resumes, so that no byte is scanned twice. */
   scanned: number;
-  /** Arguments of the array that did not arrive yet; 0 before its count is known. */
+  /** Arguments still expected; 0 until the array header has been read. */
   missing: number;
-  /** Length of the argument at the cursor; null before it is known. */
+  /** The length of the argument at the cursor, once its header has been read. */
   bulkLength: number | null;
   readonly args: Buffer[];
 }
@@ -103,7 +103,7 @@ function emptyProgress(): Progress {
 
 const AGAIN = 'again';
 
-/** Null: more bytes are needed. */
+/** Null means that more input is needed. */
 type Step = Decoded | typeof AGAIN | null;
 
 function step(state: State): Step {
@@ -171,7 +171,6 @@ function fail(state: State, text: string, isTooLarge = false): Step {
   return { kind: 'protocolError', text: `ERR Protocol error: ${text}`, isTooLarge };
 }
 
-/** The line from the cursor up to the end byte; null when it is not complete. */
 function readLine(state: State, endByte: number): Line | typeof TOO_BIG | null {
   const { queue, progress, limits } = state;
   const found = queue.indexOf(endByte, Math.max(progress.scanned, progress.cursor));
@@ -183,7 +182,7 @@ function readLine(state: State, endByte: number): Line | typeof TOO_BIG | null {
 }
 
 interface Line {
-  /** Index of the end byte. */
+  /** The offset of the terminator. */
   readonly end: number;
   readonly bytes: Buffer;
 }
@@ -194,7 +193,7 @@ const LF = 10;
 const STAR = 42;
 const MAX_LINE_BYTES = 65_536;
 
-/** Strict like the C original: no sign, blanks or leading zeros; NaN otherwise. */
+/** As strict as Redis: a plus sign, whitespace or a leading zero yields NaN. */
 function readInteger(bytes: Buffer): number {
   const text = bytes.length > 20 ? '' : bytes.toString('latin1');
   return /^(0|-?[1-9][0-9]*)$/.test(text) ? Number(text) : Number.NaN;
@@ -213,10 +212,10 @@ function lengthProblem(length: number, requestBytes: number, limits: DecoderLimi
 }
 
 const MAX_COUNT = 2_147_483_647;
-/** `proto-max-bulk-len` of Redis. */
+/** Redis's default `proto-max-bulk-len`. */
 const MAX_BULK_BYTES = 536_870_912;
 
-/** The words of an inline request, as typed into telnet; null when its quotes are unbalanced. */
+/** Returns null for unbalanced quotes. As in C, a NUL byte ends the line. */
 function splitInlineRequest(line: Buffer): Buffer[] | null {
   const end = line.indexOf(0);
   const text = (end < 0 ? line : line.subarray(0, end)).toString('latin1');

@@ -1,4 +1,5 @@
-/** The bytes of a request as clients send it: an array of bulk strings. */
+// Encodes Redis commands as arrays of bulk strings.
+
 export function encodeCommand(args: readonly (string | Buffer)[]): Buffer {
   const parts: Buffer[] = [Buffer.from(`*${args.length}\r\n`)];
   for (const arg of args) {

@@ -1,6 +1,8 @@
+// Redis's quoting rules (`sdssplitargs`), used in configuration files and inline requests.
+
 /**
- * Splits a line of a configuration or of an inline request as Redis does. Blanks separate words; `"..."` knows the
- * escapes `\n \r \t \b \a \xHH`, `'...'` only `\'`. Null when a quote is not closed, or not followed by a blank.
+ * Double quotes support `\n \r \t \b \a \xHH`, single quotes only `\'`. Returns null if a quote is unterminated or is
+ * not followed by whitespace.
  */
 export function splitWords(line: string): string[] | null {
   const words: string[] = [];
@@ -16,7 +18,7 @@ export function splitWords(line: string): string[] | null {
 
 interface Piece {
   readonly text: string;
-  /** Index after this piece. */
+  /** Exclusive. */
   readonly end: number;
 }
 
@@ -50,7 +52,7 @@ function readQuoted(line: string, start: number, quote: '"' | "'"): Piece | null
   return null;
 }
 
-/** The escape after a backslash; null if the backslash is an ordinary character. */
+/** Returns null if the backslash is literal. */
 function readEscape(line: string, at: number, quote: '"' | "'"): Piece | null {
   const character = line[at];
   if (character === undefined) return null;
@@ -74,7 +76,7 @@ function skipBlanks(line: string, start: number): number {
   return at;
 }
 
-/** The characters that the C library takes for blanks, and the end of a text. */
+/** C's `isspace`, plus NUL. */
 const BLANKS = ' \t\n\v\f\r\0';
 
 function isBlank(character: string | undefined): boolean {

@@ -1,3 +1,6 @@
+// Terminates TLS for incoming connections. Handshakes are expensive and precede authentication, so their number,
+// duration and CPU time are all limited.
+
 import type { Socket } from 'node:net';
 import { TLSSocket, type SecureContext } from 'node:tls';
 import type { ClientLimits } from '../client-limits/limits.js';
@@ -11,20 +14,16 @@ import { ThrottledStream } from './throttled-stream.js';
 export interface TlsAcceptorOptions extends Pick<SchedulerOptions, 'timers' | 'processorMs'> {
   readonly tls: Pick<MonitorTls, 'settings' | 'context'>;
   readonly limits: ClientLimits;
-  /** For what clients send after the handshake. */
+  /** Schedules decryption after the handshake. */
   readonly scheduler: Scheduler;
-  /** Whether another monitor has this address. */
   readonly isPeerHost: (host: string) => boolean;
 }
 
-/** First byte of a TLS connection (RFC 8446, 5.1: a record of type handshake). No request of ours begins with it. */
+/** The record type that opens every TLS connection (RFC 8446, 5.1). No plaintext request starts with this byte. */
 const HANDSHAKE = 22;
-/** After this time a connection must have been passed on. */
 const TIMEOUT_MS = 10_000;
-/** Most connections that were not passed on yet. Beyond this, the address with the most of them loses its oldest one. */
 const MAX_PENDING = 1000;
 
-/** The limits for connections that were not passed on yet. */
 interface Pool {
   readonly connectionLimits: ConnectionLimits;
   readonly handshakes: HandshakeScheduler;
@@ -33,7 +32,7 @@ interface Pool {
 export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions;
   readonly #waiting = new Set<Socket>();
-  /** Strangers take nothing from other monitors. */
+  /** Separate pools keep unauthenticated clients from starving peers. */
   readonly #pools: { readonly peers: Pool; readonly clients: Pool };
 
   constructor(options: TlsAcceptorOptions) {
@@ -66,7 +65,7 @@ export class TlsAcceptor {
     for (const { handshakes } of Object.values(this.#pools)) handshakes.close();
   }
 
-  /** Limits how many connections wait, and how long. The returned function ends this. */
+  /** Subjects a pending connection to the limit and the timeout, until the returned function is called. */
   #admit(socket: Socket, connectionLimits: ConnectionLimits): () => void {
     const { timers, limits } = this.#options;
     const sinceMs = timers.nowMs();
@@ -113,10 +112,9 @@ interface Handshake {
   readonly socket: Socket;
   readonly secureContext: SecureContext;
   readonly handshakes: HandshakeScheduler;
-  /** For what the client sends later, because also that can cost much time. Links between monitors must not wait. */
+  /** Records can be expensive after the handshake too. Peers bypass this scheduler. */
   readonly scheduler: Scheduler;
   readonly isPeer: () => boolean;
-  /** For the encrypted connection. */
   readonly pass: (secured: Socket) => void;
 }
 
@@ -142,7 +140,7 @@ function startHandshake({ socket, secureContext, handshakes, scheduler, isPeer, 
   return stream;
 }
 
-/** TLS on a stream that is no socket: it learns errors and addresses only here. */
+/** A TLSSocket over a plain stream inherits neither errors nor addresses, so both are forwarded here. */
 function serve(stream: ThrottledStream, socket: Socket, secureContext: SecureContext): TLSSocket {
   const { remoteAddress, remotePort, localAddress, localPort } = socket;
   const secured = new TLSSocket(stream, { isServer: true, secureContext });
@@ -154,7 +152,7 @@ function serve(stream: ThrottledStream, socket: Socket, secureContext: SecureCon
   return secured;
 }
 
-/** A connection that fails before it is passed on is destroyed anyway. */
+/** A pending connection is destroyed on error, and there is nobody to notify. */
 function ignore(): void {
   return undefined;
 }

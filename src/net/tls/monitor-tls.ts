@@ -1,12 +1,14 @@
+// The monitor's TLS certificate, shared by its ports and peer links and replaceable at run time.
+
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { connect, createSecureContext, type SecureContext } from 'node:tls';
 
-/** The certificate and the key of a monitor, as PEM texts. */
+/** The certificate and key are PEM-encoded. */
 export interface TlsSettings {
   readonly cert: string;
   readonly key: string;
-  /** For the time when TLS is introduced: clients without TLS are served, too. */
+  /** Also accept plaintext connections, for a rolling migration to TLS. */
   readonly acceptsPlain: boolean;
 }
 
@@ -34,7 +36,7 @@ export class MonitorTls {
   }
 }
 
-/** A client may not repeat the handshake inside its connection, because nothing limits that. */
+/** Renegotiation is disabled because it would bypass the handshake limits. */
 function contextOf(settings: TlsSettings | null): SecureContext | null {
   if (settings === null) return null;
   const { cert, key } = settings;

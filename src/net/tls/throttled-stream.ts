@@ -1,24 +1,23 @@
+// A stream between a socket and its TLS layer. It releases input only during the client's time slice. TLS processes
+// that input synchronously, so the scheduler can charge the cost to the client.
+
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
 export interface ThrottledStreamOptions {
   readonly socket: Socket;
-  /** Runs this in the client's turn, and again in the next one while it returns true. */
+  /** Calls `run` once per time slice until it returns false. */
   readonly schedule: (run: () => boolean) => void;
-  /** Called in the first turn: puts TLS on the gate. */
+  /** Called in the first slice to attach TLS to this stream. */
   readonly begin: () => void;
 }
 
-/** While more bytes than this wait, nothing is read from the socket. The first message of a handshake is smaller. */
+/** The socket is paused above this. A ClientHello is smaller. */
 const MAX_BUFFERED_BYTES = 16_384;
-/** Given to TLS in one turn. A client can make TLS work for some ms with it. */
+/** Input per slice. Even this much can cost TLS several milliseconds. */
 const MAX_CHUNK_BYTES = 8192;
 const EMPTY = Buffer.alloc(0);
 
-/**
- * Stands between a connection and its TLS, which gets what the client sends only in the client's turn, and then does
- * its work at once.
- */
 export class ThrottledStream extends Duplex {
   readonly #options: ThrottledStreamOptions;
   #buffered: Buffer = EMPTY;
@@ -31,7 +30,7 @@ export class ThrottledStream extends Duplex {
     super();
     this.#options = options;
     const { socket } = options;
-    // Otherwise the socket would end its side with the client's, before TLS has answered.
+    // Otherwise the client's FIN would close our side before TLS has replied.
     socket.allowHalfOpen = true;
     socket
       .on('data', (bytes: Buffer) => this.receive(bytes))
@@ -39,14 +38,13 @@ export class ThrottledStream extends Duplex {
       .on('close', () => this.destroy());
   }
 
-  /** Takes what the client has sent. */
   receive(bytes: Buffer): void {
     this.#buffered = this.#buffered.length === 0 ? bytes : Buffer.concat([this.#buffered, bytes]);
     if (this.#buffered.length > MAX_BUFFERED_BYTES) this.#options.socket.pause();
     this.#requestSlice();
   }
 
-  /** What is pushed before this returns would reach TLS later, after the turn. */
+  /** Data pushed from within `_read` is delivered asynchronously, outside the slice, hence the microtask. */
   override _read(): void {
     this.#isWanted = true;
     if (this.#buffered.length > 0) queueMicrotask(() => this.#requestSlice());
@@ -83,7 +81,7 @@ export class ThrottledStream extends Duplex {
     if (!this.#hasBegun) {
       this.#hasBegun = true;
       this.#options.begin();
-      // Before its first `read`, a stream passes nothing on at once.
+      // A stream delivers synchronously only after its first `read`.
       this.read(0);
     }
     const chunk = this.#buffered.subarray(0, MAX_CHUNK_BYTES);
@@ -95,7 +93,7 @@ export class ThrottledStream extends Duplex {
 
   #end(): void {
     this.#hasEnded = true;
-    // A client that leaves before the first answer cannot complete the handshake.
+    // A client that disconnects before the ServerHello cannot complete the handshake.
     if (!this.#hasBegun) this.destroy();
     else if (this.#buffered.length === 0) this.push(null);
   }

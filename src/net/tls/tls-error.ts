@@ -1,6 +1,8 @@
+// Distinguishes TLS failures from network failures.
+
 import { errorCode } from '../../platform/errors.js';
 
-/** Whether TLS failed. Errors of the operating system name the call that failed; those of TLS do not, except EPROTO. */
+/** System errors carry a `syscall` property. TLS errors do not, except for EPROTO. */
 export function isTlsError(error: Error): boolean {
   const code = errorCode(error);
   return code === 'EPROTO' || (code !== '' && code !== 'ECONNRESET' && !('syscall' in error));

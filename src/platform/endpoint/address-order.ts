@@ -1,10 +1,9 @@
+// The natural sort order of `host:port` addresses.
+
 import { isIPv4 } from 'node:net';
 import { canonicalHost, splitAddress } from './host-port.js';
 
-/**
- * Orders `host:port` identities as people count: IPv4 by its four numbers, then IPv6 by its eight, then anything
- * else by text, and equal hosts by port.
- */
+/** IPv4 and then IPv6 sort numerically, followed by host names. The port breaks ties. */
 export function compareAddresses(a: string, b: string): number {
   const left = sortKey(a);
   const right = sortKey(b);
@@ -16,7 +15,7 @@ export function compareAddresses(a: string, b: string): number {
 }
 
 interface SortKey {
-  /** The address family comes first, so that the other numbers are only compared within one family. */
+  /** Starts with the address family, so the rest is only compared within a family. */
   readonly numbers: readonly number[];
   readonly text: string;
   readonly port: number;

@@ -1,7 +1,9 @@
+// Converts IP and MAC addresses between text and network byte order.
+
 import { isIPv4 } from 'node:net';
 import { canonicalHost } from './host-port.js';
 
-/** A numeric address as in packets: 4 or 16 bytes. */
+/** Returns 4 or 16 bytes. */
 export function bytesOf(address: string): Buffer {
   if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
   const [head = '', tail] = address.split('::');
@@ -15,24 +17,21 @@ export function bytesOf(address: string): Buffer {
   return bytes;
 }
 
-/** The reverse. The result can be compared with other addresses as text. */
+/** Returns the canonical form. */
 export function addressOf(bytes: Buffer): string {
   if (bytes.length === 4) return [...bytes].join('.');
   const words = Array.from({ length: 8 }, (_, index) => bytes.readUInt16BE(2 * index).toString(16));
   return canonicalHost(words.join(':')) ?? words.join(':');
 }
 
-/** A MAC address as people write it. */
 export function macText(mac: Buffer): string {
   return [...mac].map((byte) => byte.toString(16).padStart(2, '0')).join(':');
 }
 
-/** The reverse; null for a text that is no MAC address. */
 export function macBytes(text: string): Buffer | null {
   return /^[0-9a-f]{2}(:[0-9a-f]{2}){5}$/i.test(text) ? Buffer.from(text.replaceAll(':', ''), 'hex') : null;
 }
 
-/** Whether two addresses of one family agree in the first bits. */
 export function isInSubnet(address: string, of: { readonly address: string; readonly prefix: number }): boolean {
   const [one, other] = [bytesOf(address), bytesOf(of.address)];
   if (one.length !== other.length) return false;

@@ -1,13 +1,14 @@
+// Discovers the IP addresses of this host.
+
 import { isIPv4 } from 'node:net';
 import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
 import { canonicalHost, splitAddress } from './host-port.js';
 import { createSocket } from 'node:dgram';
 import type { ServerId } from '../../../sentinel/index.js';
 
-/** The addresses of a host, as `os.networkInterfaces()` gives them. */
 export type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
 
-/** The interfaces of this host; null where this process may not read them, as in a service without AF_NETLINK. */
+/** Returns null if the interfaces cannot be listed, as in a systemd unit without AF_NETLINK. */
 export function ownInterfaces(read: () => Interfaces = networkInterfaces): Interfaces | null {
   try {
     return read();
@@ -16,10 +17,7 @@ export function ownInterfaces(read: () => Interfaces = networkInterfaces): Inter
   }
 }
 
-/**
- * Whether a numeric address belongs to the host with these interfaces. 127.0.0.0/8 always does; if the interfaces are
- * unknown, nothing else does.
- */
+/** 127.0.0.0/8 is always local, even if the interfaces are unknown. */
 export function isOwnAddress(host: string, interfaces: Interfaces | null): boolean {
   const wanted = canonicalHost(host);
   if (wanted === null) return false;
@@ -28,7 +26,7 @@ export function isOwnAddress(host: string, interfaces: Interfaces | null): boole
   return Object.values(interfaces ?? {}).some((each) => each?.some(({ address }) => isWanted(address)));
 }
 
-/** The address from which this host reaches a server. Sends nothing. 127.0.0.1 when there is no route. */
+/** The source address of the route to a server, or 127.0.0.1 if there is no route. No packet is sent. */
 export function localAddressTowards(server: ServerId): Promise<string> {
   const { host } = splitAddress(server);
   const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');

@@ -1,9 +1,11 @@
+// DNS lookup with a timeout, for use at startup only.
+
 import { lookup } from 'node:dns/promises';
 import { systemTimers } from '../timers.js';
 
 const RESOLVE_TIMEOUT_MS = 5000;
 
-/** One numeric address of a name; null when there is none in time. */
+/** Returns null on failure or timeout. */
 export function resolveHost(name: string): Promise<string | null> {
   return new Promise((resolve) => {
     const cancel = systemTimers.after(RESOLVE_TIMEOUT_MS, () => resolve(null));

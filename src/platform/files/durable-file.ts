@@ -1,3 +1,5 @@
+// Atomic, crash-safe file replacement: write a temporary file, fsync it, rename it, and fsync the directory.
+
 import { dirname } from 'node:path';
 import type { FileSystem } from './file-system.js';
 import { AppError, errorCode, errorMessage } from '../errors.js';
@@ -37,17 +39,17 @@ export class DurableFile {
   }
 }
 
-/** The state cannot be put on disk; the hint fits the system's reason. */
+/** An E_STATE_WRITE error with a hint that matches the errno. */
 export function writeError(file: string, cause: unknown, addition = ''): AppError {
   const reason = errorMessage(cause);
-  const hint = WRITE_HINTS.get(errorCode(cause)) ?? 'Until it can be written this monitor does not vote.';
+  const hint = WRITE_HINTS.get(errorCode(cause)) ?? 'This monitor does not vote until the file is writable.';
   return new AppError('E_STATE_WRITE', `cannot write ${file}: ${reason}${addition}`, { cause, hint });
 }
 
 const WRITE_HINTS: ReadonlyMap<string, string> = new Map([
   ['ENOSPC', 'The disk is full: free some space. Until then this monitor does not vote.'],
-  ['EDQUOT', 'The quota is used up: free some space. Until then this monitor does not vote.'],
+  ['EDQUOT', 'The disk quota is exceeded: free some space. Until then this monitor does not vote.'],
   ['EROFS', 'The file system is read-only: mount it writable. Until then this monitor does not vote.'],
-  ['EACCES', 'Give the user of this process the right to write the directory. Until then this monitor does not vote.'],
-  ['EPERM', 'Give the user of this process the right to write the directory. Until then this monitor does not vote.'],
+  ['EACCES', 'Grant the service user write access to the directory. Until then this monitor does not vote.'],
+  ['EPERM', 'Grant the service user write access to the directory. Until then this monitor does not vote.'],
 ]);

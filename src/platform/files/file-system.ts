@@ -1,34 +1,30 @@
+// The file operations on which durability depends, behind an interface so that tests can inject faults.
+
 import * as promises from 'node:fs/promises';
 import { constants } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** The disk operations of the store. A test can make each of them fail. */
 export interface FileSystem {
-  /** Refuses a path that is no regular file, and a file that is larger than the limit. */
+  /** Rejects anything but a regular file of at most `maxBytes`. */
   readText(file: string, maxBytes: number): Promise<string>;
-  /** Creates `file` with mode 600, fills it and waits until it is on disk. Replaces an existing file. */
+  /** Replaces the file with a new one of mode 600 and fsyncs it. */
   writeDurably(file: string, text: string): Promise<void>;
-  /**
-   * Opens a file for entries, and makes it if it is missing: mode 600, filled with zeros up to its size, and on disk.
-   * Leaves nothing behind when there is no room for it.
-   */
+  /** Opens a fixed-size file, preallocating it with zeros if necessary. Removes the file if that fails. */
   openSized(file: string, bytes: number): Promise<OpenFile>;
   rename(from: string, to: string): Promise<void>;
-  /** A second name for a file; fails with EEXIST when the name is taken. */
+  /** Creates a hard link; fails with EEXIST if the name is taken. */
   link(existing: string, name: string): Promise<void>;
-  /** No error when there is no such file. */
+  /** Succeeds if the file does not exist. */
   remove(file: string): Promise<void>;
   /** Creates the directory and its missing parents with mode 700. */
   makeDirectory(directory: string): Promise<void>;
-  /** Waits until the names in a directory are on disk. */
   syncDirectory(directory: string): Promise<void>;
 }
 
-/** A file that stays open. */
 export interface OpenFile {
-  /** Writes at this place, and waits until it is on disk: one flush. */
+  /** Writes at an offset, with a single fdatasync. */
   writeDurably(bytes: Buffer, at: number): Promise<void>;
-  /** False when the file was removed or replaced, so that a restart would not find it. */
+  /** False if the file has been unlinked or replaced, so that a restart would not find it. */
   isInPlace(): Promise<boolean>;
   close(): Promise<void>;
 }

@@ -1,7 +1,9 @@
+// Locates the files that ship with this package.
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 
-/** A file of this package, by its path from the root. This file itself is at different depths, before and after builds. */
+/** Searches upwards for the package root, because this module's depth differs between source, build and bundle. */
 export function packageFile(path: string, start = import.meta.url): URL {
   const isRoot = existsSync(new URL('package.json', start));
   const parent = new URL('../', start).href;
@@ -9,7 +11,6 @@ export function packageFile(path: string, start = import.meta.url): URL {
   return isRoot ? new URL(path, start) : packageFile(path, parent);
 }
 
-/** The version of this package. */
 export async function readVersion(): Promise<string> {
   const content: unknown = JSON.parse(await readFile(packageFile('package.json'), 'utf8'));
   if (typeof content === 'object' && content !== null && 'version' in content) return String(content.version);

@@ -1,3 +1,5 @@
+// Long-running companion programs that do what Node cannot, or what the monitor lacks the privileges for.
+
 import { within, type Timers } from '../timers.js';
 import { launch, launcherFor, type RunningProgram, type Launcher, type ProgramName } from './launcher.js';
 import type { Writable } from 'node:stream';
@@ -6,25 +8,22 @@ import type { Log } from '../log.js';
 
 export interface CoprocessOptions {
   readonly launcher: Launcher;
-  /** Sent first, whenever the program starts. */
+  /** Sent after every start. */
   readonly greeting?: Buffer;
   readonly timers: Timers;
-  /** The program starts, perhaps again. Earlier output came from a program that has ended. */
+  /** Called on every start, so that partial output from the previous process can be discarded. */
   readonly onStart?: () => void;
   readonly onOutput: (chunk: Buffer) => void;
-  /** The program has ended or could not be started, and why. */
+  /** Called when the program exits or fails to start. */
   readonly onEnd: (reason: string) => void;
 }
 
 const RESTART_AFTER_MS = 500;
 const CLOSE_TIMEOUT_MS = 500;
-/** If more than this waits, the program hangs. */
+/** A larger backlog means that the program is hung. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 
-/**
- * A program that is kept running, for what Node itself cannot or may not do. If it ends, the next message starts it
- * again, but not at once.
- */
+/** If the program exits, the next message restarts it, at most once every `RESTART_AFTER_MS`. */
 export class Coprocess {
   readonly #options: CoprocessOptions;
   #program: RunningProgram | null = null;
@@ -36,7 +35,7 @@ export class Coprocess {
     this.#start();
   }
 
-  /** False when it could not be sent: the program does not run. */
+  /** Returns false if the program is not running or is hung. */
   send(bytes: Buffer | string): boolean {
     if (this.#program === null && !this.#isClosed) this.#start();
     const program = this.#program;
@@ -53,10 +52,7 @@ export class Coprocess {
     this.#program?.kill();
   }
 
-  /**
-   * Closes the program's input, which should end it.
-   * @returns whether it did
-   */
+  /** Closes the program's input and returns whether it exited in time. */
   async close(): Promise<boolean> {
     this.#isClosed = true;
     const program = this.#program;
@@ -70,7 +66,7 @@ export class Coprocess {
     await this.#program?.ended;
   }
 
-  /** Lets this process end before the program. */
+  /** Lets the program outlive this process. */
   detach(): void {
     const program = this.#program;
     this.#program = null;
@@ -96,16 +92,15 @@ export class Coprocess {
   }
 }
 
-/** The answer of a program to a line, or the reason why there is none. */
 export type ProgramAnswer =
   | { readonly isAnswered: true; readonly line: string }
   | { readonly isAnswered: false; readonly reason: string };
 
-/** A program that answers each line with a line, in the same order. */
+/** A coprocess that answers each request line with one response line, in order. */
 export interface LineCoprocess {
-  /** Never rejects. A program that does not answer within the limit is replaced. */
+  /** Never rejects. A program that times out is replaced. */
   ask(line: string, timeoutMs: number): Promise<ProgramAnswer>;
-  /** Ends the program. If it still has work to do, it finishes that first. */
+  /** Lets the program finish its outstanding work and exit. */
   close(): Promise<void>;
 }
 
@@ -115,12 +110,12 @@ export interface LineCoprocessOptions {
   readonly onEnd?: (reason: string) => void;
 }
 
-/** Starts the program at once: when it is needed, there may be no time and no memory for that. */
+/** Starts the program eagerly: by the time it is needed, time and memory may be short. */
 export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOptions): LineCoprocess {
   const { name } = launcher;
   let waiting: ((answer: ProgramAnswer) => void)[] = [];
   let lines: Writable;
-  let problem = `${name} does not run`;
+  let problem = `${name} is not running`;
   let isClosed = false;
   const refuseAll = (reason: string): void => {
     const all = waiting;
@@ -159,12 +154,9 @@ export function openLineCoprocess({ launcher, timers, onEnd }: LineCoprocessOpti
   };
 }
 
-/**
- * The privileged programs by name. Each is opened at its first use, for the whole monitor, and ends with the monitor.
- */
+/** One shared instance of each privileged program, which starts on first use and exits with the monitor. */
 export type CoprocessPool = (name: ProgramName) => LineCoprocess;
 
-/** Opens nothing yet. */
 export function createCoprocessPool({ timers, log }: { readonly timers: Timers; readonly log: Log }): CoprocessPool {
   const opened = new Map<ProgramName, LineCoprocess>();
   return (name) => {

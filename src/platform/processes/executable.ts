@@ -1,7 +1,8 @@
+// Checks that a program can be executed, without running it.
+
 import { accessSync, constants, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Whether this process may run the file. */
 export function isExecutable(file: string): boolean {
   try {
     accessSync(file, constants.X_OK);
@@ -11,7 +12,7 @@ export function isExecutable(file: string): boolean {
   }
 }
 
-/** Why a program cannot be started, as the end of a sentence; null if it can. `searchPath` has the form of PATH. */
+/** Returns a phrase such as "does not exist", or null if the program can run. `searchPath` is formatted like PATH. */
 export function whyNotRun(program: string, searchPath: string): string | null {
   if (!program.includes('/')) {
     const directories = searchPath.split(':').filter((directory) => directory !== '');
@@ -22,7 +23,7 @@ export function whyNotRun(program: string, searchPath: string): string | null {
   return isExecutable(program) ? null : 'is not executable';
 }
 
-/** Null when nothing is there, or nothing that this user may see. */
+/** Returns null if the path is missing or inaccessible. */
 export function kindOf(path: string): 'file' | 'directory' | 'other' | null {
   try {
     const stat = statSync(path);

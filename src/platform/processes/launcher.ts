@@ -1,3 +1,6 @@
+// Launches the Perl programs in `bin/`, which hold privileges that the monitor lacks or have to outlive it. They run
+// either through systemd socket activation or as child processes.
+
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { packageFile } from '../files/package-file.js';
@@ -5,7 +8,6 @@ import { spawn } from 'node:child_process';
 import { Socket, connect } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 
-/** The small programs in `bin/`. They have rights that the monitor lacks, or go on when it has died. */
 export type ProgramName =
   | 'quorate-block'
   | 'quorate-guard'
@@ -14,47 +16,44 @@ export type ProgramName =
   | 'quorate-watchdog'
   | 'quorate-wire';
 
-/** How a program is reached. */
 export interface Launcher {
   readonly name: string;
-  /** Starts it, with the rights of this process. */
+  /** Runs the program as a child, with the privileges of this process. */
   readonly command: readonly [string, ...string[]];
-  /** The socket where the service manager starts the program with rights of its own; null when there is none. */
+  /** The activation socket, which takes precedence over `command`. */
   readonly socket: string | null;
 }
 
-/** The directory of the sockets; it is also named in conf/systemd/. */
+/** Must match the units in conf/systemd/. */
 const SOCKETS = '/run/quorate-rights';
-/** Perl is part of every Debian. The path is complete, because services often lack a PATH. */
+/** Absolute, because services often have no PATH. Every Debian system includes Perl. */
 const PERL = '/usr/bin/perl';
 
-/** Root does not use the sockets: it has all rights, and they may serve another configuration. */
+/** Root bypasses the sockets: it needs no extra privileges, and they may serve a different configuration. */
 export function launcherFor(name: ProgramName): Launcher {
   const socket = socketOf(name);
   const hasSocket = process.getuid?.() !== 0 && existsSync(socket);
   return { name, command: [PERL, fileURLToPath(packageFile(`bin/${name}`))], socket: hasSocket ? socket : null };
 }
 
-/** The socket where the service manager offers a program, if it does. */
 export function socketOf(name: ProgramName): string {
   return `${SOCKETS}/${name}`;
 }
 
-/** A running program: a child of this process, or a program behind a socket. */
 export interface RunningProgram {
   readonly input: Writable;
   readonly output: Readable;
-  /** Resolves with the reason when the program has ended, or could not be started or reached. */
+  /** Resolves with the reason once the program has exited or failed to start. */
   readonly ended: Promise<string>;
-  /** Disconnects from the program, and kills it if it is a child of this process. */
+  /** Kills a child process, or disconnects from a socket-activated one. */
   kill(): void;
-  /** Lets this process end before the program. */
+  /** Lets the program outlive this process. */
   detach(): void;
 }
 
 const MAX_OUTPUT_CHARS = 200;
 
-/** Never throws: a failure becomes the reason in `ended`. */
+/** Never throws; failures are reported through `ended`. */
 export function launch({ name, command, socket }: Launcher): RunningProgram {
   return socket === null ? startProgram(command) : connectTo(name, socket);
 }
@@ -62,7 +61,7 @@ export function launch({ name, command, socket }: Launcher): RunningProgram {
 function startProgram([program, ...args]: Launcher['command']): RunningProgram {
   const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'pipe'] });
   const streams = [child.stdin, child.stdout, child.stderr];
-  // The program ends with this process, and does not keep it running.
+  // The child must not keep the event loop alive.
   child.unref();
   for (const stream of streams) if (stream instanceof Socket) stream.unref();
   let stderr = '';
@@ -72,7 +71,7 @@ function startProgram([program, ...args]: Launcher['command']): RunningProgram {
   const ended = new Promise<string>((resolve) => {
     child.stdin.on('error', () => resolve('its input is closed'));
     child.on('error', (error) => resolve(error.message));
-    child.on('close', (code, signal) => resolve(stderr.trim() || `it ended with ${code ?? signal}`));
+    child.on('close', (code, signal) => resolve(stderr.trim() || `it exited with ${code ?? signal}`));
   });
   return {
     input: child.stdin,

@@ -1,14 +1,14 @@
+// Identifies processes reliably despite PID reuse and reboots.
+
 import { readFile } from 'node:fs/promises';
 import { errorCode } from '../errors.js';
 
-/** A process, distinct from a later one with the same PID. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** Boot of the host and start in clock ticks since then; empty where /proc does not tell. */
+  /** The boot ID and the start time in clock ticks; empty if /proc does not provide them. */
   readonly started: string;
 }
 
-/** Reads /proc; what is unknown stays empty. */
 export async function identify(pid: number): Promise<ProcessIdentity> {
   const [boot, stat] = await Promise.all([
     readOrEmpty('/proc/sys/kernel/random/boot_id'),
@@ -18,18 +18,17 @@ export async function identify(pid: number): Promise<ProcessIdentity> {
   return { pid, started: ticks === '' ? '' : `${boot.trim()}/${ticks}` };
 }
 
-/** Whether this very process still runs. */
 export async function isAlive(holder: ProcessIdentity): Promise<boolean> {
   if (!hasProcess(holder.pid)) return false;
   return (await identify(holder.pid)).started === holder.started;
 }
 
-/** Field 3 is the state. A zombie has ended. */
+/** Field 3 of /proc/PID/stat is the state. Zombies count as dead. */
 function isEnded(stat: string): boolean {
   return /^[ZX]/.test(stat.slice(stat.lastIndexOf(')') + 2));
 }
 
-/** Field 22; the second field is a name in parentheses that may hold blanks and parentheses itself. */
+/** Field 22. Counting starts after the command name, which may itself contain spaces and parentheses. */
 function startTicks(stat: string): string {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
 }

@@ -1,3 +1,6 @@
+// Runs a program under `bin/quorate-guard`, which kills it and all its descendants at a deadline, even if this process
+// is hung.
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFile, rmdir, writeFile } from 'node:fs/promises';
 import type { Duplex } from 'node:stream';
@@ -5,43 +8,38 @@ import { createInterface } from 'node:readline';
 import { pause, type Timers } from '../timers.js';
 import { launcherFor } from './launcher.js';
 
-/** A program, and how it is run. */
 export interface ProcessTreeOptions {
   readonly command: readonly string[];
   /**
-   * `leased`: nothing outlives the program, or this process. `command`: if the program ends by itself, what it has
-   * started stays, such as a server. `lasting`: the same, and if this process dies the program goes on until its limit.
+   * `leased`: no descendant outlives the program or this process. `command`: descendants, such as a daemon, survive if
+   * the program exits by itself. `lasting`: like `command`, but the program also survives this process, until its
+   * timeout.
    */
   readonly mode: 'leased' | 'command' | 'lasting';
-  /** Null: there is none. */
   readonly timeoutMs: number | null;
-  /** Its standard output and its error output. */
+  /** Standard output and standard error. */
   readonly outputs: readonly [Output, Output];
   readonly directory?: string | undefined;
   readonly env?: Readonly<Record<string, string | undefined>> | undefined;
   readonly timers: Timers;
-  /** A process survives SIGKILL: it belongs to another user, or hangs in the kernel. */
+  /** Called for a process that survives SIGKILL, because it belongs to another user or is stuck in the kernel. */
   readonly onStuck?: (processId: string) => void;
 }
 
 type Output = 'pipe' | 'ignore' | 'inherit';
 
-/** How a program has ended. `guardLost`: its guard was killed, or could not be started. */
+/** `guardLost` means that the guard was killed or failed to start. */
 export type ExitStatus =
   | { readonly kind: 'exited'; readonly code: number }
   | { readonly kind: 'killed'; readonly signal: number }
   | { readonly kind: 'guardLost'; readonly reason: string };
 
-/** The number of the system call prctl; 167 on the newer architectures. */
+/** The prctl system call number. Newer architectures share 167. */
 const PRCTL: Readonly<Record<string, number>> = { x64: 157, arm: 172, ia32: 172, s390x: 172, ppc64: 171 };
 const EMPTY_POLL_MS = 5;
 
-/**
- * A program with every process that it starts. Their parent is `bin/quorate-guard`, which kills them at the limit, also
- * while this process hangs.
- */
 export class ProcessTree {
-  /** It has a process group of its own, and ends after the last process that it has to kill. */
+  /** Runs in its own process group, and exits only after every process that it has to kill. */
   readonly guard: ChildProcess;
   /** Never rejects. */
   readonly ended: Promise<ExitStatus>;
@@ -51,10 +49,10 @@ export class ProcessTree {
 
   constructor({ command, mode, timeoutMs, outputs, directory: cwd, env, timers, onStuck }: ProcessTreeOptions) {
     const args = [String(PRCTL[process.arch] ?? 167), mode, secondsOf(timeoutMs), ...command];
-    // Perl would begin the error output with a complaint about a missing locale.
+    // Suppresses Perl's missing-locale warning, which would pollute standard error.
     const line = ['PERL_BADLANG=0', ...launcherFor('quorate-guard').command, ...args];
     this.guard = spawn('/usr/bin/env', line, { detached: true, cwd, env, stdio: ['ignore', ...outputs, 'pipe'] });
-    // It is missing if this process has run out of descriptors.
+    // Undefined if this process has run out of file descriptors.
     this.#channel = this.guard.stdio?.[3] as Duplex | undefined;
     this.#channel?.on('error', () => undefined);
     if (this.#channel !== undefined) {
@@ -71,23 +69,23 @@ export class ProcessTree {
     this.ended = new Promise((resolve) => {
       this.guard.on('error', ({ message }) => resolve({ kind: 'guardLost', reason: message }));
       this.guard.on('exit', (code, signal) =>
-        resolve(this.#conclude(`its guard has ended with ${code ?? signal}`, timers)),
+        resolve(this.#conclude(`its guard exited with ${code ?? signal}`, timers)),
       );
     });
   }
 
-  /** All processes are killed after this time, unless that is changed before. Null: there is no limit. */
+  /** Replaces the deadline; null removes it. */
   killAfter(timeoutMs: number | null): void {
     this.#channel?.write(`limit ${secondsOf(timeoutMs)}\n`);
     if (timeoutMs === 0) this.guard.kill('SIGCONT');
   }
 
-  /** Sends a signal to the program alone. */
+  /** Signals the program but not its descendants. */
   signal(signal: number): void {
     this.#channel?.write(`signal ${signal}\n`);
   }
 
-  /** Sends SIGTERM to all processes. */
+  /** Sends SIGTERM to the whole tree. */
   terminate(): void {
     this.#channel?.write('terminate\n');
   }
@@ -114,6 +112,6 @@ async function emptyCgroup(cgroup: string, timers: Timers): Promise<void> {
       await pause(timers, EMPTY_POLL_MS);
     await rmdir(cgroup);
   } catch {
-    // Another guard has removed it, or Linux is older than 5.14. The kernel has killed the known process groups.
+    // Another guard removed the cgroup, or Linux predates 5.14. The kernel has killed the known process groups.
   }
 }

@@ -1,11 +1,10 @@
+// Runs an external command without a shell. On timeout or cancellation it is killed with all its descendants.
+
 import { constants } from 'node:os';
 import type { Cancel, Timers } from '../timers.js';
 import { ProcessTree, type ExitStatus } from './process-tree.js';
 
-/**
- * Runs a command. Resolves with null, or with the reason of a failure; never rejects. At the limit, or on the signal,
- * the command is killed with everything that it has started.
- */
+/** Resolves with null on success, or with the reason for the failure. Never rejects. */
 export type RunCommand = (
   command: readonly string[],
   timeoutMs: number,
@@ -14,40 +13,35 @@ export type RunCommand = (
 
 const MAX_OUTPUT_CHARS = 4096;
 const MAX_REASON_CHARS = 200;
-/** How long to wait for the end of the output after a command has ended: another process may hold it open. */
+/** How long to wait for output after the exit, since a descendant may hold the pipes open. */
 const CLOSE_TIMEOUT_MS = 100;
-/** How long its processes may need to die. The guard also waits this long before it enforces the limit by itself. */
+/** How long killed processes may take to die. The guard's own deadline is later by the same amount. */
 const KILL_TIMEOUT_MS = 1000;
 
-/** Runs commands without a shell. The reason of a failure is the first line of the error output. */
 export function createRunCommand({ timers }: { readonly timers: Timers }): RunCommand {
   return async (command, timeoutMs, signal) => (await runToEnd({ command, timeoutMs, signal, timers })).problem;
 }
 
-/** A command, and how it is run. */
 export interface CommandOptions {
   readonly command: readonly string[];
   readonly timeoutMs: number;
-  /** Cancels the command. */
   readonly signal?: AbortSignal | undefined;
-  /** Its working directory; default: that of this process. */
   readonly directory?: string;
-  /** Its whole environment; default: that of this process. */
+  /** Replaces the inherited environment. */
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** Whether its standard output is kept; default: it is dropped. */
+  /** Standard output is discarded by default. */
   readonly output?: 'keep';
-  /** Whether the processes that it leaves behind are killed; default: they stay if it ends by itself. */
+  /** By default, descendants survive if the command exits by itself. */
   readonly leftovers?: 'kill';
   readonly timers: Timers;
 }
 
-/** How a command has ended. */
 export interface CommandResult {
-  /** Null if it succeeded. */
+  /** Null on success; otherwise the first line of standard error or a description of the exit. */
   readonly problem: string | null;
-  /** Null if a signal ended it; 126 or 127 if it could not be started, as in a shell. */
+  /** Null if the command was killed; 126 or 127 if it could not be started, as in a shell. */
   readonly exitCode: number | null;
-  /** The beginning of what it has printed, if that is kept. */
+  /** Standard output, if kept, truncated to `MAX_OUTPUT_CHARS`. */
   readonly output?: string;
 }
 
@@ -78,10 +72,10 @@ export function runToEnd(options: CommandOptions): Promise<CommandResult> {
     const kill = (reason: string): void => {
       killReason ??= reason;
       tree.killAfter(0);
-      cancelWait ??= timers.after(KILL_TIMEOUT_MS, () => end(`${reason}, and could not be ended`, null));
+      cancelWait ??= timers.after(KILL_TIMEOUT_MS, () => end(`${reason}, and could not be killed`, null));
     };
     const abort = (): void => kill(CANCELLED);
-    const cancel = timers.after(timeoutMs, () => kill(`took longer than ${timeoutMs} ms`));
+    const cancel = timers.after(timeoutMs, () => kill(`timed out after ${timeoutMs} ms`));
     signal?.addEventListener('abort', abort, { once: true });
     child.stdout?.on('data', (chunk: Buffer) => {
       output = `${output}${String(chunk)}`.slice(0, MAX_OUTPUT_CHARS);
@@ -104,6 +98,6 @@ const CANCELLED = 'it was cancelled';
 
 function textOf(end: ExitStatus): string {
   if (end.kind === 'guardLost') return end.reason;
-  if (end.kind === 'exited') return `ended with ${end.code}`;
-  return `ended with ${Object.entries(constants.signals).find(([, number]) => number === end.signal)?.[0] ?? end.signal}`;
+  if (end.kind === 'exited') return `exited with ${end.code}`;
+  return `exited with ${Object.entries(constants.signals).find(([, number]) => number === end.signal)?.[0] ?? end.signal}`;
 }

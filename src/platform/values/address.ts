@@ -1,8 +1,9 @@
+// Configuration value types for IP addresses, ports and network interfaces.
+
 import { addressOf, bytesOf } from '../endpoint/ip-bytes.js';
 import { canonicalHost, readPort, splitGiven, type GivenAddress } from '../endpoint/host-port.js';
 import type { Kind, Reading, Refusal } from './reading.js';
 
-/** `ip`, without a port. */
 export const hostAddress: Kind<string> = {
   form: 'a numeric IPv4 or IPv6 address',
   read: (input) => {
@@ -10,13 +11,12 @@ export const hostAddress: Kind<string> = {
     if (!('value' in reading)) return reading;
     if (reading.value.port === null) return { value: reading.value.host };
     return {
-      problem: 'must not have a port, because there is a key for the port',
+      problem: 'must not have a port, which is set by a separate key',
       hint: `write ${reading.value.host}`,
     };
   },
 };
 
-/** `ip` or `ip:port`, `[v6]:port`. */
 export const endpoint: Kind<GivenAddress> = {
   form: 'address, address:port or [IPv6 address]:port, numeric',
   read: (input) => {
@@ -25,10 +25,13 @@ export const endpoint: Kind<GivenAddress> = {
     const canonical = canonicalHost(host);
     if (canonical === null) return refuseHost(host);
     if (canonical === '0.0.0.0' || canonical === '::') {
-      return { problem: 'means any address, so no other host can use it', hint: 'write the address of that host' };
+      return {
+        problem: 'is the wildcard address, which other hosts cannot connect to',
+        hint: 'write the address of that host',
+      };
     }
     const mapped = ipv4In(canonical);
-    if (mapped !== null) return { problem: 'is an IPv4 address in the form of IPv6', hint: `write ${mapped}` };
+    if (mapped !== null) return { problem: 'is an IPv4-mapped IPv6 address', hint: `write ${mapped}` };
     if (port === null) return { value: { host: canonical, port: null } };
     const portReading = portNumber.read(readPort(port));
     return 'value' in portReading ? { value: { host: canonical, port: portReading.value } } : portReading;
@@ -43,44 +46,41 @@ export const portNumber: Kind<number> = {
       : { problem: 'is not a port', hint: 'a whole number from 1 to 65535' },
 };
 
-/** An address with the length of its prefix. */
 export interface PrefixedAddress {
-  /** In the only form of this address, so that it can be compared as text. */
+  /** In canonical form. */
   readonly address: string;
   readonly prefix: number;
 }
 
-/** `ip/prefix`; without a prefix it is a single address. */
 export const prefixedAddress: Kind<PrefixedAddress> = {
   form: 'address/prefix, numeric; without a prefix /32 or /128',
   read: (input) => {
     const [host = '', digits, ...more] = typeof input === 'string' ? input.split('/') : [];
     const reading = hostAddress.read(host);
     if (!('value' in reading))
-      return { problem: reading.problem, hint: 'write it as in 10.0.0.100/32 or "fd00::100/128"' };
+      return { problem: reading.problem, hint: 'for example 10.0.0.100/32 or "fd00::100/128"' };
     const max = reading.value.includes(':') ? 128 : 32;
     const prefix = digits === undefined ? max : /^\d{1,3}$/.test(digits) ? Number(digits) : -1;
     if (prefix < 1 || prefix > max || more.length > 0) {
-      return { problem: 'has no such prefix', hint: `1 to ${max}; ${reading.value}/${max} is usual` };
+      return { problem: 'has an invalid prefix length', hint: `1 to ${max}; ${reading.value}/${max} is usual` };
     }
     const refusal = whyNotVirtual(reading.value, prefix);
     return refusal === null ? { value: { address: reading.value, prefix } } : refusal;
   },
 };
 
-/** The name of a network interface of Linux. */
 export const interfaceName: Kind<string> = {
   form: 'the name of a network interface',
   read: (input) => {
     const hint = 'as `ip link` shows it, for example eth0';
-    if (input === 'lo') return { problem: 'is the loopback interface, which no other host reaches', hint };
+    if (input === 'lo') return { problem: 'is the loopback interface, which other hosts cannot reach', hint };
     return typeof input === 'string' && /^[^/\s:]{1,15}$/.test(input) && input !== '.' && input !== '..'
       ? { value: input }
-      : { problem: 'is not the name of an interface', hint };
+      : { problem: 'is not an interface name', hint };
   },
 };
 
-/** The IPv4 address inside an IPv6 address (RFC 4291, 2.5.5.2): with both forms one host would have two names. */
+/** Detects IPv4-mapped addresses (RFC 4291, 2.5.5.2), which would give one host two identities. */
 function ipv4In(canonical: string): string | null {
   const bytes = bytesOf(canonical);
   if (bytes.length === 4 || !bytes.subarray(0, 12).equals(MAPPED)) return null;
@@ -92,10 +92,10 @@ const NOT_TEXT_HINT = 'write address:port; an IPv6 address in brackets and quote
 
 function refuseHost(host: string): Reading<never> {
   if (host.includes('%')) {
-    return { problem: 'names an interface, which means nothing on other hosts', hint: 'write a routable address' };
+    return { problem: 'has a zone ID, which is meaningless on other hosts', hint: 'write a routable address' };
   }
   if (/^[\d.[\]]*$/.test(host) || host.includes(':')) {
-    return { problem: 'is not an address', hint: 'write it as in 10.0.0.5:6379 or [fd00::5]:6379' };
+    return { problem: 'is not an address', hint: 'for example 10.0.0.5:6379 or [fd00::5]:6379' };
   }
   return {
     problem: 'is a host name where an address is required',
@@ -103,25 +103,24 @@ function refuseHost(host: string): Reading<never> {
   };
 }
 
-/** Why an address with this prefix cannot be moved from host to host; null when it can. */
 function whyNotVirtual(address: string, prefix: number): Refusal | null {
-  const hint = 'write an address of the network of that interface which no host has';
-  if (/^127\.|^::1$/.test(address)) return { problem: 'is a loopback address, which no other host reaches', hint };
-  if (address.startsWith('0.')) return { problem: 'is in 0.0.0.0/8, which no host may have', hint };
+  const hint = 'use a free address in the subnet of that interface';
+  if (/^127\.|^::1$/.test(address)) return { problem: 'is a loopback address, which other hosts cannot reach', hint };
+  if (address.startsWith('0.')) return { problem: 'is in 0.0.0.0/8, which is reserved', hint };
   if (/^(22[4-9]|2[3-5]\d)\.|^ff/.test(address)) return { problem: 'is a multicast or reserved address', hint };
   if (/^fe[89ab]/.test(address)) return { problem: 'is a link-local address, which belongs to one interface', hint };
   const end = endOfNetwork(address, prefix);
   return end === null
     ? null
-    : { problem: `is ${end} of its network, so no host can have it`, hint: `${hint}, or /32 or /128` };
+    : { problem: `is ${end} of its network and cannot be assigned to a host`, hint: `${hint}, or /32 or /128` };
 }
 
-/** In networks of one or two addresses, hosts may have the first and the last one (RFC 3021, RFC 6164). */
+/** Point-to-point subnets have no reserved addresses (RFC 3021, RFC 6164). */
 function endOfNetwork(address: string, prefix: number): string | null {
   const bytes = bytesOf(address);
   if (prefix > 8 * bytes.length - 2) return null;
   const bits = [...bytes].map((byte) => byte.toString(2).padStart(8, '0')).join('');
   const host = bits.slice(prefix);
-  if (!host.includes('1')) return bytes.length === 4 ? 'the first address' : 'the anycast address of the routers';
+  if (!host.includes('1')) return bytes.length === 4 ? 'the first address' : 'the subnet-router anycast address';
   return bytes.length === 4 && !host.includes('0') ? 'the broadcast address' : null;
 }

@@ -1,18 +1,19 @@
+// Types for configuration values that are copied into keepalived.conf and must be safe for its parser.
+
 import { duration } from './quantity.js';
 import type { Kind, Refusal } from './reading.js';
 import { text } from './word.js';
 
-/** An absolute path without characters that have a meaning for keepalived's parser. */
 export const keepalivedPath: Kind<string> = {
-  form: 'an absolute path, without blanks or quotes',
+  form: 'an absolute path, without spaces or quotes',
   read: (input) => {
     const reading = text('a path').read(input);
     if (!('value' in reading) || /^\/[^\s'"\\$#!{}]*$/.test(reading.value)) return reading;
-    return { problem: 'is not a path that keepalived can read', hint: 'an absolute path, without blanks or quotes' };
+    return { problem: 'is not a path that keepalived can read', hint: 'an absolute path, without spaces or quotes' };
   },
 };
 
-/** The password of VRRP 2, which sends only 8 bytes of it. */
+/** VRRPv2 transmits only 8 bytes. */
 export const vrrpPassword: Kind<string> = {
   form: 'a password of 1 to 8 bytes',
   read: (input) => {
@@ -24,13 +25,13 @@ export const vrrpPassword: Kind<string> = {
 };
 
 const PASSWORD_REFUSAL: Refusal = {
-  problem: 'is not a password that VRRP can send',
+  problem: 'is not a valid VRRP password',
   hint: '1 to 8 bytes without double quotes, backslashes and $',
 };
 
 const range = duration('10ms', '40s');
 
-/** Interval of the holder's VRRP advertisements: keepalived counts in steps of 10 ms. */
+/** keepalived counts in centiseconds. */
 export const advertInterval: Kind<number> = {
   form: range.form,
   read: (input) => {
@@ -40,12 +41,11 @@ export const advertInterval: Kind<number> = {
   },
 };
 
-/** A mail address that keepalived can use. */
 export const mailAddress: Kind<string> = {
   form: 'a mail address',
   read: (input) => {
     const reading = text('a mail address').read(input);
     if (!('value' in reading) || /^[^\s"'\\$#!{}<>@]+@[^\s"'\\$#!{}<>@]+$/.test(reading.value)) return reading;
-    return { problem: 'is not a mail address', hint: 'write it as in ha@example.org' };
+    return { problem: 'is not a mail address', hint: 'for example ha@example.org' };
   },
 };

@@ -1,10 +1,12 @@
-/** A number of bytes as people read it: `800 B`, `3.2 MB`. It is rounded up, so a size above a limit stays above it. */
+// Human-readable sizes and durations. Values are rounded up, so that one above a limit never appears to be within it.
+
+/** For example `800 B` or `3.2 MB`. */
 export function sizeText(bytes: number): string {
   const unit = SIZES.find(([, factor]) => bytes >= factor) ?? ['B', 1];
   return `${shortened(bytes / unit[1])} ${unit[0]}`;
 }
 
-/** A duration as people read it: `250 ms`, `6.3 s`. It is rounded up. */
+/** For example `250 ms` or `6.3 s`. */
 export function durationText(ms: number): string {
   return ms < 1000 ? `${Math.ceil(ms)} ms` : `${shortened(ms / 1000)} s`;
 }
@@ -15,7 +17,6 @@ const SIZES: readonly (readonly [unit: string, factor: number])[] = [
   ['KB', 1000],
 ];
 
-/** Small numbers have one decimal. */
 function shortened(value: number): number {
   return value < 10 ? Math.ceil(value * 10) / 10 : Math.ceil(value);
 }

@@ -1,23 +1,23 @@
+// Configuration value types with units. Durations parse to milliseconds and sizes to bytes. Bounds are inclusive and
+// use the syntax of the configuration file.
+
 import type { Kind, Reading } from './reading.js';
 
-/** A duration between two limits, both written as in the configuration; read into ms. */
 export function duration(min: string, max: string): Kind<number> {
   return quantity({ what: 'a duration', units: DURATION_UNITS, examples: ['ms', 's'], min, max });
 }
 
-/** A duration for programs that count in seconds. */
 export function wholeSeconds(min: string, max: string): Kind<number> {
   const kind = duration(min, max);
   const read = (input: unknown): Reading<number> => {
     const reading = kind.read(input);
     if (!('value' in reading) || reading.value % 1000 === 0) return reading;
     const next = [Math.floor(reading.value / 1000), Math.ceil(reading.value / 1000)].map((each) => `${each}s`);
-    return { problem: 'has parts of a second', hint: `whole seconds, as in ${next.join(' or ')}` };
+    return { problem: 'has fractional seconds', hint: `whole seconds, as in ${next.join(' or ')}` };
   };
   return { form: `${kind.form}, in whole seconds`, read };
 }
 
-/** A number of bytes between two limits, both written as in the configuration. */
 export function size(min: string, max: string): Kind<number> {
   return quantity({ what: 'a size', units: SIZE_UNITS, examples: ['KB', 'MB'], min, max });
 }
@@ -45,7 +45,7 @@ type Units = ReadonlyMap<string, number>;
 interface Measure {
   readonly what: string;
   readonly units: Units;
-  /** Units to suggest when a bare number is found. */
+  /** The units to suggest for a bare number. */
   readonly examples: readonly string[];
   readonly min: string;
   readonly max: string;

@@ -1,19 +1,21 @@
-/** The last moment that a calendar can show (ECMA-262, 21.4.1.1). */
+// Timestamp formatting.
+
+/** The maximum value of a Date (ECMA-262, 21.4.1.1). */
 export const LAST_UNIX_MS = 8.64e15;
 
-/** The time in ISO 8601. A time beyond the calendar, from a broken table, is shown as the last possible one. */
+/** An out-of-range time, as from corrupt state, is shown as the maximum instead of throwing. */
 export function isoTime(unixMs: number): string {
   const time = new Date(unixMs);
   return (Number.isNaN(time.getTime()) ? new Date(LAST_UNIX_MS) : time).toISOString();
 }
 
-/** As `2027-01-15 08:00:00`, in the time zone of this process. */
+/** For example `2027-01-15 08:00:00`. */
 export function localTime(time: Date): string {
   const day = [time.getFullYear(), twoDigits(time.getMonth() + 1), twoDigits(time.getDate())].join('-');
   return `${day} ${[time.getHours(), time.getMinutes(), time.getSeconds()].map(twoDigits).join(':')}`;
 }
 
-/** The same with the zone, for readers who may be in another one: `2027-01-15 09:00:00 UTC+01:00`. */
+/** For example `2027-01-15 09:00:00 UTC+01:00`. */
 export function zonedTime(unixMs: number): string {
   const time = new Date(isoTime(unixMs));
   const minutes = -time.getTimezoneOffset();
@@ -22,7 +24,6 @@ export function zonedTime(unixMs: number): string {
   return `${localTime(time)} UTC${minutes === 0 ? '' : offset}`;
 }
 
-/** A duration in seconds, rounded to milliseconds. */
 export function toSeconds(ms: number | null): number | null {
   return ms === null ? null : Math.round(ms) / 1000;
 }

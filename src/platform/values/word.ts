@@ -1,11 +1,13 @@
+// Scalar configuration value types: strings, names, enumerations, booleans, integers and URLs.
+
 import type { Kind, Reading } from './reading.js';
 
-/** Text on one line, at most 1024 characters. `what` completes "is not ...". */
+/** A single line of at most 1024 characters. `what` completes "is not ...". */
 export function text(what: string): Kind<string> {
   return { form: what, read: (input) => readText(input, what) };
 }
 
-/** A name that can be used in a command line, a file name and a metric. */
+/** Safe to use in command lines, file names and metric labels. */
 export const plainName: Kind<string> = {
   form: 'a name of letters, digits and . _ -',
   read: (input) => {
@@ -18,7 +20,6 @@ export const plainName: Kind<string> = {
   },
 };
 
-/** One of a few fixed words. */
 export function oneOf<const T extends string>(...words: readonly T[]): Kind<T> {
   return {
     form: words.join(' \\| '),
@@ -32,10 +33,10 @@ export function oneOf<const T extends string>(...words: readonly T[]): Kind<T> {
 export const flag: Kind<boolean> = {
   form: 'true \\| false',
   read: (input) =>
-    typeof input === 'boolean' ? { value: input } : { problem: 'is not a flag', hint: 'true or false' },
+    typeof input === 'boolean' ? { value: input } : { problem: 'is not a boolean', hint: 'true or false' },
 };
 
-/** A whole number between two bounds, both included. */
+/** Both bounds are inclusive. */
 export function wholeNumber(min: number, max: number): Kind<number> {
   const range = `${min} to ${max}`;
   return {
@@ -51,13 +52,13 @@ function readText(input: unknown, what: string): Reading<string> {
   if (typeof input === 'number' || typeof input === 'boolean') {
     return { problem: `is a ${typeof input}, not ${what}`, hint: 'put it in quotes' };
   }
-  if (typeof input !== 'string' || input === '') return { problem: `is not ${what}`, hint: 'a text that is not empty' };
+  if (typeof input !== 'string' || input === '') return { problem: `is not ${what}`, hint: 'a non-empty string' };
   if (input.length > 1024) return { problem: 'is too long', hint: 'at most 1024 characters' };
   if (input.includes('\n') || input.includes('\0')) return { problem: 'has more than one line', hint: 'one line' };
   return { value: input };
 }
 
-/** A URL with one of these schemes, and with a host. A password belongs into a file of its own. */
+/** Rejects embedded passwords, which belong in a separate file. */
 export function url(...schemes: readonly string[]): Kind<string> {
   const form = `a URL that begins with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`;
   return {
@@ -67,12 +68,15 @@ export function url(...schemes: readonly string[]): Kind<string> {
       if (!('value' in reading)) return reading;
       const parsed = URL.canParse(reading.value) ? new URL(reading.value) : null;
       const isValid = parsed !== null && parsed.host !== '' && schemes.includes(parsed.protocol.slice(0, -1));
-      if (!isValid) return { problem: 'is not such a URL', hint: form };
-      // No request can be sent to a URL of HTTP that names a user.
+      if (!isValid) return { problem: 'is not a supported URL', hint: form };
+      // `fetch` rejects a URL even if it contains only a user name.
       const login = parsed.protocol.startsWith('http') ? parsed.username + parsed.password : parsed.password;
       return login === ''
         ? reading
-        : { problem: 'has a password', hint: 'a URL without it; write it into the password_file, if there is one' };
+        : {
+            problem: 'has a password',
+            hint: 'remove the credentials from the URL, and use password_file where available',
+          };
     },
   };
 }

@@ -73,7 +73,7 @@ describe('a pair of shared volumes with the engine command', () => {
   });
 
   for (const [what, line, said] of [
-    ['hangs', 'sleep 60', /took longer than 1000 ms/],
+    ['hangs', 'sleep 60', /timed out after 1000 ms/],
     ['prints nonsense', 'echo fine; exit', /its check prints "fine"/],
   ] as const) {
     it(`says so and steers nothing when a check ${what}`, async () => {

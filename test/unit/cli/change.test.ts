@@ -50,7 +50,7 @@ describe('ts', () => {
   it('changes nothing for a host name, and says that an address is required', async () => {
     const { exitCode, stderr } = await ts(['add', 'server', 'ts02', '10.0.0.5', ...at]);
     expect(exitCode).to.equal(64);
-    expect(stderr).to.match(/^ts: "ts02" is not an IP address \[E_HOST_NAME\]\nGive addresses such as 10\.0\.0\.5 /);
+    expect(stderr).to.match(/^ts: "ts02" is not an IP address \[E_HOST_NAME\]\nUse an address such as 10\.0\.0\.5 /);
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 

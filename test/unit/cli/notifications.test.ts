@@ -16,7 +16,7 @@ const PROGRAM: ChannelDocument = {
   waiting: 2,
   sender: null,
   last_sent_at: null,
-  problem: '10.0.0.6:26379: /etc/quorate/hook: ended with 1',
+  problem: '10.0.0.6:26379: /etc/quorate/hook: exited with 1',
 };
 
 describe('the receivers of events', () => {
@@ -52,7 +52,7 @@ describe('the receivers of events', () => {
     channels = [MAIL, PROGRAM];
     const { exitCode, stdout } = await run('show', 'events');
     expect(exitCode).to.equal(1);
-    expect(stdout).to.match(/\nprogram \S+ +2 +every monitor +- +10\.0\.0\.6:26379: \S+ ended with 1\n$/);
+    expect(stdout).to.match(/\nprogram \S+ +2 +every monitor +- +10\.0\.0\.6:26379: \S+ exited with 1\n$/);
     channels = [];
     expect(await run('show', 'events')).to.deep.include({ exitCode: 0, stdout: 'Events are not sent anywhere.\n' });
   });

@@ -86,7 +86,7 @@ describe('readConfig', () => {
     put('pw', '\n', 0o600);
     put('ca.pem', 'x', 0o644);
     expect(errorOf(read).message.replaceAll(`${directory}/`, '').split('\n')).to.deep.equal([
-      'quorate.yaml:4:16  monitor.secret_file: names a file that holds a secret of less than 16 characters (number 1) (found "secret"); one secret per line, with at least 16 characters, the same on every monitor',
+      'quorate.yaml:4:16  monitor.secret_file: names a file that contains a secret shorter than 16 characters (number 1) (found "secret"); one secret per line, with at least 16 characters, the same on every monitor',
       'quorate.yaml:6:83  groups[0].auth.password_file: names a file that is empty (found "pw"); a file that holds the password and nothing else',
       'quorate.yaml:6:103  groups[0].tls.ca_file: names a file that is not PEM (found "ca.pem"); a file with a block that starts with -----BEGIN',
     ]);

@@ -6,11 +6,11 @@ describe('errors', () => {
   const page = readFileSync(new URL('../../../docs/reference/errors.md', import.meta.url), 'utf8');
   const rows = [...page.matchAll(/^\| `(E_[A-Z_]+)` \| ([^|]+) \| ([^|]+) \|$/gm)];
 
-  it('docs/reference/errors.md explains every code, in the order of the source', () => {
+  it('are all listed in docs/reference/errors.md, in source order', () => {
     expect(rows.map((row) => row[1])).to.deep.equal([...ERROR_CODES]);
   });
 
-  it('has the situation and the solution for each code', () => {
+  it('each have a documented cause and fix', () => {
     for (const [, code, when, advice] of rows) {
       expect(when?.trim().length, `${code}: when`).to.be.greaterThan(20);
       expect(advice?.trim().length, `${code}: what to do`).to.be.greaterThan(10);

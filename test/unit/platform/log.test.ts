@@ -24,7 +24,7 @@ describe('createLog', () => {
       onFault: (error) => expect.fail(error.message),
     });
 
-  it('appends one line of JSON for each event, and has written all of them when it is closed', async () => {
+  it('appends one JSON line per event and flushes on close', async () => {
     for (const round of [1, 2]) {
       const owned = open('log');
       owned.log.info({ round }, 'started');
@@ -57,7 +57,7 @@ describe('createLog', () => {
     expect(JSON.parse(second)).to.have.nested.property('err.message', 'no error at all');
   });
 
-  it('says how many lines it has dropped while nobody read them', async () => {
+  it('reports how many lines were dropped while the reader stalled', async () => {
     const pipe = join(directory, 'pipe');
     execFileSync('mkfifo', [pipe]);
     const reader = new Socket({ fd: openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK) });
@@ -80,14 +80,14 @@ describe('createLog', () => {
   });
 });
 
-describe('the last lines of a log', () => {
-  it('are kept in their order, and the oldest go when there are too many', () => {
+describe('LogTail', () => {
+  it('keeps lines in order and evicts the oldest', () => {
     const lines = new LogTail(12);
     for (const line of ['one\n', 'two\n', 'three\n', 'four\n']) lines.add(line);
     expect(lines.read()).to.deep.equal(['three', 'four']);
   });
 
-  it('leave out a line that is longer than all of them may be', () => {
+  it('drops a line that exceeds its capacity', () => {
     const lines = new LogTail(5);
     lines.add('far too long\n');
     expect(lines.read()).to.deep.equal([]);

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { createMutex } from '../../../src/platform/mutex.js';
 
-describe('tasks that run one at a time', () => {
-  it('begin in order, each when the one before it has ended or failed', async () => {
+describe('a mutex', () => {
+  it('runs tasks in order, each after the previous one has settled', async () => {
     const inOrder = createMutex();
     const begun: string[] = [];
     const ends: (() => void)[] = [];

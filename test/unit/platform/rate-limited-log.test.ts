@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { RateLimitedLog } from '../../../src/platform/rate-limited-log.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 
-describe('peers/quiet-log', () => {
+describe('RateLimitedLog', () => {
   const setUp = () => {
     const lines: string[] = [];
     const timers = createManualTimers();
@@ -10,7 +10,7 @@ describe('peers/quiet-log', () => {
     return { lines, timers, log: new RateLimitedLog({ log: { warn: write }, timers }) };
   };
 
-  it('writes a line again after a minute', () => {
+  it('repeats a warning after a minute', () => {
     const { lines, timers, log } = setUp();
     for (const waitMs of [0, 59_999, 1, 59_999]) {
       timers.advance(waitMs);
@@ -19,7 +19,7 @@ describe('peers/quiet-log', () => {
     expect(lines).to.deep.equal(['at 0', 'at 60000']);
   });
 
-  it('writes some lines only once', () => {
+  it('never repeats a one-time warning', () => {
     const { lines, timers, log } = setUp();
     log.warnOnce('key', {}, 'first');
     timers.advance(1e9);
@@ -27,14 +27,14 @@ describe('peers/quiet-log', () => {
     expect(lines).to.deep.equal(['first']);
   });
 
-  it('counts each key separately', () => {
+  it('limits each key separately', () => {
     const { lines, log } = setUp();
     log.warnOnce('a', {}, 'a');
     log.warnOnceAMinute('b', {}, 'b');
     expect(lines).to.deep.equal(['a', 'b']);
   });
 
-  it('writes no more than 256 lines a minute, however many keys there are', () => {
+  it('logs at most 256 lines a minute, regardless of the number of keys', () => {
     const { lines, timers, log } = setUp();
     for (let key = 0; key < 1000; key += 1) log.warnOnceAMinute(String(key), {}, 'line');
     expect(lines).to.have.length(256);
@@ -44,7 +44,7 @@ describe('peers/quiet-log', () => {
   });
 });
 
-describe('clients/counted-log', () => {
+describe('RateLimitedLog.warnCounted', () => {
   const setUp = () => {
     const lines: unknown[] = [];
     const timers = createManualTimers();
@@ -53,7 +53,7 @@ describe('clients/counted-log', () => {
     return { lines, timers, log, limitedLog: new RateLimitedLog({ log, timers }) };
   };
 
-  it('writes the first line at once, and the rest as one line at the end of the minute', () => {
+  it('logs the first warning immediately and summarizes the rest after a minute', () => {
     const { lines, timers, limitedLog } = setUp();
     for (let n = 0; n < 1000; n += 1) limitedLog.warnCounted('key', { n }, 'line');
     expect(lines).to.deep.equal([{ n: 0, text: 'line' }]);
@@ -67,13 +67,13 @@ describe('clients/counted-log', () => {
     expect(lines.slice(3)).to.deep.equal([{ n: 1001, text: 'line' }]);
   });
 
-  it('writes no more than 64 lines at once, however many keys there are', () => {
+  it('limits a burst to 64 lines, regardless of the number of keys', () => {
     const { lines, limitedLog } = setUp();
     for (let n = 0; n < 1000; n += 1) limitedLog.warnCounted(`key ${n}`, {}, 'line');
     expect(lines).to.have.length(64);
   });
 
-  it('logs a frequent key, even if many other keys come once', () => {
+  it('reports a frequent key among many one-off keys', () => {
     const { lines, timers, limitedLog } = setUp();
     for (let n = 0; n < 128; n += 1) limitedLog.warnCounted(`key ${n}`, {}, 'line');
     for (let n = 0; n < 300; n += 1) limitedLog.warnCounted('often', { n }, 'line');
@@ -85,7 +85,7 @@ describe('clients/counted-log', () => {
     expect(lines).to.have.length(128);
   });
 
-  it('leaves no timer when it is closed', () => {
+  it('cancels its timers on close', () => {
     const { timers, limitedLog } = setUp();
     for (let n = 0; n < 200; n += 1) limitedLog.warnCounted(`key ${n}`, {}, 'line');
     limitedLog.close();

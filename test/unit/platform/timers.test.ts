@@ -21,7 +21,7 @@ describe('the clock', () => {
     return { clocks, nowMs, pass, suspend };
   };
 
-  it('includes the time while the host is suspended, each time', () => {
+  it('accumulates the time spent in suspend', () => {
     const { nowMs, pass, suspend } = start();
     pass(10);
     expect(nowMs()).to.equal(1010);
@@ -42,7 +42,7 @@ describe('the clock', () => {
     expect(nowMs()).to.equal(1030);
   });
 
-  it('never goes back', () => {
+  it('is monotonic', () => {
     const { clocks, nowMs, suspend } = start();
     suspend(1000);
     const before = nowMs();
@@ -52,8 +52,8 @@ describe('the clock', () => {
   });
 });
 
-describe('the clock of processor time', () => {
-  it('estimates short times, reads long ones, and never goes back', () => {
+describe('the CPU clock', () => {
+  it('extrapolates between samples and stays monotonic', () => {
     let clocks = { usedMs: 0, nowMs: 0 };
     const processorMs = createProcessorClock(
       () => clocks.usedMs,

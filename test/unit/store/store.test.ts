@@ -204,8 +204,8 @@ describe('openStore', () => {
     const hints: readonly [string, RegExp][] = [
       ['ENOSPC', /disk is full/],
       ['EROFS', /read-only/],
-      ['EACCES', /right to write/],
-      ['EIO', /Until it can be written this monitor does not vote/],
+      ['EACCES', /write access/],
+      ['EIO', /does not vote until the file is writable/],
     ];
     for (const [code, hint] of hints) {
       fault = code;

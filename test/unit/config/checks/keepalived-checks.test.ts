@@ -107,8 +107,8 @@ describe('keepalived in the configuration', () => {
       { addresses: '{ address: "fd00::1", interface: eth0 }' },
       'groups[0].virtual_addresses: have no address of the same family (IPv4 or IPv6) as the servers',
     ],
-    ['a password that is too long', { keepalived: ', password: "123456789"' }, 'password that VRRP can send'],
-    ['a password with a quote', { keepalived: ", password: 'a\"b'" }, 'password that VRRP can send'],
+    ['a password that is too long', { keepalived: ', password: "123456789"' }, 'not a valid VRRP password'],
+    ['a password with a quote', { keepalived: ", password: 'a\"b'" }, 'not a valid VRRP password'],
     [
       'a password and an interval with parts of a second',
       { keepalived: ', password: x, advert_interval: 500ms' },
@@ -134,7 +134,7 @@ describe('keepalived in the configuration', () => {
     [
       'a mail timeout with parts of a second',
       { monitor: ', keepalived: { mail: { to: [a@b], from: a@b, server: 10.0.0.1, timeout: 1500ms } }' },
-      'mail.timeout: has parts of a second (found "1500ms"); whole seconds, as in 1s or 2s',
+      'mail.timeout: has fractional seconds (found "1500ms"); whole seconds, as in 1s or 2s',
     ],
     [
       'the same router ID twice',

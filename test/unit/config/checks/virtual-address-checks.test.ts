@@ -44,28 +44,28 @@ describe('virtual addresses in the configuration', () => {
   }
 
   for (const [written, problem] of [
-    ['10.0.0.100/33', 'has no such prefix'],
-    ['10.0.0.100/0', 'has no such prefix'],
-    ['10.0.0.100/', 'has no such prefix'],
-    ['10.0.0.100/24/24', 'has no such prefix'],
-    ['fd00::1/129', 'has no such prefix'],
+    ['10.0.0.100/33', 'has an invalid prefix length'],
+    ['10.0.0.100/0', 'has an invalid prefix length'],
+    ['10.0.0.100/', 'has an invalid prefix length'],
+    ['10.0.0.100/24/24', 'has an invalid prefix length'],
+    ['fd00::1/129', 'has an invalid prefix length'],
     ['10.0.0.300/32', 'is not an address'],
     ['ts01/32', 'is a host name where an address is required'],
     ['10.0.0.100:6379', 'must not have a port'],
-    ['127.0.0.9/32', 'is a loopback address, which no other host reaches'],
-    ['::1', 'is a loopback address, which no other host reaches'],
+    ['127.0.0.9/32', 'is a loopback address, which other hosts cannot reach'],
+    ['::1', 'is a loopback address, which other hosts cannot reach'],
     ['224.0.0.18/32', 'is a multicast or reserved address'],
     ['ff02::12', 'is a multicast or reserved address'],
     ['fe80::1', 'is a link-local address'],
-    ['0.0.0.0', 'means any address'],
-    ['0.1.2.3', 'is in 0.0.0.0/8, which no host may have'],
+    ['0.0.0.0', 'is the wildcard address'],
+    ['0.1.2.3', 'is in 0.0.0.0/8, which is reserved'],
     ['10.0.0.0/24', 'is the first address of its network'],
     ['10.0.0.255/24', 'is the broadcast address of its network'],
     ['10.0.0.7/30', 'is the broadcast address of its network'],
     ['10.255.255.255/8', 'is the broadcast address of its network'],
-    ['fd00::/64', 'is the anycast address of the routers of its network'],
-    ['::ffff:10.0.0.100', 'is an IPv4 address in the form of IPv6'],
-    ['::ffff:a00:64/128', 'write it as in 10.0.0.100/32'],
+    ['fd00::/64', 'is the subnet-router anycast address of its network'],
+    ['::ffff:10.0.0.100', 'is an IPv4-mapped IPv6 address'],
+    ['::ffff:a00:64/128', 'for example 10.0.0.100/32'],
     ['10.0.0.6/32', 'is the address of a server or a monitor'],
     ['10.0.0.5/24', 'is the address of a server or a monitor'],
   ] as const) {
@@ -78,12 +78,14 @@ describe('virtual addresses in the configuration', () => {
 
   for (const name of ['', 'a/b', 'a b', '.', '..', 'sixteen-letters-', 'eth0:1']) {
     it(`are not on an interface called "${name}"`, () => {
-      expect(problemOf(oneOf('10.0.0.100', name))).to.include('is not the name of an interface');
+      expect(problemOf(oneOf('10.0.0.100', name))).to.include('is not an interface name');
     });
   }
 
   it('are refused on the loopback interface, because no other host can reach it', () => {
-    expect(problemOf(oneOf('10.0.0.100', 'lo'))).to.include('is the loopback interface, which no other host reaches');
+    expect(problemOf(oneOf('10.0.0.100', 'lo'))).to.include(
+      'is the loopback interface, which other hosts cannot reach',
+    );
   });
 
   it('are allowed only once in all groups, whatever their prefix', () => {

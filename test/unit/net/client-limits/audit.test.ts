@@ -11,7 +11,7 @@ const setUp = () => {
   return { lines, timers, log, limitedLog: new RateLimitedLog({ log, timers }) };
 };
 
-describe('clients/audit', () => {
+describe('the audit log', () => {
   const entry: AuditEntry = {
     port: 'RESP',
     by: 'password',
@@ -23,7 +23,7 @@ describe('clients/audit', () => {
     durationMs: 12,
   };
 
-  it('writes a line for each request with a right', () => {
+  it('records every authorized request', () => {
     const { lines, log, limitedLog } = setUp();
     const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
     audit.write(entry);
@@ -34,7 +34,7 @@ describe('clients/audit', () => {
     ]);
   });
 
-  it('counts the refusals of each address separately', () => {
+  it('aggregates denied requests per address', () => {
     const { lines, log, limitedLog } = setUp();
     const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
     const refused = { ...entry, by: null, outcome: 'NOPERM' };
@@ -45,7 +45,7 @@ describe('clients/audit', () => {
     ]);
   });
 
-  it('counts all addresses of one IPv6 network as one address', () => {
+  it('treats an IPv6 /64 as one sender', () => {
     const { lines, log, limitedLog } = setUp();
     const audit = createAudit({ log, limitedLog, onRequest: () => undefined });
     for (let n = 1; n < 9; n += 1) audit.write({ ...entry, by: null, from: `[fd00::${n}]:5000` });

@@ -3,7 +3,7 @@ import { ConnectionLimits, type LimitedConnection } from '../../../../src/net/cl
 
 const MIB = 1_048_576;
 
-describe('clients/connections', () => {
+describe('connection limits', () => {
   let connectionLimits: ConnectionLimits;
   let full: string[];
   let gone: string[];
@@ -31,17 +31,17 @@ describe('clients/connections', () => {
   };
   const enter = (sender: string, usefulAtMs: number | null) => connectionLimits.admit(connection(sender, usefulAtMs));
 
-  it('are free for all clients while there are enough', () => {
+  it('admit every client while there is capacity', () => {
     for (const sender of ['a', 'a', 'a', 'b', 'b']) expect(enter(sender, 1)).to.equal(true);
     expect([full, gone]).to.deep.equal([[], []]);
   });
 
-  it('are limited for each sender: a new connection closes the one that was idle for longest', () => {
+  it('evict the longest-idle connection of a sender at its limit', () => {
     for (const atMs of [30, 10, 20, 40]) expect(enter('a', atMs)).to.equal(true);
     expect([full, gone]).to.deep.equal([['a: connections_per_sender'], ['a 10']]);
   });
 
-  it('are taken from the sender with the most connections when all places are used', () => {
+  it('evict from the sender with the most connections when the port is full', () => {
     for (const [sender, atMs] of [
       ['a', 5],
       ['b', 1],
@@ -54,7 +54,7 @@ describe('clients/connections', () => {
     expect([full, gone]).to.deep.equal([['a: connections'], ['a 5']]);
   });
 
-  it('are never taken from connections that must stay', () => {
+  it('never evict exempt connections', () => {
     for (const atMs of [null, 10, null]) enter('a', atMs);
     expect(enter('a', 20)).to.equal(true);
     expect(gone).to.deep.equal(['a 10']);
@@ -63,7 +63,7 @@ describe('clients/connections', () => {
     expect(gone).to.deep.equal(['a 10', 'a 20']);
   });
 
-  it('limit the memory of each sender', () => {
+  it('cap the buffered bytes of each sender', () => {
     const [first, second, other] = [connection('a', 1), connection('a', 2), connection('b', 3)];
     for (const one of [first, second, other]) connectionLimits.admit(one);
     expect(connectionLimits.setBuffered(first, 5 * MIB)).to.equal(true);
@@ -75,7 +75,7 @@ describe('clients/connections', () => {
     expect(connectionLimits.setBuffered(second, 8 * MIB)).to.equal(true);
   });
 
-  it('give each sender less memory when many senders use much', () => {
+  it('shrink the quota of each sender under memory pressure', () => {
     connectionLimits = new ConnectionLimits({ max: 100, maxPerSender: 3, onFull: () => undefined });
     const guests = Array.from({ length: 20 }, (_, n) => connection(`sender ${n}`, n));
     for (const one of guests) connectionLimits.admit(one);

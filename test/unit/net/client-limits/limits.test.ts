@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { createClientLimits } from '../../../../src/net/client-limits/limits.js';
 
-describe('the limits of clients', () => {
-  it('are logged separately for each host, whatever its port, and for each IPv6 network', () => {
+describe('client limits', () => {
+  it('are logged per host or IPv6 /64, regardless of the port', () => {
     const keys = new Set<string>();
     const limits = createClientLimits({ warnCounted: (key) => void keys.add(key) });
     for (const client of ['10.0.0.1:4000', '10.0.0.1:4001', '10.0.0.1', '10.0.0.2:4000'])

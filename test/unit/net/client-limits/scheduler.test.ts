@@ -2,11 +2,11 @@ import { expect } from 'chai';
 import { FairScheduler, type Scheduler } from '../../../../src/net/client-limits/scheduler.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
-describe('clients/turns', () => {
+describe('FairScheduler', () => {
   let timers: ReturnType<typeof createManualTimers>;
   let throttled: string[];
   let scheduler: Scheduler;
-  /** The processor time used so far. On the manual clock, work takes no other time. */
+  /** CPU time consumed so far. Work does not advance the manual clock. */
   let usedMs: number;
 
   beforeEach(() => {
@@ -20,7 +20,7 @@ describe('clients/turns', () => {
     });
   });
 
-  /** Requests this many pieces of work with this cost, and counts the finished ones. */
+  /** Schedules jobs of a given cost and counts completions. */
   const ask = (sender: string, pieces: number, costMs: number) => {
     const asked = { done: 0 };
     scheduler.schedule(sender, () => {
@@ -31,14 +31,14 @@ describe('clients/turns', () => {
     return asked;
   };
 
-  it('answer a sender with few requests at once', () => {
+  it('serves a light sender immediately', () => {
     for (let n = 0; n < 100; n += 1) {
       expect(ask('a', 1, 0.1).done).to.equal(1);
       timers.advance(10);
     }
   });
 
-  it('give a flood a tenth of the time, however long it lasts', () => {
+  it('limits a sustained flood to 10% of CPU time', () => {
     ask('flood', 1_000_000, 0.2);
     timers.advance(1000);
     expect(usedMs).to.be.within(80, 120);
@@ -46,14 +46,14 @@ describe('clients/turns', () => {
     expect(usedMs).to.be.within(900, 1100);
   });
 
-  it('give many floods together no more than a tenth of the time', () => {
+  it('limits concurrent floods to 10% in total', () => {
     for (let n = 0; n < 50; n += 1) ask(`flood ${n}`, 1_000_000, 0.2);
     const startMs = usedMs;
     timers.advance(10_000);
     expect(usedMs - startMs).to.be.within(800, 1200);
   });
 
-  it('answer other senders at once during floods', () => {
+  it('serves other senders immediately during a flood', () => {
     for (let n = 0; n < 50; n += 1) ask(`flood ${n}`, 1_000_000, 0.2);
     timers.advance(100);
     for (let n = 0; n < 100; n += 1) {
@@ -62,7 +62,7 @@ describe('clients/turns', () => {
     }
   });
 
-  it('let no new sender overtake those that already wait', () => {
+  it('does not let a new sender overtake queued ones', () => {
     const first = ask('first', 1, 10);
     const waiting = Array.from({ length: 20 }, (_, n) => ask(`early ${n}`, 1, 0.2));
     for (let n = 0; n < 1000 && waiting.some(({ done }) => done === 0); n += 1) {
@@ -73,14 +73,14 @@ describe('clients/turns', () => {
     expect(timers.nowMs()).to.be.below(50);
   });
 
-  it('let every one of many floods make progress', () => {
+  it('starves no sender during concurrent floods', () => {
     const floods = Array.from({ length: 50 }, (_, n) => ask(`flood ${n}`, 1_000_000, 0.2));
     timers.advance(1000);
     const done = floods.map((flood) => flood.done);
     expect(Math.min(...done)).to.be.at.least(Math.max(...done) - 5);
   });
 
-  it('treat a sender with one expensive request like a flood for a while', () => {
+  it('temporarily demotes a sender after an expensive request', () => {
     ask('flood', 1_000_000, 0.2);
     ask('costly', 1, 30);
     timers.advance(110);
@@ -90,7 +90,7 @@ describe('clients/turns', () => {
     expect(ask('costly', 1, 0.2).done).to.equal(1);
   });
 
-  it('report a sender with too many requests about once a second', () => {
+  it('reports a throttled sender about once a second', () => {
     ask('flood', 1_000_000, 0.2);
     ask('modest', 1, 0.1);
     timers.advance(900);
@@ -99,7 +99,7 @@ describe('clients/turns', () => {
     expect(throttled).to.deep.equal(['flood', 'flood', 'flood', 'flood']);
   });
 
-  it('also run the work that other work of the same sender starts', () => {
+  it('runs work that is scheduled from within a job of the same sender', () => {
     let left = 3;
     let later = { done: 0 };
     scheduler.schedule('a', () => {
@@ -112,7 +112,7 @@ describe('clients/turns', () => {
     expect([left, later.done, timers.waiting()]).to.deep.equal([0, 2, []]);
   });
 
-  it('do nothing more after they are closed', () => {
+  it('discards queued work on close', () => {
     const flood = ask('flood', 1_000_000, 0.2);
     scheduler.close();
     const { done } = flood;

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { isOwnHost, senderOf } from '../../../../src/net/client-limits/sender.js';
 
-describe('clients/sender', () => {
+describe('sender identification', () => {
   for (const [remoteAddress, sender] of [
     ['10.0.0.9', '10.0.0.9'],
     ['::ffff:10.0.0.9', '10.0.0.9'],

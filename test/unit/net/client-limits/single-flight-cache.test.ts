@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { SingleFlightCache } from '../../../../src/net/client-limits/single-flight-cache.js';
 
-describe('clients/shared-answers', () => {
+describe('SingleFlightCache', () => {
   const setUp = () => {
     const state = { nowMs: 0, made: 0, finish: (_text: string) => undefined as void };
     const answers = new SingleFlightCache({
@@ -16,7 +16,7 @@ describe('clients/shared-answers', () => {
     return { state, answers };
   };
 
-  it('are made once for all clients that ask at the same time, and reused for ten times as long as they took', async () => {
+  it('shares one load among concurrent callers and caches it for ten times its duration', async () => {
     const { state, answers } = setUp();
     const asked = [answers.get('a'), answers.get('a')];
     state.nowMs = 20;
@@ -31,7 +31,7 @@ describe('clients/shared-answers', () => {
     expect(await next).to.equal('a: second');
   });
 
-  it('are made again after they were forgotten, and for another key', async () => {
+  it('loads again after invalidation, and for a different key', async () => {
     const { state, answers } = setUp();
     const first = answers.get('a');
     state.finish('first');
@@ -42,7 +42,7 @@ describe('clients/shared-answers', () => {
     expect(state.made).to.equal(3);
   });
 
-  it('report a failure to all clients that asked, and are then tried again', async () => {
+  it('propagates a failure to all callers without caching it', async () => {
     let made = 0;
     const answers = new SingleFlightCache({
       load: () => Promise.reject(new Error(`${(made += 1)}`)),

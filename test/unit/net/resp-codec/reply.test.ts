@@ -40,7 +40,7 @@ const CASES: readonly [title: string, reply: Reply, resp2: string, resp3: string
   ],
 ];
 
-describe('resp/reply', () => {
+describe('encodeReply', () => {
   for (const [title, reply, resp2, resp3] of CASES) {
     it(title, () => {
       expect(encodeReply(reply, 2).toString()).to.equal(resp2);

@@ -8,7 +8,7 @@ import {
   type DecoderLimits,
 } from '../../../../src/net/resp-codec/request-decoder.js';
 
-/** The decoded bytes as plain text: the words of a command, or `! error`. */
+/** Renders each decoded request as its arguments, or as `! error`. */
 function decodeInPieces(pieces: readonly Buffer[], limits: DecoderLimits): string[] {
   const decoder = new RequestDecoder(limits);
   return pieces
@@ -59,7 +59,7 @@ const CASES: readonly [title: string, bytes: string, wanted: readonly string[]][
   ['a bulk length is at most 512 MiB', '*1\r\n$536870913\r\n', ['! ERR Protocol error: invalid bulk length']],
 ];
 
-describe('resp/request-decoder', () => {
+describe('RequestDecoder', () => {
   for (const [title, bytes, wanted] of CASES) {
     it(title, () => {
       expectDecoded(bytes, wanted, AUTHENTICATED_LIMITS);
@@ -95,14 +95,14 @@ describe('resp/request-decoder', () => {
       expect(decoded).to.deep.equal([{ kind: 'protocolError', text, isTooLarge: true }]);
     });
 
-    it('make each empty request a separate step, so that a flood of them delays no other client', () => {
+    it('let the caller yield after each empty request', () => {
       const decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
       decoder.append(Buffer.from('\r\n*0\r\nPING\r\n'));
       const kinds = [1, 2, 3, 4].map(() => decoder.next()?.kind);
       expect(kinds).to.deep.equal(['nothing', 'nothing', 'command', undefined]);
     });
 
-    it('are those at the moment of decoding', () => {
+    it('take effect at decoding time', () => {
       const decoder = new RequestDecoder(UNAUTHENTICATED_LIMITS);
       decoder.append(
         Buffer.concat([encodeCommand(['AUTH', 'p']), encodeCommand(Array.from({ length: 33 }, () => 'x'))]),
@@ -123,7 +123,7 @@ describe('resp/request-decoder', () => {
     expect(decoder.rest().toString()).to.equal('*1\r\n$3\r\nab');
   });
 
-  it('keeps earlier words when more bytes arrive', () => {
+  it('preserves decoded arguments when more input arrives', () => {
     const decoder = new RequestDecoder(AUTHENTICATED_LIMITS);
     const first = decoder.push(encodeCommand(['a'.repeat(300)]));
     decoder.push(Buffer.from('*1\r\n$1000\r\n'));
@@ -148,7 +148,7 @@ describe('resp/request-decoder', () => {
     );
   });
 
-  it('needs only linear time for a large word that arrives in small pieces', () => {
+  it('decodes a large, fragmented argument in linear time', () => {
     const bytes = encodeCommand([Buffer.alloc(1_000_000)]);
     const decoder = new RequestDecoder(AUTHENTICATED_LIMITS);
     let decoded = 0;

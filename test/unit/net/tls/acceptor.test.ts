@@ -5,7 +5,7 @@ import { makeCertificates, type Certificates } from '../../../kit/certificates.j
 import { waitFor } from '../../../kit/wait-for.js';
 import { ask, HOST, openPort, ORDINARY, PEER, CLIENT, type PortBed } from './port-bed.js';
 
-describe('a port of a monitor', () => {
+describe('TlsAcceptor', () => {
   let certificates: Certificates;
   let port: PortBed;
 
@@ -33,7 +33,7 @@ describe('a port of a monitor', () => {
     });
   }
 
-  it('follows a change of its settings, and keeps the old certificate if the new one is invalid', async () => {
+  it('applies new settings, but keeps the old certificate if the new one is invalid', async () => {
     await open(null);
     const { monitorTls } = port;
     monitorTls.replace({ ...certificates, acceptsPlain: false });
@@ -42,7 +42,7 @@ describe('a port of a monitor', () => {
     expect([await ask(port.connectTls()), await ask(port.connect())]).to.deep.equal(['SOME WORDS', null]);
   });
 
-  it('answers a client that ends its side with its request', async () => {
+  it('replies to a client that half-closes after its request', async () => {
     await open(false);
     const client = port.connectTls();
     const answer = ask(client);
@@ -51,7 +51,7 @@ describe('a port of a monitor', () => {
     await once(client, 'close');
   });
 
-  it('resumes the session of a client', async () => {
+  it('supports session resumption', async () => {
     await open(false);
     const first = port.connectTls();
     const [session] = (await Promise.all([once(first, 'session'), ask(first)]))[0] as [Buffer];
@@ -60,7 +60,7 @@ describe('a port of a monitor', () => {
     expect(second.isSessionReused()).to.equal(true);
   });
 
-  it('allows no second handshake in a connection', async () => {
+  it('rejects renegotiation', async () => {
     await open(false);
     const client = port.connectTls({ maxVersion: 'TLSv1.2' });
     expect(await ask(client)).to.equal('SOME WORDS');
@@ -69,7 +69,7 @@ describe('a port of a monitor', () => {
     expect(String(await refusal)).to.match(/no.renegotiation/i);
   });
 
-  /** Each turn costs so much that the next stranger has to wait. */
+  /** Makes each slice so expensive that the next unauthenticated client has to wait. */
   const openBusy = async (): Promise<void> => {
     await open(false);
     port.cost.perTurnMs = 1000;
@@ -77,7 +77,7 @@ describe('a port of a monitor', () => {
     await waitFor('the first client', () => port.passed.length === 1);
   };
 
-  it('gives TLS nothing that a client sends before its turn, while another monitor is served', async () => {
+  it('defers the handshake of a throttled client while still serving peers', async () => {
     await openBusy();
     const client = port.connectTls();
     await waitFor('the client', () => port.heard().includes(ORDINARY));
@@ -89,12 +89,12 @@ describe('a port of a monitor', () => {
     expect(await ask(client)).to.equal('SOME WORDS');
   });
 
-  it('lets later requests of a client wait for its turn, too, but not the messages of another monitor', async () => {
+  it('throttles clients after the handshake too, but never peers', async () => {
     await open(false);
     const [client, monitor] = [port.connectTls(), port.connectTls({ socket: port.connect(PEER) })];
     await Promise.all([client, monitor].map(ask));
     port.cost.perTurnMs = 1000;
-    for (const turn of ['modest', 'other']) expect([turn, await ask(client)]).to.deep.equal([turn, 'SOME WORDS']);
+    for (const tier of ['priority', 'bulk']) expect([tier, await ask(client)]).to.deep.equal([tier, 'SOME WORDS']);
     const answers: string[] = [];
     const last = ask(client).then(() => answers.push('client'));
     for (let n = 0; n < 5; n += 1) answers.push(`monitor ${await ask(monitor)}`);
@@ -107,7 +107,7 @@ describe('a port of a monitor', () => {
     ['ends its side', (socket: Socket) => socket.end()],
     ['resets the connection', (socket: Socket) => socket.resetAndDestroy()],
   ] as const) {
-    it(`forgets a client that ${how} while it waits for its turn`, async () => {
+    it(`drops a client that ${how} while queued`, async () => {
       await openBusy();
       const client = port.connect();
       client.write(Buffer.from([22, 3, 1]));
@@ -118,7 +118,7 @@ describe('a port of a monitor', () => {
     });
   }
 
-  it('passes on the error when a client resets its connection', async () => {
+  it('forwards a connection reset', async () => {
     await open(false);
     const socket = port.connect();
     expect(await ask(port.connectTls({ socket }))).to.equal('SOME WORDS');
@@ -127,7 +127,7 @@ describe('a port of a monitor', () => {
     expect(port.errors).to.deep.equal(['ECONNRESET']);
   });
 
-  it('tells of a client that never finishes its handshake', async () => {
+  it('reports a client that never finishes its handshake', async () => {
     await open(false);
     port.connect(CLIENT);
     await waitFor('the connection', () => port.timers.waiting().length === 1);
@@ -135,7 +135,7 @@ describe('a port of a monitor', () => {
     expect(port.limits.counts().get('unfinished_request')).to.equal(1);
   });
 
-  it('allows at most a thousand silent connections, and closes the oldest for a new one', async () => {
+  it('evicts the oldest pending connection beyond 1000', async () => {
     await open(true);
     const connected = async () => {
       const socket = port.connect(CLIENT).resume();
@@ -151,7 +151,7 @@ describe('a port of a monitor', () => {
     expect(await ask(port.connect())).to.equal('SOME WORDS');
   });
 
-  it('gives a client ten seconds until TLS is established', async () => {
+  it('times out a handshake after ten seconds', async () => {
     await open(true);
     const [silent, begun] = [port.connect(), port.connect()];
     begun.write(Buffer.from([22]));
@@ -162,7 +162,7 @@ describe('a port of a monitor', () => {
     await Promise.all([silent, begun].map((socket) => once(socket.resume(), 'close')));
   });
 
-  it('ends all waiting connections when it is closed', async () => {
+  it('destroys pending connections on close', async () => {
     await open(true);
     port.connect();
     port.connect();

@@ -2,10 +2,10 @@ import { expect } from 'chai';
 import { HandshakeScheduler } from '../../../../src/net/tls/handshake-scheduler.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
-/** Processor time for one part of a handshake. */
+/** The CPU cost of one handshake step. */
 const PART_MS = 2;
 
-describe('tls/handshake-turns', () => {
+describe('HandshakeScheduler', () => {
   let timers: ReturnType<typeof createManualTimers>;
   let throttled: string[];
   let done: string[];
@@ -22,7 +22,7 @@ describe('tls/handshake-turns', () => {
     });
   });
 
-  /** Both parts of a handshake; the client sends the second one when it has the answer to the first. */
+  /** A two-step handshake, in which the second step follows the reply to the first. */
   const shakeHands = (sender: string, name = sender): void => {
     const part = (run: () => void) => () => {
       usedMs += PART_MS;
@@ -37,20 +37,20 @@ describe('tls/handshake-turns', () => {
     );
   };
 
-  it('give a flood a tenth of the time, and tell of it', () => {
+  it('limits a flood to 10% of CPU time and reports it', () => {
     for (let n = 0; n < 950; n += 1) shakeHands('flood');
     timers.advance(5000);
     expect(usedMs).to.be.within(450, 550);
     expect(throttled).to.include('flood');
   });
 
-  it('let a sender complete what has begun before it begins more', () => {
+  it('finishes the handshakes that a sender has in progress before starting new ones', () => {
     for (let n = 0; n < 950; n += 1) shakeHands('flood', String(n));
     timers.advance(5000);
     expect(done.length).to.be.above((usedMs / PART_MS) * 0.4);
   });
 
-  it('complete the only handshake of an address soon during floods from many others', () => {
+  it('completes a lone handshake promptly while other senders flood', () => {
     for (let n = 0; n < 950; n += 1) shakeHands(`flood ${n % 20}`);
     timers.advance(1000);
     for (let n = 0; n < 10; n += 1) {
@@ -61,7 +61,7 @@ describe('tls/handshake-turns', () => {
     }
   });
 
-  it('do nothing more after they are closed', () => {
+  it('discards queued steps on close', () => {
     for (let n = 0; n < 950; n += 1) shakeHands('flood');
     scheduler.close();
     const beforeMs = usedMs;

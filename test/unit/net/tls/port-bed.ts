@@ -9,24 +9,24 @@ import type { Certificates } from '../../../kit/certificates.js';
 import { createManualTimers, type ManualTimers } from '../../../kit/manual-timers.js';
 import { createReception } from '../../../kit/monitor/reception.js';
 
-/** The port, another monitor, and two other clients. */
+/** The addresses of the listener, a peer and two clients. */
 export const [HOST, PEER, CLIENT, ORDINARY] = ['127.72.6.1', '127.72.6.2', '127.72.6.3', '127.72.6.4'];
 
-/** A port of a monitor that answers each request with the same text in capitals. */
+/** A listener that echoes each request in upper case. */
 export interface PortBed {
   readonly timers: ManualTimers;
   readonly limits: ClientLimits;
   readonly monitorTls: MonitorTls;
   readonly tls: TlsAcceptor;
-  /** The addresses of the connections that were passed on. */
+  /** The remote addresses of accepted connections. */
   readonly passed: (string | undefined)[];
-  /** The codes of their errors. */
+  /** Error codes seen on accepted connections. */
   readonly errors: (string | undefined)[];
-  /** How much processor time each turn costs, in ms. It is 0 at first. */
+  /** The simulated CPU cost of a time slice; initially 0. */
   readonly cost: { perTurnMs: number };
-  /** The addresses of clients from which something has arrived. */
+  /** Clients from which data has been received. */
   heard(): (string | undefined)[];
-  /** The addresses of clients to which something was sent. */
+  /** Clients to which data has been sent. */
   answered(): (string | undefined)[];
   connect(from?: string): Socket;
   connectTls(options?: Pick<ConnectionOptions, 'socket' | 'session' | 'maxVersion'>): TLSSocket;
@@ -90,7 +90,7 @@ export async function openPort(certificates: Certificates, acceptsPlain: boolean
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 const addressesOf = (sockets: readonly Socket[]) => sockets.map(({ remoteAddress }) => remoteAddress);
 
-/** The answer to this text. Null if the connection ends without an answer. */
+/** Resolves with the reply, or null if the connection closes first. */
 export function ask(socket: Socket): Promise<string | null> {
   socket.write('some words');
   return new Promise((resolve) => {

@@ -21,7 +21,7 @@ describe('address', () => {
     ['ts01:65535', 'ts01', 65_535],
   ];
   for (const [id, host, port] of IDS) {
-    it(`splits ${id}, and puts it together again`, () => {
+    it(`round-trips ${id}`, () => {
       expect(splitAddress(id)).to.deep.equal({ host, port });
       expect(readAddress(id)).to.deep.equal({ host, port });
       expect(joinAddress(host, port)).to.equal(id);
@@ -30,7 +30,7 @@ describe('address', () => {
   }
 
   for (const text of ['', ':', ':6379', '10.0.0.5', 'a:', 'a:0', 'a:65536', 'a:6x', 'a:-1', 'a:1e3', 'a: 1', '[]:1']) {
-    it(`refuses ${JSON.stringify(text)} as an address`, () => {
+    it(`rejects ${JSON.stringify(text)}`, () => {
       expect(readAddress(text)).to.equal(null);
     });
   }
@@ -46,7 +46,7 @@ describe('address', () => {
     ['', '', null],
   ];
   for (const [text, host, port] of GIVEN) {
-    it(`splits ${JSON.stringify(text)} and keeps its spelling`, () => {
+    it(`splits ${JSON.stringify(text)} without normalizing it`, () => {
       expect(splitGiven(text)).to.deep.equal({ host, port });
     });
   }
@@ -73,7 +73,7 @@ describe('address', () => {
     ['10.0.0', null],
     ['ts02', null],
   ] as const) {
-    it(`has ${canonical ?? 'no standard form'} for the host ${host}`, () => {
+    it(`canonicalizes ${host} to ${canonical}`, () => {
       expect(canonicalHost(host)).to.equal(canonical);
     });
   }
@@ -88,7 +88,7 @@ describe('addresses', () => {
     ['[fd00::5]', 'fd00::5', null],
     ['[fd00::5]:6379', 'fd00::5', 6379],
   ] as const) {
-    it(`reads ${text}`, () => {
+    it(`include ${text}`, () => {
       expect(parseAddress(text)).to.deep.equal({ host, port });
     });
   }
@@ -104,14 +104,14 @@ describe('addresses', () => {
     '[10.0.0.5]',
     '10.0.0.256',
   ]) {
-    it(`refuses "${text}" as E_HOST_NAME`, () => {
+    it(`exclude "${text}", with E_HOST_NAME`, () => {
       expect(() => parseAddress(text))
         .to.throw(AppError, `"${text}" is not an IP address`)
         .with.property('code', 'E_HOST_NAME');
     });
   }
 
-  it('are sorted by number, not by text: IPv4 before IPv6, then by port', () => {
+  it('sort numerically, IPv4 before IPv6, then by port', () => {
     const ordered = [
       '9.0.0.1:1',
       '10.0.0.5:6379',
@@ -125,7 +125,7 @@ describe('addresses', () => {
     expect(ordered.toReversed().toSorted(compareAddresses)).to.deep.equal(ordered);
   });
 
-  it('have a total order for any texts', () => {
+  it('are totally ordered for arbitrary strings', () => {
     const address = fc.oneof(
       fc.string(),
       fc.ipV4(),

@@ -23,12 +23,12 @@ describe('an address', () => {
     ['', false],
   ];
   for (const [host, isOwn] of cases) {
-    it(`"${host}" is ${isOwn ? '' : 'not '}of this host`, () => {
+    it(`"${host}" is ${isOwn ? '' : 'not '}local`, () => {
       expect(isOwnAddress(host, interfaces)).to.equal(isOwn);
     });
   }
 
-  it('is of this host only if it is in 127.0.0.0/8, when the interfaces cannot be read', () => {
+  it('is local only within 127.0.0.0/8 if the interfaces are unknown', () => {
     const unreadable = ownInterfaces(() => {
       throw new Error('uv_interface_addresses returned Unknown system error 97');
     });

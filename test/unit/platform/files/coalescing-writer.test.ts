@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { CoalescingWriter } from '../../../../src/platform/files/coalescing-writer.js';
 
-/** A disk whose writes end when the test says so. */
+/** A fake disk whose writes the test completes manually. */
 function slowDisk() {
   const written: number[] = [];
   const endings: { resolve: () => void; reject: (error: Error) => void }[] = [];
@@ -20,7 +20,7 @@ function slowDisk() {
 }
 
 describe('CoalescingWriter', () => {
-  it('writes at once if no other write is in progress', async () => {
+  it('writes immediately when idle', async () => {
     const { writer, written, end } = slowDisk();
     const done = writer.write(1);
     expect(written).to.deep.equal([1]);
@@ -28,7 +28,7 @@ describe('CoalescingWriter', () => {
     await done;
   });
 
-  it('writes only the latest of the waiting values, and resolves all their promises', async () => {
+  it('writes only the latest pending value and resolves every caller', async () => {
     const { writer, written, end } = slowDisk();
     const ended: number[] = [];
     const all = [1, 2, 3, 4].map((value) => writer.write(value).then(() => ended.push(value)));
@@ -41,7 +41,7 @@ describe('CoalescingWriter', () => {
     expect(written).to.deep.equal([1, 4]);
   });
 
-  it('reports a failure only to the callers whose value was in that write, and continues with the rest', async () => {
+  it('rejects only the callers of a failed write, then continues', async () => {
     const { writer, written, end } = slowDisk();
     const outcomes = [1, 2, 3].map((value) =>
       writer.write(value).then(
@@ -59,12 +59,12 @@ describe('CoalescingWriter', () => {
     expect(written).to.deep.equal([1, 3, 4]);
   });
 
-  it('never has two writes in progress', async () => {
+  it('never overlaps writes', async () => {
     let running = 0;
-    let most = 0;
+    let peak = 0;
     const writer = new CoalescingWriter(async () => {
       running += 1;
-      most = Math.max(most, running);
+      peak = Math.max(peak, running);
       await new Promise<void>((resolve) => setImmediate(resolve));
       running -= 1;
     });
@@ -75,10 +75,10 @@ describe('CoalescingWriter', () => {
       if (round % 7 === 0) await new Promise<void>((resolve) => setImmediate(resolve));
     }
     await Promise.all(all);
-    expect(most).to.equal(1);
+    expect(peak).to.equal(1);
   });
 
-  it('finishes accepted writes when it is closed, and accepts no more', async () => {
+  it('drains accepted writes on close and rejects new ones', async () => {
     const { writer, written, end } = slowDisk();
     const accepted = Promise.all([writer.write(1), writer.write(2)]);
     const closed = writer.close();

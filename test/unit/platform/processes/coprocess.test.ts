@@ -9,7 +9,7 @@ import { createManualTimers } from '../../../kit/manual-timers.js';
 
 const TIMEOUT_MS = 1000;
 
-describe('a program behind a socket', () => {
+describe('a socket-activated coprocess', () => {
   let directory: string;
   let path: string;
   let server: Server;
@@ -27,7 +27,7 @@ describe('a program behind a socket', () => {
     rmSync(directory, { recursive: true });
   });
 
-  /** Starts a program for each connection, like the service manager. The program sends each line back. */
+  /** Emulates socket activation with an echo server. */
   const listen = () =>
     new Promise<void>((resolve) => {
       server = createServer((socket) => void connections.push(socket.on('data', (bytes) => socket.write(bytes))));
@@ -39,7 +39,7 @@ describe('a program behind a socket', () => {
     return { timers };
   };
 
-  it('answers, and is connected again after it has ended, but not at once', async () => {
+  it('responds, and reconnects after a delay if the program exits', async () => {
     await listen();
     const { timers } = open();
     expect(await program.ask('one', TIMEOUT_MS)).to.deep.equal({ isAnswered: true, line: 'one' });
@@ -52,7 +52,7 @@ describe('a program behind a socket', () => {
     expect(connections).to.have.length(2);
   });
 
-  it('gives the reason if it cannot be reached', async () => {
+  it('reports why it is unreachable', async () => {
     server = createServer();
     open();
     const answer = await program.ask('one', TIMEOUT_MS);

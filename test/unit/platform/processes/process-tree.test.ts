@@ -45,14 +45,14 @@ describe('a program under a guard', () => {
 
   // A command never has a cgroup.
   for (const mode of ['leased', 'command'] as const) {
-    it(`has no process left after its limit, as ${mode}`, async () => {
+    it(`leaves no process behind after its timeout, in ${mode} mode`, async () => {
       await start(mode);
       tree.killAfter(30);
       expect(await tree.ended).to.deep.equal({ kind: 'killed', signal: 9 });
       expect(living()).to.deep.equal([]);
     });
 
-    it(`has no process left after the end of its caller, as ${mode}`, async () => {
+    it(`leaves no process behind when its caller exits, in ${mode} mode`, async () => {
       await start(mode);
       tree.guard.stdio[3]?.destroy();
       await tree.ended;
@@ -60,7 +60,7 @@ describe('a program under a guard', () => {
     });
   }
 
-  it('has no process left after SIGTERM has ended it', async () => {
+  it('leaves no process behind after SIGTERM', async () => {
     await start('leased');
     tree.terminate();
     expect(await tree.ended).to.deep.equal({ kind: 'killed', signal: 15 });
@@ -70,18 +70,18 @@ describe('a program under a guard', () => {
   it('is killed by the kernel when its guard is killed', async () => {
     await start('command');
     const fds = `/proc/${tree.guard.pid}/fd`;
-    /** How many pipes the guard holds by both ends. */
+    /** Counts the pipes of which the guard holds both ends. */
     const armed = (): number => {
       try {
         const links = readdirSync(fds).map((fd) => readlinkSync(join(fds, fd)));
-        return links.filter((link, place) => link.startsWith('pipe:') && links.indexOf(link) < place).length;
+        return links.filter((link, index) => link.startsWith('pipe:') && links.indexOf(link) < index).length;
       } catch {
         return 0;
       }
     };
     await waitFor('a pipe for each of the three process groups', () => armed() === 3);
     tree.guard.kill('SIGKILL');
-    expect(await tree.ended).to.deep.equal({ kind: 'guardLost', reason: 'its guard has ended with SIGKILL' });
+    expect(await tree.ended).to.deep.equal({ kind: 'guardLost', reason: 'its guard exited with SIGKILL' });
     await waitFor('the end of all processes', () => living().length === 0);
   });
 

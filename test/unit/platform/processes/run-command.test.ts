@@ -18,35 +18,35 @@ describe('a command', () => {
 
   afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
-  /** A script that starts a daemon, writes down its PID, and hangs. */
+  /** A script that starts a daemon, records its PID and hangs. */
   const waiting = () => ['/bin/sh', '-c', `(setsid sleep 60 & echo $! >${join(dir, 'pid')}); sleep 60`];
   const isAlive = () => {
     const stat = readProcStat(Number(readFileSync(join(dir, 'pid'), 'utf8')));
     return stat !== null;
   };
 
-  it('runs without a shell, and fails with the start of its error output', async () => {
+  it('runs without a shell and reports the start of standard error on failure', async () => {
     expect(await run([process.execPath, '-e', 'process.exit(0)', '$(false)'], 5000)).to.equal(null);
     const failing = [process.execPath, '-e', 'console.error("no such region\\nat all"); process.exit(3)'];
     expect(await run(failing, 5000)).to.equal(`${process.execPath}: no such region`);
-    expect(await run(['/bin/sh', '-c', 'exit 3'], 5000)).to.equal('/bin/sh: ended with 3');
-    expect(await run(['/bin/sh', '-c', 'kill -9 $$'], 5000)).to.equal('/bin/sh: ended with SIGKILL');
+    expect(await run(['/bin/sh', '-c', 'exit 3'], 5000)).to.equal('/bin/sh: exited with 3');
+    expect(await run(['/bin/sh', '-c', 'kill -9 $$'], 5000)).to.equal('/bin/sh: exited with SIGKILL');
     expect(await run(['/nothing/here'], 5000)).to.include('ENOENT');
     expect(await run([], 5000)).to.equal('there is no command');
   });
 
-  it('succeeds although a remaining child process keeps its output open', async () => {
+  it('succeeds even if a descendant holds its output open', async () => {
     expect(await run(['/bin/sh', '-c', `sleep 60 & echo $! >${join(dir, 'pid')}`], 5000)).to.equal(null);
     expect(isAlive()).to.equal(true);
     process.kill(Number(readFileSync(join(dir, 'pid'), 'utf8')));
   });
 
-  it('is killed with all its child processes when it takes too long', async () => {
-    expect(await run(waiting(), 1000)).to.equal('/bin/sh: took longer than 1000 ms');
+  it('is killed with its descendants on timeout', async () => {
+    expect(await run(waiting(), 1000)).to.equal('/bin/sh: timed out after 1000 ms');
     expect(isAlive()).to.equal(false);
   });
 
-  it('is killed with all its child processes when it is cancelled, and does not start after that', async () => {
+  it('is killed with its descendants on cancellation, and does not start if already cancelled', async () => {
     const control = new AbortController();
     const running = run(waiting(), 5000, control.signal);
     await waitFor('the program to run', () => readIfThere(join(dir, 'pid')) !== '');

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { durationText, sizeText } from '../../../../src/platform/values/measure-text.js';
 
-describe('sizes and durations for people', () => {
+describe('human-readable sizes and durations', () => {
   const sizes: readonly (readonly [number, string])[] = [
     [0, '0 B'],
     [999, '999 B'],

@@ -4,7 +4,7 @@ import { endpoint, hostAddress } from '../../../../src/platform/values/address.j
 import { url } from '../../../../src/platform/values/word.js';
 import { duration, size, wholeSeconds } from '../../../../src/platform/values/quantity.js';
 
-describe('values of the configuration', () => {
+describe('configuration value parsing', () => {
   const durations: readonly [unknown, number | string][] = [
     ['500ms', 500],
     ['5s', 5000],
@@ -32,8 +32,8 @@ describe('values of the configuration', () => {
   for (const [text, expected] of [
     ['2s', 2000],
     ['2000ms', 2000],
-    ['1500ms', 'has parts of a second'],
-    ['2.5s', 'has parts of a second'],
+    ['1500ms', 'has fractional seconds'],
+    ['2.5s', 'has fractional seconds'],
     ['11m', 'is out of range'],
   ] as const) {
     it(`reads ${text} in whole seconds: ${expected}`, () => {
@@ -76,9 +76,9 @@ describe('values of the configuration', () => {
     ['[fd00::zz]:1', 'is not an address'],
     ['', 'is not an address'],
     [6379, 'is not an address'],
-    ['0.0.0.0:6379', 'means any address, so no other host can use it'],
-    ['::', 'means any address, so no other host can use it'],
-    ['fe80::1%eth0', 'names an interface, which means nothing on other hosts'],
+    ['0.0.0.0:6379', 'is the wildcard address, which other hosts cannot connect to'],
+    ['::', 'is the wildcard address, which other hosts cannot connect to'],
+    ['fe80::1%eth0', 'has a zone ID, which is meaningless on other hosts'],
     ['ts01', 'is a host name where an address is required'],
     ['ts01.example.org:6379', 'is a host name where an address is required'],
     ['localhost', 'is a host name where an address is required'],
@@ -95,9 +95,9 @@ describe('values of the configuration', () => {
     ['https://example.org/hook?token=x', null],
     ['smtp://ops:secret@10.0.0.25', 'has a password'],
     ['https://token@example.org/hook', 'has a password'],
-    ['ftp://example.org', 'is not such a URL'],
-    ['smtp:10.0.0.25', 'is not such a URL'],
-    ['10.0.0.25', 'is not such a URL'],
+    ['ftp://example.org', 'is not a supported URL'],
+    ['smtp:10.0.0.25', 'is not a supported URL'],
+    ['10.0.0.25', 'is not a supported URL'],
   ] as const) {
     it(`finds that ${text} ${problem ?? 'is a URL'}`, () => {
       const reading = url('smtp', 'https').read(text);
@@ -107,12 +107,12 @@ describe('values of the configuration', () => {
 
   it('refuses a port if only an address is allowed', () => {
     expect(hostAddress.read('10.0.0.5:1')).to.deep.equal({
-      problem: 'must not have a port, because there is a key for the port',
+      problem: 'must not have a port, which is set by a separate key',
       hint: 'write 10.0.0.5',
     });
   });
 
-  it('suggests the most similar word, if it is similar enough', () => {
+  it('suggests the closest match for a typo', () => {
     const words = ['down_after', 'reboot_after', 'max_lag', 'tls'];
     expect(nearest('down_afer', words)).to.equal('down_after');
     expect(nearest('downafter', words)).to.equal('down_after');

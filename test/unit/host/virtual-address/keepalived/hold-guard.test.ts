@@ -41,7 +41,7 @@ describe('the guard of a track file', () => {
     timers.advance(500);
     const text = 'quorate-hold does not answer';
     expect(await Promise.all(orders)).to.deep.equal([text, text]);
-    expect(await guard.order(300)).to.match(/^quorate-hold: (it ended with SIGKILL|its input is closed)$/);
+    expect(await guard.order(300)).to.match(/^quorate-hold: (it exited with SIGKILL|its input is closed)$/);
   });
 
   it('has not accepted an order if it ended before it repeated it, and is started again for a later order', async () => {
