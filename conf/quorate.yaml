@@ -161,7 +161,7 @@ groups:
     # How long the master must stay down before it is replaced. If it comes back earlier, nothing happens.
     confirm_delay: 0s
 
-    # manual: after a failover the first server of the order stays failed, and becomes no replica, until ts init.
+    # manual: after a failover the first server of the order stays failed, and becomes no replica, until ts rejoin.
     rejoin: automatic
 
     # Servers that never become the master, for example a replica for reports, or at a remote site.

@@ -20,12 +20,13 @@ const COMMON = {
 /** All bundles must use the same class for errors. */
 const ERRORS = './dist/src/platform/errors.js';
 
-// The everyday commands of ts are one file. Large commands stay outside, because Node would have to parse them at every
+// The everyday commands of ts are one file. What they load with import() stays outside, or Node would parse it at every
 // start. The simulator is not bundled at all: its threads load it by the name of a file.
 const largeCommands = new Set();
 const leaveOutLargeCommands = (bundler) =>
-  bundler.onResolve({ filter: /^\.\/commands\/(cluster|drain|host|run|watch)\// }, ({ path, resolveDir }) => {
+  bundler.onResolve({ filter: /^\.\// }, ({ kind, path, resolveDir }) => {
     const module = relative('dist/src', join(resolveDir, path));
+    if (kind !== 'dynamic-import' || !/^cli\/(commands|watch)\/(?!simulate)/.test(module)) return undefined;
     largeCommands.add(module);
     return { path: `../programs/${flat(module)}.js`, external: true };
   });

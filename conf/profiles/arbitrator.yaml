@@ -1,5 +1,5 @@
 # A master, a slave, and an arbitrator (10.0.0.7) that only votes. The slave takes over after a minute, and the master
-# comes back only by ts init. The same file goes on every host. docs/guides/arbitrator.md
+# comes back only by ts rejoin. The same file goes on every host. docs/guides/arbitrator.md
 monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
   secret_file: /etc/quorate/secret

@@ -101,4 +101,4 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: '{{ $value }} events of group {{ $labels.group }} have not been sent by {{ $labels.channel }}'
-          description: '`ts show events` has the reason. They are sent as soon as the receiver takes them.'
+          description: '`ts show notifications` has the reason. They are sent as soon as the receiver takes them.'

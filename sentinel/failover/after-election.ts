@@ -21,7 +21,7 @@ import {
   soleMaster,
   whyUnfit,
 } from '../detection/successor.js';
-import { noReplica } from '../detection/force.js';
+import { masterDown, noReplica } from '../detection/force.js';
 import { forcedTarget, type Pause, type GroupState } from '../model/group-state.js';
 import { emitPromote } from './underway.js';
 import { healthOf } from '../state/server-health.js';
@@ -216,6 +216,12 @@ function lostMasterTask(target: ServerId): Extract<Task, { kind: 'failover' }> {
  */
 function requestedTask(state: State, id: string): Task | null {
   const change = state.requests.get(id)?.change;
+  const { groupState } = state.record;
+  // The master may have been lost since the request was accepted.
+  if (change?.kind === 'failover' && change.isPlanned === true && state.isOdown && groupState !== null) {
+    endRequests(state, masterDown(state, groupState.master));
+    return null;
+  }
   const task = change === undefined ? null : taskFor(state, change, id);
   if (task === null && change?.kind === 'failover') endRequests(state, noReplica(state));
   if (task === null && change?.kind === 'force') endRequests(state, { kind: 'changeEnding' });

@@ -275,6 +275,7 @@ function impossible(state: State, change: Change): Outcome | null {
   if (change.kind !== 'failover') return impossibleMembers(state, change);
   if (groupState === null) return { kind: 'noMaster' };
   const { master } = groupState;
+  if (change.isPlanned === true && state.isOdown) return masterDown(state, master);
   if (!state.isOdown && healthOf(state, master).isDown) return { kind: 'masterDoubtful', master };
   const fit = successors(state, { ...change, takesFailed: true });
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
@@ -339,6 +340,7 @@ function isSameChange(a: Change, b: Change): boolean {
   if (a.kind === 'reset' || b.kind === 'reset') return false;
   if (a.kind === 'force') return b.kind === 'force' && a.server === b.server;
   if (a.kind === 'pause' || b.kind === 'pause' || b.kind === 'force') return false;
-  if (a.kind === 'failover' || b.kind === 'order' || b.kind === 'failover') return a.kind === b.kind;
+  if (a.kind === 'failover') return b.kind === 'failover' && a.isPlanned === b.isPlanned;
+  if (b.kind === 'order' || b.kind === 'failover') return false;
   return a.kind === b.kind && a.monitor === b.monitor && a.server === b.server;
 }

@@ -5,8 +5,8 @@ import type { Pause } from './group-state.js';
 export type Change =
   /** Make this the order; its first server becomes master by a switchover. */
   | { readonly kind: 'order'; readonly order: readonly ServerId[] }
-  /** Move the master to the best replica: a switchover when it is healthy, a promotion when it is lost. */
-  | { readonly kind: 'failover'; readonly acceptLossBytes: number }
+  /** Move the master to the best replica: a switchover when it is healthy, a promotion when it is lost, unless `isPlanned`. */
+  | { readonly kind: 'failover'; readonly acceptLossBytes: number; readonly isPlanned?: true | undefined }
   /** Promote this server in the place of a lost master, whatever data it has. */
   | { readonly kind: 'force'; readonly server: ServerId }
   /** Go on without the absent voters, although they are the majority. The operator says that they are lost for good. */

@@ -1,4 +1,4 @@
-import { CommanderError } from 'commander';
+import { CommanderError } from '@commander-js/extra-typings';
 import { AppError, EXIT, errorStack } from '../platform/errors.js';
 import { exitCodeOfError } from './terminal/exit-code.js';
 import type { Io } from './terminal/io.js';
@@ -28,12 +28,13 @@ export async function runTs(argv: readonly string[], io: Io): Promise<number> {
 }
 
 function report(error: unknown, io: Io): number {
+  const name = io.programName ?? 'ts';
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
   if (error instanceof AppError) {
-    io.stderr.write(`ts: ${printableLines(error.message)} [${error.code}]\n`);
+    io.stderr.write(`${name}: ${printableLines(error.message)} [${error.code}]\n`);
     if (error.hint !== '') io.stderr.write(`${printableLines(error.hint)}\n`);
     return exitCodeOfError(error.code);
   }
-  io.stderr.write(`ts: a defect of Quorate: ${errorStack(error)}\n`);
+  io.stderr.write(`${name}: a defect of Quorate: ${errorStack(error)}\n`);
   return EXIT.bug;
 }

@@ -1,12 +1,13 @@
-import { Command } from 'commander';
+// Builds the command-line parser from the command definitions.
+
+import { Command, Option, type CommandUnknownOpts } from '@commander-js/extra-typings';
 import { AppError } from '../platform/errors.js';
-import { COMMANDS } from './command-list.js';
-import { COMMON_OPTIONS, OPTIONS, type CommandEntry } from './option-list.js';
-import type { FailoverOptions } from './client/options.js';
-import { renderHelp } from './help-text.js';
+import { GLOBAL_OPTIONS, usageOf, type Definition } from './commands/definition.js';
+import { renderFamilyHelp, renderHelp } from './help.js';
+import { removalError } from './removed.js';
+import { COMMANDS } from './sections.js';
 import { CHANGE_GOES_ON, type Io } from './terminal/io.js';
 import { readColorChoice } from './terminal/style.js';
-import { runCommand } from './run-command.js';
 
 export interface ProgramOptions {
   readonly io: Io;
@@ -15,76 +16,91 @@ export interface ProgramOptions {
   readonly onDone: (exitCode: number) => void;
 }
 
-/** The command line of `ts`. Throws AppError E_USAGE for anything that it does not understand. */
-export function createProgram({ io, version, onDone }: ProgramOptions): Command {
-  const program = new Command('ts')
+/** The parser throws AppError E_USAGE for an invalid command line. */
+export function createProgram({ io, version, onDone }: ProgramOptions): CommandUnknownOpts {
+  const name = io.programName ?? 'ts';
+  const program = new Command(name)
     .version(version, '--version', 'print the version')
-    .option(COMMON_OPTIONS.monitor.flags, COMMON_OPTIONS.monitor.summary, collect)
-    .option(COMMON_OPTIONS.config.flags, COMMON_OPTIONS.config.summary)
-    .option(COMMON_OPTIONS.color.flags, COMMON_OPTIONS.color.summary, readColorChoice)
-    .configureHelp({ showGlobalOptions: true })
+    .addOption(globalOption('--monitor <host[:port]>').argParser(collect))
+    .addOption(globalOption('--config <file>'))
+    .addOption(globalOption('--color <when>').argParser(readColorChoice))
+    .configureHelp({ formatHelp: () => renderHelp(name) })
     .configureOutput({
       writeOut: (text) => io.stdout.write(text),
       writeErr: (text) => io.stderr.write(text),
       outputError: () => undefined,
     });
-  throwMistakes(program, 'See ts --help.');
-  for (const entry of COMMANDS) {
-    const command = addCommand(program, entry);
+  throwUsageErrors(program, program, `See ${name} --help.`);
+  for (const definition of COMMANDS) {
+    const command = addCommand(program, definition);
     command.action(async () => {
-      const { at, dryRun } = command.opts<FailoverOptions>();
-      if ('isChange' in entry && at === undefined && dryRun !== true) io.setLastWords?.(CHANGE_GOES_ON);
-      onDone(await runCommand(entry.name, { io, words: command.args, options: command.optsWithGlobals() }));
+      const options = command.opts();
+      const isImmediate = options['at'] === undefined && options['dryRun'] !== true;
+      if (definition.isChange === true && isImmediate) io.setLastWords?.(CHANGE_GOES_ON);
+      onDone(await definition.run(io, { ...options, ...program.opts() }, ...command.processedArgs));
     });
   }
   addHelpCommand(program);
-  // Set last: commands inherit earlier settings, but this page belongs to the program alone.
-  return program.configureHelp({ formatHelp: () => renderHelp() });
+  return program;
 }
 
-function collect(value: string, before: readonly string[] | undefined): readonly string[] {
-  return [...(before ?? []), value];
+function globalOption<Flags extends keyof typeof GLOBAL_OPTIONS>(flags: Flags): Option<Flags> {
+  return new Option(flags, GLOBAL_OPTIONS[flags]);
 }
 
-/** By itself the library prints a mistake without an error code and without the name of the command. */
-function throwMistakes(command: Command, hint: string): void {
-  command.exitOverride((error) => {
-    const mistake = /^error: ([^]+)$/.exec(error.message)?.[1];
-    if (mistake === undefined) throw error;
-    throw new AppError('E_USAGE', mistake.replaceAll('\n', ' '), { hint, cause: error });
+function collect(value: string, previous: readonly string[] = []): readonly string[] {
+  return [...previous, value];
+}
+
+/** Commander's own messages have neither an error code nor a hint. */
+function throwUsageErrors(program: CommandUnknownOpts, command: CommandUnknownOpts, hint: string): void {
+  command.exitOverride((cause) => {
+    const message = /^error: ([^]+)$/.exec(cause.message)?.[1]?.replaceAll('\n', ' ');
+    if (message === undefined) throw cause;
+    throw removalError(program.name(), program.args) ?? new AppError('E_USAGE', message, { hint, cause });
   });
 }
 
-function addCommand(program: Command, { name, argument, summary, example, options }: CommandEntry): Command {
-  const words = name.split(' ');
-  const parent = words.length === 1 ? program : findOrAdd(program, words[0] ?? name);
-  const command = parent.command(words.at(-1) ?? name).description(`${summary[0]?.toUpperCase()}${summary.slice(1)}.`);
-  for (const each of argument?.split(' ') ?? []) command.argument(each);
-  for (const option of options) command.option(OPTIONS[option].flags, OPTIONS[option].summary);
-  const usage = `Usage: ts ${name} ${command.usage()}`;
-  throwMistakes(command, `${usage}\nExample: ${example}\nIts options: ts help ${name}`);
-  return command.addHelpText('after', `\nExample:\n  ${example}`);
+function addCommand(program: CommandUnknownOpts, definition: Definition): CommandUnknownOpts {
+  const { name, args, summary, example, options } = definition;
+  const [first = name, second] = name.split(' ');
+  const command = (second === undefined ? program : familyOf(program, first))
+    .command(second ?? first)
+    .description(`${summary[0]?.toUpperCase()}${summary.slice(1)}.`)
+    .configureHelp({ showGlobalOptions: true });
+  if (args !== undefined) command.arguments(args);
+  for (const [flags, help] of Object.entries(options)) command.option(flags, help);
+  const ts = program.name();
+  throwUsageErrors(
+    program,
+    command,
+    `Usage: ${ts} ${usageOf(definition)}\nExample: ${ts} ${example}\nOptions: ${ts} help ${name}`,
+  );
+  return command.addHelpText('after', `\nExample:\n  ${ts} ${example}`);
 }
 
-function findOrAdd(program: Command, name: string): Command {
+function familyOf(program: CommandUnknownOpts, name: string): CommandUnknownOpts {
   const known = program.commands.find((command) => command.name() === name);
   if (known !== undefined) return known;
-  const command = program.command(name);
-  throwMistakes(command, `See ts help ${name}.`);
-  return command;
+  const family = program.command(name).configureHelp({ formatHelp: () => renderFamilyHelp(program.name(), name) });
+  throwUsageErrors(program, family, `See ${program.name()} help ${name}.`);
+  return family;
 }
 
-/** The help command of the library takes one word, but our commands have two. */
-function addHelpCommand(program: Command): void {
-  const help = program.helpCommand(false).command('help', { hidden: true }).argument('[command...]');
-  help.action((words: readonly string[]) => {
-    let found = program;
-    for (const word of words) {
-      const next = found.commands.find((command) => command.name() === word);
-      if (next === undefined)
-        throw new AppError('E_USAGE', `there is no command "ts ${words.join(' ')}"`, { hint: 'See ts --help.' });
-      found = next;
-    }
-    found.help();
-  });
+/** Commander's help command takes only one word. */
+function addHelpCommand(program: CommandUnknownOpts): void {
+  const ts = program.name();
+  program
+    .helpCommand(false)
+    .command('help')
+    .argument('[command...]')
+    .action((words) => {
+      let found: CommandUnknownOpts | undefined = program;
+      for (const word of words) found = found?.commands.find((command) => command.name() === word);
+      if (found !== undefined) return found.help();
+      throw (
+        removalError(ts, words) ??
+        new AppError('E_USAGE', `there is no command "${ts} ${words.join(' ')}"`, { hint: `See ${ts} --help.` })
+      );
+    });
 }

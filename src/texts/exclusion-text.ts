@@ -21,7 +21,7 @@ export function unfitText(unfit: Exclusion['unfit']): string {
 const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
   unreachable: 'it does not answer',
   'no-monitor': 'only the monitor on its host could promote it, and that one is absent or cannot',
-  failed: 'it has failed as the master, and waits for ts init',
+  failed: 'it has failed as the master, and waits for ts rejoin',
   'never-promote': 'it is listed in never_promote',
   'priority-0': 'its priority is 0',
   unpromotable: 'its promotion would fail; ts show server says why',

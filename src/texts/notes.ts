@@ -55,7 +55,7 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
     case 'hostDrained':
       return monitorText(note);
     case 'channelFailing':
-      return `Monitor ${note.monitor} cannot send events to ${note.channel}: ${note.reason}. ts show events says how many wait.`;
+      return `Monitor ${note.monitor} cannot send events to ${note.channel}: ${note.reason}. ts show notifications says how many wait.`;
     case 'virtualAddressProblem':
       return `A virtual address is not as it should be on ${note.host}: ${note.reason}.`;
     case 'virtualAddressDoubt':
@@ -151,7 +151,7 @@ function serverText(note: ServerNote): string {
     case 'powerFenceAwaited':
       return (
         `${note.target} is promoted when the host of ${note.master} is switched off (power_fence). If that takes long, ` +
-        `ts log has the reason. If you know that the host is off: ts failover ${note.target} --force`
+        `ts history --all has the reason. If you know that the host is off: ts failover ${note.target} --force`
       );
     case 'promotionUnderway':
       return (
@@ -161,7 +161,7 @@ function serverText(note: ServerNote): string {
     case 'lossUnconfirmed':
       return `The master ${note.master} is down. It is replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay), or keeps crashing for that long. To replace it now: ts failover.`;
     case 'serverFailed':
-      return `${note.server} has failed, and ${note.master} works in its place (decided by ${note.by} at ${zonedTime(note.atUnixMs)}). Repair it, start it, and then run: ts init.`;
+      return `${note.server} has failed, and ${note.master} works in its place (decided by ${note.by} at ${zonedTime(note.atUnixMs)}). Repair it, start it, and then run: ts rejoin.`;
     case 'onlyServerDown':
       return `The server ${note.server} is down and there is no other: start it again.`;
     case 'syncLost':
@@ -174,7 +174,7 @@ function serverText(note: ServerNote): string {
     case 'divergedWritesNotSaved':
       return (
         `${note.server} holds writes that the master does not have, and ${note.monitor} could not keep them: ${note.reason}. ` +
-        `It does not become a replica until that is solved, or until you give up the writes: ts lost give-up ${note.server} --yes-lose-history.`
+        `It does not become a replica until that is solved, or until you give up the writes: ts lost discard ${note.server} --yes.`
       );
   }
 }

@@ -106,7 +106,8 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   ],
   masterDown: [
     'E_BUSY',
-    ({ master }) => `the master ${master} is down; wait for the failover, then repeat the command`,
+    ({ master }) =>
+      `the master ${master} is down; wait for the failover, then repeat the command. To replace it now: ts failover`,
   ],
   masterDownInPause: [
     'E_NO_MASTER',
@@ -132,7 +133,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   masterUp: [
     'E_NOT_ELIGIBLE',
     ({ master, server }) =>
-      `the master ${master} is up, and --force replaces only a lost master. To switch over without loss: ts failover ${server}. ` +
+      `the master ${master} is up, and --force replaces only a lost master. To switch over without loss: ts switchover ${server}. ` +
       `To give up the writes of ${master}, stop it first. Nothing was changed`,
   ],
   noReplicaLeft: ['E_NO_REPLICA', () => 'the master was lost in the middle and no replica can be promoted'],
@@ -269,7 +270,7 @@ const FILES = 'Write the same into quorate.yaml on every host; `ts check config`
 
 function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;
-  if (change.kind === 'failover') return 'a failover';
+  if (change.kind === 'failover') return change.isPlanned === true ? 'a switchover' : 'a failover';
   if (change.kind === 'reset') return 'a reset of the cluster';
   if (change.kind === 'force') return `the forced promotion of ${change.server}`;
   if (change.kind === 'pause') return change.pause === null ? 'to end the pause' : 'a pause';

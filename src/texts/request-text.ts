@@ -15,6 +15,7 @@ export function requestText(request: string, given: string, askedHost: string): 
 const bodySchema = z.object({
   order: z.optional(z.array(z.string())),
   accept_loss_bytes: z.optional(z.number()),
+  planned: z.optional(z.boolean()),
   force: z.optional(z.string()),
   for: z.optional(z.string()),
   reason: z.optional(z.string()),
@@ -46,7 +47,8 @@ const WORDS: readonly (readonly [path: RegExp, write: Write])[] = [
   [/\/notifications\/test$/, () => 'a test of the notifications'],
 ];
 
-function failoverText({ accept_loss_bytes: bytes = 0, force }: Body): string {
+function failoverText({ accept_loss_bytes: bytes = 0, force, planned }: Body): string {
+  if (planned === true) return 'a switchover';
   return force === undefined ? `a failover${lossText(bytes)}` : `the forced promotion of ${force}`;
 }
 

@@ -166,7 +166,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     await client.run(`echo "insert into orders (item) values ('pooled')" > write.sql`);
     const old = await master();
     const writes = client.run('pgbench -n -f write.sql -R 20 -T 10 -h 10.0.0.7 -p 6432 -U app app');
-    await Promise.all([writes, old.run('sleep 2 && ts failover')]);
+    await Promise.all([writes, old.run('sleep 2 && ts switchover')]);
     await settle();
     expect(await master()).to.not.equal(old);
     expect(await sql('host=10.0.0.100', 'select pg_is_in_recovery()')).to.equal('f');
@@ -201,7 +201,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
       await host.run(`kill -KILL ${PID} && sleep 2`);
       await settle();
       await moveTo(host);
-      await host.run('ts failover');
+      await host.run('ts switchover');
       await settle();
       if (stop !== '[]') await host.run(`journalctl -u ${unit} --since -60s | grep 'Stopping '`);
       const pid = await host.run(`echo ${PID}`);

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { expect } from 'chai';
-import { COMMANDS } from '../../src/cli/command-list.js';
-import { COMMON_OPTIONS, OPTIONS } from '../../src/cli/option-list.js';
+import { COMMANDS } from '../../src/cli/sections.js';
+import { flagsOf } from '../../src/cli/commands/definition.js';
 import { loadConfig } from '../../src/config/load.js';
 import { fencedBlocks, headingIds, inlineCode, linksOf } from '../kit/source/markdown.js';
 import { ROOT, listFiles, readText } from '../kit/source/source-tree.js';
@@ -152,9 +152,8 @@ function isTs(words: readonly string[]): boolean {
   if (words.length === 0 || /^[-<[]/.test(words[0] ?? '')) return true;
   if (words[0] === 'help') return isTs(words.slice(1));
   const command = COMMANDS.find(({ name }) => name === words.slice(0, name.split(' ').length).join(' '));
-  if (command === undefined) return false;
-  const flags = [...command.options.map((name) => OPTIONS[name]), ...Object.values(COMMON_OPTIONS)];
-  const allowed = ['--help', ...flags.map(({ flags: text }) => text.split(' ')[0])];
+  if (command === undefined) return COMMANDS.some(({ name }) => name.startsWith(`${words.join(' ')} `));
+  const allowed = ['--help', ...flagsOf(command)];
   const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words;
   return own.filter((word) => word.startsWith('--')).every((word) => allowed.includes(word));
 }

@@ -32,7 +32,7 @@ const COMBINED: Readonly<Record<string, Befall>> = {
   'server hung': (_, { server }) => server.signal('SIGSTOP'),
   'postmaster hung': (_, host) => signalOne(host, 'SIGSTOP'),
   'port closed': closePort,
-  switchover: (_, host) => void tsOn(host, 'failover'),
+  switchover: (_, host) => void tsOn(host, 'switchover'),
   'agent killed': (_, { agent }) => agent.kill('SIGKILL'),
   'agent hung': (_, { agent }) => agent.kill('SIGSTOP'),
   'monitor killed': (_, { monitor }) => monitor.kill('SIGKILL'),

@@ -4,9 +4,8 @@ import { systemTimers } from '../../platform/timers.js';
 import type { Io } from '../terminal/io.js';
 import { createMonitorClient, type MonitorClient } from './monitor-client.js';
 import { parseMonitorAddress } from './monitor-address.js';
-import type { GroupOptions } from './options.js';
+import { askMonitors, findOperator, type GroupOptions } from './session.js';
 import { askGroups, askOnlyGroup } from './questions.js';
-import { askMonitors, findOperator } from './session.js';
 
 /** What one of the monitors of a group said. */
 export interface MonitorAnswer<T> {

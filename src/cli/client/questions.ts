@@ -62,9 +62,10 @@ export async function askOrder(client: MonitorClient, group: string, order: read
   return text;
 }
 
+export type FailoverBody = { readonly planned: true } | { readonly accept_loss_bytes: number };
+
 /** Returns what was done, in words. */
-export async function askFailover(client: MonitorClient, group: string, acceptLossBytes: number): Promise<string> {
-  const body = { accept_loss_bytes: acceptLossBytes };
+export async function askFailover(client: MonitorClient, group: string, body: FailoverBody): Promise<string> {
   const { text } = await client.change('POST', `${groupPath(group)}/failover`, { body, read: doneDocumentSchema });
   return text;
 }
@@ -89,8 +90,8 @@ export function askOrderPreview(client: MonitorClient, group: string, order: rea
 }
 
 /** Returns what `askFailover` would do, in words; changes nothing. Rejects as that would. */
-export function askFailoverPreview(client: MonitorClient, group: string, acceptLossBytes: number): Promise<string> {
-  return askPreview(client, group, `accept_loss_bytes=${acceptLossBytes}`);
+export function askFailoverPreview(client: MonitorClient, group: string, body: FailoverBody): Promise<string> {
+  return askPreview(client, group, 'planned' in body ? 'planned' : `accept_loss_bytes=${body.accept_loss_bytes}`);
 }
 
 /** The monitor may ask the servers first. */

@@ -15,6 +15,18 @@ export interface CommonOptions {
   readonly color?: ColorChoice;
 }
 
+export interface GroupOptions extends CommonOptions {
+  readonly group?: string | undefined;
+}
+
+export interface ShowOptions extends GroupOptions {
+  readonly json?: boolean | undefined;
+}
+
+export interface ChangeOptions extends ShowOptions {
+  readonly dryRun?: boolean | undefined;
+}
+
 /**
  * Asks one monitor after another until one answers all questions. A refusal is an answer, unless the monitor says that
  * it is no member of the group. Rejects with AppError E_UNREACHABLE, which lists the monitors and what each one did.

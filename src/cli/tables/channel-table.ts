@@ -6,7 +6,7 @@ import { renderTextTable } from './text-table.js';
 
 const HEADS = ['Channel', 'Waiting', 'Sent By', 'Last Sent', 'Problem'];
 
-/** What `ts show events` prints: a table for each group. */
+/** What `ts show notifications` prints: a table for each group. */
 export function renderChannelTables(groups: readonly NotificationsDocument[], style?: Style): string {
   const tables = groups.map(({ group, channels }) => {
     const heading = groups.length === 1 ? '' : `Group: ${printable(group)}\n`;

@@ -14,7 +14,7 @@ export function renderHistory(history: readonly TimelineEntry[], style?: Style):
   return renderTextTable(['Time', 'What Happened'], rows, style);
 }
 
-/** One line of `ts log`. Several steps of a failover happen in one second, so it has milliseconds. */
+/** One line of `ts history --all`. Several steps of a failover happen in one second, so it has milliseconds. */
 export function renderEvent({ at, event, text }: EventDocument): string {
   const time = new Date(at);
   return `${localTime(time)}.${String(time.getMilliseconds()).padStart(3, '0')}  ${event}  ${text}`;

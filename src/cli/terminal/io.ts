@@ -4,6 +4,8 @@ import type { Terminal } from './full-screen.js';
 
 /** Everything outside the program that `ts` uses. */
 export interface Io {
+  /** The name under which the program was invoked; default `ts`. */
+  readonly programName?: string;
   readonly stdout: TextSink;
   readonly stderr: TextSink;
   readonly env: Readonly<Record<string, string | undefined>>;

@@ -1,7 +1,7 @@
 /** The result of a change: its text, or the same as JSON. */
 export function renderDone(
   text: string,
-  { json, dryRun }: { readonly json?: boolean; readonly dryRun?: boolean },
+  { json, dryRun }: { readonly json?: boolean | undefined; readonly dryRun?: boolean | undefined },
 ): string {
   return json === true ? renderJson({ done: dryRun !== true, text }) : `${text}\n`;
 }

@@ -132,7 +132,7 @@ const labels = z.strictObject({
   replica: label('the role of a replica', '`replica`'),
   ok: label('a server that is well', '`ok`'),
   inactive: label('a server that answers, but has no quorum or no place in the group yet', 'the status itself'),
-  failed: label('a former master that waits for `ts init`', '`failed`'),
+  failed: label('a former master that waits for `ts rejoin`', '`failed`'),
   takeover: label('the server that works in its place', '`takeover`'),
 });
 
@@ -229,7 +229,7 @@ const group = z.strictObject({
   rejoin: withDefault(
     oneOf('automatic', 'manual'),
     'automatic',
-    '`manual`: after a failover the first server of the order stays `failed`, and becomes no replica, until `ts init`.',
+    '`manual`: after a failover the first server of the order stays `failed`, and becomes no replica, until `ts rejoin`.',
   ),
   never_promote: optionalList(
     endpoint,

@@ -40,7 +40,7 @@ const host = { monitor: z.nullable(monitor), server: z.nullable(server) };
 /** What an operator asks for, on the wire. A reset is never handed to another monitor. */
 export const changeSchema: z.ZodMiniType<Change> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('order'), order: list(server) }),
-  z.object({ kind: z.literal('failover'), acceptLossBytes: count }),
+  z.object({ kind: z.literal('failover'), acceptLossBytes: count, isPlanned: z.optional(z.literal(true)) }),
   z.object({ kind: z.literal('force'), server }),
   z.object({ kind: z.literal('pause'), pause: z.nullable(pauseSchema) }),
   z.object({ kind: z.literal('add'), ...host, before: z.nullable(server) }),

@@ -97,13 +97,14 @@ function outcomeDocument(
   return factDocument(preview.outcome, doneText(answerOf(preview.outcome, supervisor.forecast(group)?.servers)));
 }
 
-/** Reads `?order=10.0.0.6,10.0.0.5`, `?force=10.0.0.6`, `?reset` or `?accept_loss_bytes=0`; without any it is a failover that loses nothing. */
+/** Reads `?order=10.0.0.6,10.0.0.5`, `?force=10.0.0.6`, `?reset`, `?planned` or `?accept_loss_bytes=0`; without any it is a failover that loses nothing. */
 function changeIn(query: URLSearchParams, servers: readonly ServerId[]): PreviewedChange {
   const order = query.get('order')?.split(',');
   if (order !== undefined) {
     return { kind: 'order', order: readOrder({ order }).map((text) => resolveServer(text, servers)) };
   }
   if (query.has('reset')) return { kind: 'reset' };
+  if (query.has('planned')) return readFailover({ planned: true }, servers);
   if (query.has('force')) return readFailover({ force: query.get('force') }, servers);
   const bytes = query.get('accept_loss_bytes') ?? '0';
   return readFailover({ accept_loss_bytes: /^\d+$/.test(bytes) ? Number(bytes) : bytes }, servers);

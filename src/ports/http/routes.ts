@@ -42,5 +42,5 @@ export type RoutePath = (typeof ROUTES)[number]['path'];
 export const ROUTE_KEYS: Readonly<Partial<Record<RoutePath, readonly string[]>>> = {
   '/api/v1/groups/:name/history': ['limit'],
   '/api/v1/groups/:name/events': ['limit'],
-  '/api/v1/groups/:name/preview': ['order', 'accept_loss_bytes', 'force', 'reset'],
+  '/api/v1/groups/:name/preview': ['order', 'accept_loss_bytes', 'force', 'reset', 'planned'],
 };

@@ -75,6 +75,10 @@ export const VERBS: readonly Verb[] = [
   [/^order (\d+): ([\d ]+)$/, (play, [n, list = '']) => ask(play, Number(n), list)],
   [/^failover (\d+)$/, (play, [n]) => ask(play, Number(n), null)],
   [/^failover (\d+) accepting (\d+)$/, (play, [n, bytes]) => ask(play, Number(n), null, Number(bytes))],
+  [
+    /^switchover (\d+)$/,
+    (play, [n]) => request(play, Number(n), { kind: 'failover', acceptLossBytes: 0, isPlanned: true }),
+  ],
   [/^force (\d+) at (\d+)$/, (play, [m, n]) => request(play, Number(n), force(play, Number(m)))],
   [/^preview force (\d+) at (\d+)$/, (play, [m, n]) => preview(play, Number(n), force(play, Number(m)))],
   [/^server (\d+) restarts from its log$/, ({ world }, [n]) => restartFromLog(world.server(Number(n)))],

@@ -17,7 +17,7 @@ describe('PostgreSQL behind a virtual address', () => {
     for (const name of names) await lab.writers.acknowledged(name);
     for (let moves = 0; moves < 3; moves += 1) {
       const sinceMs = sharedNowMs();
-      expect((await tsOn(master, 'failover')).code).to.equal(0);
+      expect((await tsOn(master, 'switchover')).code).to.equal(0);
       await replaced(lab, master, sinceMs);
       master = await lab.settle();
     }

@@ -32,7 +32,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     expect(await master.server.sql("select rolsuper from pg_roles where rolname = 'quorate'")).to.deep.equal([
       { rolsuper: 'f' },
     ]);
-    const verified = await tsOn(master, 'verify');
+    const verified = await tsOn(master, 'check', 'replication');
     expect([verified.code, verified.stdout.match(/^PASS/gm)?.length], verified.stdout).to.deep.equal([0, 6]);
     expect((await tsOn(master, 'show', 'server', lab.host(2).address)).stdout).to.match(
       /Timeline: +1\n[^]*Lag seconds: +\d[^]*Slots: +quorate_/,
@@ -46,7 +46,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
   it('name what a move would leave behind, and print no command', async () => {
     const next = lab.host(2);
     const check = async () => (await tsOn(master, 'check', 'config', `${master.dir}/quorate.yaml`)).stderr;
-    const dryRun = async () => (await tsOn(lab.host(3), 'failover', next.address, '--dry-run')).stdout;
+    const dryRun = async () => (await tsOn(lab.host(3), 'switchover', next.address, '--dry-run')).stdout;
     const run = async (...queries: readonly string[]) => {
       for (const query of [...queries, 'select pg_reload_conf()']) await master.server.sql(query, APP);
     };
@@ -99,7 +99,7 @@ describe('one PostgreSQL with stock settings, and two empty directories', () => 
     await lab.startWriters(master, { isHostile: true });
     const said = await agentLogDuring(master, async () => {
       const sinceMs = sharedNowMs();
-      expect((await tsOn(master, 'failover')).code).to.equal(0);
+      expect((await tsOn(master, 'switchover')).code).to.equal(0);
       await replaced(lab, master, sinceMs);
       expect((await expectSound(lab)).lost).to.deep.equal([]);
     });

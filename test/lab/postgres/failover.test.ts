@@ -123,13 +123,13 @@ describe('a master of PostgreSQL, with a client that tries to get around the fen
     next.server.signal('SIGCONT');
     await lab.settle();
     await lab.awaitSameRows(next);
-    expect((await tsOn(master, 'verify')).code).to.equal(0);
+    expect((await tsOn(master, 'check', 'replication')).code).to.equal(0);
   });
 
-  it('fails `ts verify` while a standby does not replay, and keeps no marker', async () => {
+  it('fails `ts check replication` while a standby does not replay, and keeps no marker', async () => {
     const [paused] = lab.others(master);
     await paused.server.sql('select pg_wal_replay_pause()');
-    const { code, stdout } = await tsOn(master, 'verify');
+    const { code, stdout } = await tsOn(master, 'check', 'replication');
     await paused.server.sql('select pg_wal_replay_resume()');
     expect(code).not.to.equal(0);
     expect(stdout.match(/^FAIL.*/gm)?.join()).to.match(

@@ -102,7 +102,7 @@ describe('the traps of PostgreSQL', () => {
     await twin.agent.stop(3000);
     twin.monitor.kill('SIGSTOP');
     await twin.server.run(['pg_ctl', 'stop', '-D', twin.server.dataDir]);
-    expect((await tsOn(master, 'failover')).code).to.equal(0);
+    expect((await tsOn(master, 'switchover')).code).to.equal(0);
     const next = await lab.master(master);
     await writable(next);
     const wanted = Number.parseInt(await timelineOf(next), 16);
@@ -231,13 +231,13 @@ describe('the traps of PostgreSQL', () => {
       );
     const endless = writing(8);
     await waitFor('the transaction', isRunning(master, 'pg_sleep'));
-    const refused = await tsOn(master, 'failover');
+    const refused = await tsOn(master, 'switchover');
     expect(refused.stderr).to.match(/has a transaction that does not end \(process \d+ of user postgres\)/);
     await endless;
     await lab.settle();
     const short = writing(2);
     await waitFor('the transaction', isRunning(master, 'pg_sleep'));
-    expect((await tsOn(master, 'failover')).code).to.equal(0);
+    expect((await tsOn(master, 'switchover')).code).to.equal(0);
     await short;
     expect(await valueOf(await lab.settle(), "select count(*) from public.writes where client = 'slow'")).to.equal('2');
   });

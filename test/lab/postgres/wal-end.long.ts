@@ -85,7 +85,7 @@ describe('the end of the WAL', () => {
     try {
       const readers = sessions.map(readerOf);
       const before = await Promise.all(readers.map((reader) => reader.place()));
-      expect((await tsOn(master, 'failover')).code).to.equal(0);
+      expect((await tsOn(master, 'switchover')).code).to.equal(0);
       master = await lab.settle();
       for (const [number, reader] of readers.entries()) {
         expect(placeSince(before[number] ?? null, await reader.facts())).to.equal(null);

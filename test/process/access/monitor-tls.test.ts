@@ -79,7 +79,7 @@ describe('TLS for monitors', () => {
       'a table where all is well',
       async () => (await site.ts(2, 'show', 'server', '--config', config)).code === 0,
     );
-    const moved = await site.ts(2, 'failover', '--config', config);
+    const moved = await site.ts(2, 'switchover', '--config', config);
     expect([moved.stderr, moved.code]).to.deep.equal(['', 0]);
 
     const sentinels = site.addresses.map((host) => ({ host, port: 26379 }));

@@ -88,13 +88,13 @@ describe('the passwords for notifications', () => {
     };
     await site.startMonitor(1, { notifications });
     await waitFor('the start', () => site.log(1).includes('"msg":"started"'));
-    await site.ts(1, 'test', 'events');
+    await site.ts(1, 'check', 'notifications');
     expect(got).to.deep.equal({ amqp: 'old', mail: 'old', webhook: 'old' });
 
     writeFileSync(file, 'new\n');
     site.monitor(1).kill('SIGHUP');
     await waitFor('the reload', () => site.log(1).includes('read again'));
-    await site.ts(1, 'test', 'events');
+    await site.ts(1, 'check', 'notifications');
     expect(got).to.deep.equal({ amqp: 'new', mail: 'new', webhook: 'new' });
   });
 });

@@ -31,6 +31,14 @@ describe('bin/ts', () => {
     expect(status).to.equal(64);
   });
 
+  it('uses the name quorate when it is invoked by that name', () => {
+    const quorate = (...words: string[]) => spawnSync(join(TS, '../quorate'), words, { encoding: 'utf8' }).stdout;
+    expect(quorate('help', 'why')).to.match(/^Usage: quorate why [^]*Example:\n {2}quorate why/);
+    expect(quorate('completion', 'bash'))
+      .to.include('-F _quorate quorate')
+      .and.not.match(/[_ ]ts\b/);
+  });
+
   it('accepts a reader that closes the pipe early', () => {
     const command = `"${process.execPath}" "${TS}" --help | head -1; echo "\${PIPESTATUS[0]}"`;
     expect(spawnSync('bash', ['-c', command], { encoding: 'utf8' }).stdout).to.equal(

@@ -69,7 +69,7 @@ describe('web servers that all work, beside an application group,', () => {
     const refused = await fleet.ts(other, 'drain', fleet.address(other));
     expect(refused.said).to.include('jobs cannot do without it: 1 monitor would be left to vote, and the quorum is 2');
     expect(refused.code).to.equal(1);
-    await fleet.order(other, 'failover', '--group', 'jobs');
+    await fleet.order(other, 'switchover', '--group', 'jobs');
     expect(await fleet.masterOf('jobs', other)).to.not.equal(host);
     for (const verb of ['drain', 'undrain']) {
       expect((await fleet.ts(other, verb, address, '--owner', 'bob')).said).to.match(/drained by .*E_NOT_OWNER/);

@@ -36,10 +36,10 @@ describe('application groups', () => {
 
   it('end every process of a script in a switchover', async () => {
     const first = await startPair(scripted);
-    await fleet.order(3, 'failover', '--group', 'primary');
+    await fleet.order(3, 'switchover', '--group', 'primary');
     await work.after(first.token);
     expect(readProcStat(first.pid)).to.equal(null);
-    await fleet.order(3, 'failover', '--group', 'primary');
+    await fleet.order(3, 'switchover', '--group', 'primary');
     expect(work.refused()).to.deep.equal([]);
   });
 
@@ -88,7 +88,7 @@ describe('application groups', () => {
       let last = await startPair((n) => [option, ...words(n), '--health', url(n), '--', ...work.command(n, 9100)]);
       for (const next of [2, 1]) {
         await waitFor('the standby', async () => (await fetch(url(next))).ok);
-        await fleet.order(3, 'failover', '--group', 'primary');
+        await fleet.order(3, 'switchover', '--group', 'primary');
         last = await work.after(last.token);
         expect(last.host).to.equal(fleet.address(next));
       }

@@ -43,7 +43,7 @@ describe('the profile of a master, a slave and an arbitrator', () => {
     expect(await fleet.settle(GROUP)).to.equal(1);
   });
 
-  it('takes over after the delay, and keeps the master FAILED until ts init', async () => {
+  it('takes over after the delay, and keeps the master FAILED until ts rejoin', async () => {
     const { master } = await start([1, 2, 3]);
     const killedMs = Date.now();
     master.kill('SIGKILL');
@@ -52,26 +52,26 @@ describe('the profile of a master, a slave and an arbitrator', () => {
     await fleet.monitors.get(1)?.stop(3000);
     await Promise.all([fleet.monitors.get(1)?.restart(), master.restart()]);
     for (const n of [1, 3])
-      await fleet.shows(n, GROUP, /\.5 slave \.6 - FAILED.*\n\.6 master \.6 \.5 TAKEOVER[^]*then run: ts init/);
+      await fleet.shows(n, GROUP, /\.5 slave \.6 - FAILED.*\n\.6 master \.6 \.5 TAKEOVER[^]*then run: ts rejoin/);
     for (const word of ['FAILED', 'TAKEOVER']) {
       const isRed = async () =>
         (await fleet.ts(3, 'show', 'server', '--color', 'always')).said.includes(`\u001b[31m${word}`);
       await waitFor(`${word} in red`, isRed);
     }
-    await fleet.order(3, 'init');
+    await fleet.order(3, 'rejoin');
     expect(await fleet.settle(GROUP)).to.equal(1);
     expect(work.refused()).to.deep.equal([]);
   });
 
-  it('lets ts init give the role back when the slave is lost, too', async () => {
+  it('lets ts rejoin give the role back when the slave is lost, too', async () => {
     const { master, slave } = await start([1, 2, 3], 100);
     master.kill('SIGKILL');
     await work.after(lastToken());
     await master.restart();
     await slave.stop(3000);
-    await fleet.shows(3, GROUP, /^no-master[^]*it has failed as the master, and waits for ts init/);
+    await fleet.shows(3, GROUP, /^no-master[^]*it has failed as the master, and waits for ts rejoin/);
     const token = lastToken();
-    await fleet.order(3, 'init');
+    await fleet.order(3, 'rejoin');
     expect((await work.after(token)).host).to.equal(fleet.address(1));
   });
 

@@ -100,11 +100,11 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
         const { states, lagSeconds } = set instanceof MongoStandIn ? set : new MongoStandIn([]);
         states[secondary() - 1] = 'PRIMARY';
         await fleet.shows(1, GROUP, /claims master[^]*say that they are master/);
-        expect((await fleet.ts(1, 'failover')).said).to.include('two members say that they are primary');
+        expect((await fleet.ts(1, 'switchover')).said).to.include('two members say that they are primary');
         states[secondary() - 1] = 'SECONDARY';
         lagSeconds.fill(40)[primary - 1] = 0;
         await fleet.shows(1, GROUP, /lags[^]*behind the primary/);
-        expect((await fleet.ts(1, 'failover')).said).to.include('no secondary that may become primary has caught up');
+        expect((await fleet.ts(1, 'switchover')).said).to.include('no secondary that may become primary has caught up');
         lagSeconds.fill(0);
       });
     } else {
@@ -131,7 +131,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
         for (const [keys, shown] of cases) {
           await fleet.startMonitors([group(keys)], [1]);
           await fleet.shows(1, GROUP, shown);
-          expect((await fleet.ts(1, 'failover')).said).to.include('E_NOT_STEERED');
+          expect((await fleet.ts(1, 'switchover')).said).to.include('E_NOT_STEERED');
         }
       },
     );

@@ -163,10 +163,10 @@ describe('a returning master with writes that no other server has', function () 
     });
 
     it('becomes a replica when the operator gives up its writes, but only after a confirmation', async () => {
-      const unconfirmed = await site.ts(1, 'lost', 'give-up', site.address(1));
+      const unconfirmed = await site.ts(1, 'lost', 'discard', site.address(1));
       expect(unconfirmed).to.include({ code: 64 });
       expect(await site.status(1, 3)).to.equal('history not kept');
-      const forgotten = await site.ts(1, 'lost', 'give-up', site.address(1), '--yes-lose-history');
+      const forgotten = await site.ts(1, 'lost', 'discard', site.address(1), '--yes');
       expect(forgotten.code, forgotten.stderr).to.equal(0);
       await site.settle();
       expect(await lost()).to.deep.equal([]);

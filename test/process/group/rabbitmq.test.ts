@@ -52,7 +52,10 @@ describe('events in RabbitMQ', () => {
     await broker.stop();
     await ask(4, 5, 6);
     await site.ts(2, 'failover');
-    await waitFor('a problem in ts show events', async () => (await site.ts(3, 'show', 'events')).code === 1);
+    await waitFor(
+      'a problem in ts show notifications',
+      async () => (await site.ts(3, 'show', 'notifications')).code === 1,
+    );
     await broker.restart();
     await ask(7, 8, 9);
     await waitForRequests(10);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { COMMANDS } from '../../../src/cli/command-list.js';
+import { COMMANDS } from '../../../src/cli/sections.js';
 import { renderCompletion } from '../../../src/cli/completion.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 
@@ -33,7 +33,7 @@ describe('the completion of ts', () => {
     dir = mkdtempSync(join(tmpdir(), 'ts-completion-'));
     for (const name of ['bin', 'functions']) mkdirSync(join(dir, name));
     symlinkSync(TS, join(dir, 'bin', 'ts'));
-    writeFileSync(join(dir, 'functions', '_ts'), renderCompletion('zsh'));
+    writeFileSync(join(dir, 'functions', '_ts'), renderCompletion('zsh', COMMANDS));
   });
   after(async () => {
     await bed.server.close();
@@ -46,7 +46,7 @@ describe('the completion of ts', () => {
     return (await promisify(execFile)(program, args, { env, timeout: 20_000 })).stdout;
   };
   const inBash = async (words: readonly string[]): Promise<readonly string[]> => {
-    const script = `${renderCompletion('bash')}\nCOMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _ts; echo "\${COMPREPLY[@]}"`;
+    const script = `${renderCompletion('bash', COMMANDS)}\nCOMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _ts; echo "\${COMPREPLY[@]}"`;
     return (await run('bash', ['-c', script, 'bash', ...words])).trim().split(' ');
   };
   const inZsh = async (line: string): Promise<string | undefined> =>
@@ -59,11 +59,11 @@ describe('the completion of ts', () => {
     ],
     [
       ['ts', 's'],
-      ['show', 'simulate'],
+      ['show', 'switchover', 'simulate'],
     ],
     [
       ['ts', 'show', ''],
-      ['server', 'group', 'monitor', 'lease', 'address', 'events'],
+      ['server', 'group', 'monitor', 'lease', 'address', 'notifications'],
     ],
     [
       ['ts', 'show', 'server', '--'],
@@ -81,7 +81,7 @@ describe('the completion of ts', () => {
   }
 
   it('in bash offers files if no word fits', async () => {
-    expect(renderCompletion('bash')).to.match(/^complete -o default -F _ts ts$/m);
+    expect(renderCompletion('bash', COMMANDS)).to.match(/^complete -o default -F _ts ts$/m);
     expect(await inBash(['ts', 'check', 'config', ''])).to.deep.equal(['']);
   });
 

@@ -29,6 +29,15 @@ describe('ts drain', () => {
     expect([exitCode, marks]).to.deep.equal([0, [true]]);
   });
 
+  for (const command of ['drain', 'undrain']) {
+    it(`changes nothing with ${command} --dry-run`, async () => {
+      const address = `127.0.0.1:${bed.server.port}`;
+      const { exitCode, stdout } = await ts([command, address, '--dry-run', '--json', '--monitor', address]);
+      expect([exitCode, marks]).to.deep.equal([0, []]);
+      expect(JSON.parse(stdout)).to.be.an('object');
+    });
+  }
+
   it('leaves no mark if a group refuses', async () => {
     const { exitCode } = await drain({ isDone: false, code: 'E_NOT_STEERED', text: 'no rights' });
     expect([exitCode, marks]).to.deep.equal([1, [true, false]]);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { previewOf } from '../../../sentinel/index.js';
-import { readTime } from '../../../src/cli/commands/change/wait-until.js';
+import { readTime } from '../../../src/cli/commands/wait-until.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { waitFor } from '../../kit/wait-for.js';
@@ -10,7 +10,7 @@ import { ts } from './ts-bed.js';
 const MOVE_TEXT =
   /^10\.0\.0\.6:6379 would become the master in the place of 10\.0\.0\.5:6379\. No write would be taken /;
 
-describe('ts failover', () => {
+describe('ts switchover and ts failover', () => {
   let bed: HttpBed;
   let asked: readonly string[];
 
@@ -22,6 +22,14 @@ describe('ts failover', () => {
   });
 
   afterEach(() => bed.server.close());
+
+  it('differ in whether the monitors may replace a lost master', async () => {
+    for (const command of ['switchover', 'failover']) await ts([command, ...asked]);
+    expect(bed.supervisor.requests.map(({ change }) => change)).to.deep.equal([
+      { kind: 'failover', acceptLossBytes: 0, isPlanned: true },
+      { kind: 'failover', acceptLossBytes: 0 },
+    ]);
+  });
 
   it('ADDRESS puts that server first in the order', async () => {
     expect((await ts(['failover', '10.0.0.7', ...asked])).exitCode).to.equal(0);
@@ -36,7 +44,7 @@ describe('ts failover', () => {
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 
-  it('--here moves only the masters of the first monitor, and reports each move that is refused', async () => {
+  it('--local moves only the masters of the first monitor, and reports each move that is refused', async () => {
     const leading = (leads: boolean) => () => ({
       monitor: '10.0.0.5:26379',
       is_drained: false,
@@ -45,24 +53,30 @@ describe('ts failover', () => {
       groups: [{ group: 'telemetry', engine: 'redis', leads, obstacle: null }],
     });
     bed.supervisor.host.check = leading(false);
-    expect((await ts(['failover', '--here', ...asked])).stdout).to.equal('No master is beside 10.0.0.5:26379.\n');
+    expect((await ts(['switchover', '--local', ...asked])).stdout).to.equal('No master is beside 10.0.0.5:26379.\n');
     bed.supervisor.host.check = leading(true);
-    expect((await ts(['failover', '--here', ...asked])).stdout, 'without a lease').to.match(/^No master/);
+    expect((await ts(['switchover', '--local', ...asked])).stdout, 'without a lease').to.match(/^No master/);
     const snapshot = bed.supervisor.snapshot('telemetry') ?? expect.fail('no group');
     bed.supervisor.snapshot = () => ({ ...snapshot, lease: { ...snapshot.lease, isOn: true } });
-    expect((await ts(['failover', '--here', '--monitor', '127.0.0.1:1', ...asked])).exitCode).to.equal(3);
+    expect((await ts(['switchover', '--local', '--monitor', '127.0.0.1:1', ...asked])).exitCode).to.equal(3);
     expect(bed.supervisor.requests).to.deep.equal([]);
-    expect((await ts(['failover', '--here', ...asked])).exitCode).to.equal(0);
+    expect((await ts(['switchover', '--local', ...asked])).exitCode).to.equal(0);
     expect(bed.supervisor.requests.map(({ change }) => change.kind)).to.deep.equal(['failover']);
     bed.supervisor.request = async () => ({ isDone: false, code: 'E_NO_REPLICA', text: 'no replica' });
-    const refused = await ts(['failover', '--here', ...asked]);
+    const refused = await ts(['switchover', '--local', ...asked]);
     expect([refused.exitCode, refused.stderr]).to.deep.equal([
       1,
       'telemetry: the master stays: no replica [E_NO_REPLICA]\n',
     ]);
   });
 
-  for (const command of ['failover', 'failover 10.0.0.6', 'add server 10.0.0.6 10.0.0.5 10.0.0.7']) {
+  for (const command of [
+    'switchover',
+    'switchover 10.0.0.6',
+    'failover',
+    'failover 10.0.0.6',
+    'add server 10.0.0.6 10.0.0.5 10.0.0.7',
+  ]) {
     it(`changes nothing with --dry-run, and says what would happen: ${command}`, async () => {
       const lastWords: string[] = [];
       const setLastWords = (text: string): void => void lastWords.push(text);
@@ -98,7 +112,7 @@ describe('ts failover', () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'a secret that this user cannot read' });
     bed.supervisor.preview = (_group, change) => previewOf(Lab.well({ self: 5 }).state, change);
-    const { stderr } = await ts(['failover', '--at', '03:00', '--monitor', `127.0.0.1:${bed.server.port}`]);
+    const { stderr } = await ts(['switchover', '--at', '03:00', '--monitor', `127.0.0.1:${bed.server.port}`]);
     expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('ts waits');
   });
 
@@ -107,7 +121,7 @@ describe('ts failover', () => {
     let told = '';
     const stderr = { write: (text: string) => (told += text), columns: 80 };
     const at = new Date(Date.now() + 90_000).toISOString();
-    const run = ts(['failover', '--at', at, ...asked], { timers, stderr });
+    const run = ts(['switchover', '--at', at, ...asked], { timers, stderr });
     await waitFor('the countdown', () => told.includes('left'));
     expect(told).to.match(/^ts waits until [^]*\r1m:\d\ds left/);
     expect(bed.supervisor.requests).to.deep.equal([]);

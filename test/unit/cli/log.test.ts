@@ -6,7 +6,7 @@ import { entry } from '../events/history/entries.js';
 import { startHttpBed, type HttpBed } from '../../kit/monitor/http-bed.js';
 import { ts } from './ts-bed.js';
 
-describe('ts log --follow', () => {
+describe('ts history --follow', () => {
   let bed: HttpBed;
   let events: readonly EventDocument[];
 
@@ -32,7 +32,7 @@ describe('ts log --follow', () => {
       events = until(next);
       return systemTimers.after(0, run);
     };
-    const asked = ['log', '--follow', '--json', '--last', last, '--monitor', `127.0.0.1:${bed.server.port}`];
+    const asked = ['history', '--follow', '--json', '--last', last, '--monitor', `127.0.0.1:${bed.server.port}`];
     const { stdout } = await ts(asked, { timers: { ...systemTimers, after } });
     return stdout
       .split('\n')
@@ -57,7 +57,7 @@ describe('ts log --follow', () => {
   });
 });
 
-describe('ts log', () => {
+describe('ts history --all', () => {
   let bed: HttpBed;
   beforeEach(async () => {
     bed = await startHttpBed();
@@ -69,13 +69,15 @@ describe('ts log', () => {
   it('has milliseconds, because the steps of a failover follow each other quickly', async () => {
     const { event } = entry(5, 1, { text: 'It happened.' });
     bed.supervisor.events = () => [{ ...event, at: '2027-01-15T08:00:00.042Z' }];
-    expect((await ask('log')).stdout).to.match(/^2027-01-1\d \d\d:\d\d:00\.042 {2}\S+ {2}It happened\.\n$/);
+    expect((await ask('history', '--all')).stdout).to.match(
+      /^2027-01-1\d \d\d:\d\d:00\.042 {2}\S+ {2}It happened\.\n$/,
+    );
   });
 
   for (const last of ['0', '1000000', '1.5', 'all']) {
     it(`and ts history refuse --last ${last}, and say what is possible`, async () => {
-      for (const command of ['log', 'history']) {
-        const { exitCode, stderr } = await ask(command, '--last', last);
+      for (const command of [['history', '--all'], ['history']]) {
+        const { exitCode, stderr } = await ask(...command, '--last', last);
         expect(exitCode).to.equal(64);
         expect(stderr).to.match(/^ts: --last needs a whole number from 1 to 999999, not /);
       }

@@ -103,27 +103,33 @@ Id                                 On Host     Lost Writes                 Size 
     expect(shelves.map(({ entries }) => entries.length)).to.deep.equal([1, 0]);
   });
 
-  it('give-up needs a confirmation that names the loss', async () => {
+  it('discard needs a confirmation that names the loss', async () => {
     shelves[1].heldBack = serverId('10.0.0.5:6379');
-    const { exitCode, stderr } = await run('give-up', '10.0.0.5');
+    const { exitCode, stderr } = await run('discard', '10.0.0.5');
     expect(exitCode).to.equal(64);
-    expect(stderr).to.contain('would be destroyed').and.contain('ts lost give-up 10.0.0.5 --yes-lose-history');
+    expect(stderr).to.contain('would be destroyed').and.contain('ts lost discard 10.0.0.5 --yes');
     expect(shelves[1].heldBack).not.to.equal(null);
   });
 
-  it('give-up finds the monitor that could not keep the history', async () => {
+  it('discard finds the monitor that could not keep the history', async () => {
     shelves[1].heldBack = serverId('10.0.0.5:6379');
-    const { exitCode, stdout, stderr } = await run('give-up', '10.0.0.5', '--yes-lose-history');
+    const { exitCode, stdout, stderr } = await run('discard', '10.0.0.5', '--yes');
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: '' });
     expect(stdout).to.contain('10.0.0.5:6379 becomes a replica now');
     expect(shelves[1].heldBack).to.equal(null);
   });
 
-  it('give-up is refused if no monitor waits with this server', async () => {
-    const { exitCode, stderr } = await run('give-up', '10.0.0.5', '--yes-lose-history');
+  it('discard --dry-run is refused for a server without unsaved writes', async () => {
+    expect((await run('discard', '10.0.0.5', '--yes', '--dry-run')).stderr).to.contain(
+      'has no unsaved diverged writes',
+    );
+  });
+
+  it('discard is refused if no monitor waits with this server', async () => {
+    const { exitCode, stderr } = await run('discard', '10.0.0.5', '--yes');
     expect(exitCode).to.equal(1);
     expect(stderr).to.contain('has no history of 10.0.0.5:6379 that it could not keep [E_NO_DIVERGED_WRITES]');
-    expect((await run('give-up', '10.0.0.9', '--yes-lose-history')).stderr).to.contain('[E_UNKNOWN_SERVER]');
+    expect((await run('discard', '10.0.0.9', '--yes')).stderr).to.contain('[E_UNKNOWN_SERVER]');
   });
 });
 

@@ -2,8 +2,14 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { COMMANDS } from '../../../src/cli/command-list.js';
-import { COMMON_OPTIONS, OPTIONS } from '../../../src/cli/option-list.js';
+import { COMMANDS, SECTIONS } from '../../../src/cli/sections.js';
+import {
+  defineCommand,
+  flagsOf,
+  GLOBAL_OPTIONS,
+  usageOf,
+  type OptionTable,
+} from '../../../src/cli/commands/definition.js';
 import { checkConfig } from '../../../src/cli/commands/host/check-config.js';
 import { AppError } from '../../../src/platform/errors.js';
 import { ts } from './ts-bed.js';
@@ -12,13 +18,15 @@ const ROOT = new URL('../../../', import.meta.url);
 
 describe('ts', () => {
   for (const argv of [['--help'], ['help'], ['-h']]) {
-    it(`${argv.join(' ')} has a line for every command, on one page`, async () => {
+    it(`${argv.join(' ')} has a line for every command or family, in five sections`, async () => {
       const { exitCode, stdout } = await ts(argv);
       const lines = stdout.split('\n');
-      for (const { name, summary } of COMMANDS) {
+      for (const { name, summary } of Object.values(SECTIONS).flat()) {
         expect(lines.filter((line) => line.startsWith(`  ${name} `) && line.endsWith(summary))).to.have.length(1);
       }
-      for (const { flags } of Object.values(COMMON_OPTIONS)) expect(stdout).to.include(flags);
+      expect(lines).to.include.members(['Look:', 'Move the master:', 'Maintain:', 'Set up:', 'Tools:']);
+      expect(stdout).to.not.include('show lease');
+      for (const flags of Object.keys(GLOBAL_OPTIONS)) expect(stdout).to.include(flags);
       expect(lines.length).to.be.below(70);
       expect(lines.filter((line) => line.length > 80)).to.deep.equal([]);
       expect(exitCode).to.equal(0);
@@ -30,13 +38,30 @@ describe('ts', () => {
       const { exitCode, stdout } = await ts(['help', ...name.split(' ')]);
       expect(stdout)
         .to.match(new RegExp(`^Usage: ts ${name} `))
-        .and.include(`Example:\n  ${example}\n`);
-      for (const option of [...options.map((key) => OPTIONS[key]), COMMON_OPTIONS.monitor]) {
-        expect(stdout).to.include(`  ${option.flags} `);
+        .and.include(`Example:\n  ts ${example}\n`);
+      for (const flags of Object.keys({ ...options, ...GLOBAL_OPTIONS })) {
+        expect(stdout).to.include(`  ${flags} `);
       }
       expect([exitCode, stdout]).to.deep.equal([0, (await ts([...name.split(' '), '--help'])).stdout]);
     });
   }
+
+  it('lists every member of a family in the help of that family', async () => {
+    for (const { name, summary } of COMMANDS.filter((each) => each.name.includes(' '))) {
+      const { stdout } = await ts(['help', name.replace(/ .*/, '')]);
+      expect(stdout).to.include(`  ${name} `).and.include(summary).and.not.match(/.{81}/);
+    }
+  });
+
+  it('does not compile an action that needs an undeclared option', () => {
+    const run = async (_io: unknown, _options: { readonly wide: boolean | undefined }) => 0;
+    const command = { name: 'a', summary: '', example: '' };
+    defineCommand({ ...command, options: { '--wide': '' }, run });
+    // @ts-expect-error The option is misspelled.
+    defineCommand({ ...command, options: { '--wid': '' }, run });
+    // @ts-expect-error The option has another type.
+    defineCommand({ ...command, options: { '--wide <columns>': '' }, run });
+  });
 
   it('--version prints the version of the package', async () => {
     const { version } = JSON.parse(readFileSync(new URL('package.json', ROOT), 'utf8')) as { version: string };
@@ -58,9 +83,18 @@ describe('ts', () => {
       `ts: missing required argument 'addresses' [E_USAGE]
 Usage: ts add server [options] <addresses...>
 Example: ts add server 10.0.0.6 10.0.0.5 10.0.0.7
-Its options: ts help add server
+Options: ts help add server
 `,
     ],
+    [['init'], 'ts: "ts init" has been removed [E_USAGE]\nUse ts rejoin instead.\n'],
+    [['help', 'verify'], 'Use ts check replication'],
+    [['--monitor', 'a', 'log', '--follow'], 'Use ts history --all'],
+    [['test', 'events'], 'Use ts check notifications'],
+    [['lost', 'give-up', '10.0.0.5', '--yes-lose-history'], 'Use ts lost discard'],
+    [['failover', '--here'], 'Use ts switchover --local'],
+    [['failover', '10.0.0.6', '--at=03:00'], 'Use ts switchover --at'],
+    [['rolling', '--wait', '5', '--', 'true'], 'Use --timeout'],
+    [['simulate', '--seeds', '1', '--exhaustive'], 'Use npm run simulate'],
     [['completion', 'fish'], 'There is one for bash and for zsh.'],
   ] as const) {
     it(`exits with 64 on "${argv.join(' ')}" and says what is wrong`, async () => {
@@ -133,7 +167,9 @@ Its options: ts help add server
         chmodSync(join(directory, closed), 0);
         const io = { stdout: process.stdout, stderr: process.stderr, env: {} };
         // The command is loaded already: nobody may not be allowed to read the source.
-        const refusal = await asNobody(() => checkConfig(io, file, {}).catch((error: unknown) => error));
+        const refusal = await asNobody(() =>
+          checkConfig(io, file, { offline: false, json: false }).catch((error: unknown) => error),
+        );
         expect(refusal)
           .to.be.instanceOf(AppError)
           .with.property('hint')
@@ -155,12 +191,39 @@ async function asNobody<T>(run: () => Promise<T>): Promise<T> {
 }
 
 describe('docs/reference/ts.md', () => {
-  const page = readFileSync(new URL('docs/reference/ts.md', ROOT), 'utf8');
+  const file = new URL('docs/reference/ts.md', ROOT);
+  const page = (): string => readFileSync(file, 'utf8');
 
-  it('explains every command and every option, and no other', () => {
-    const headings = [...page.matchAll(/^### ts ([a-z -]+?)(?: [[<A-Z].*)?$/gm)].map(([, name]) => name);
-    expect(headings).to.deep.equal(COMMANDS.map(({ name }) => name));
-    const options = new Set([...page.matchAll(/`--([a-z-]+)/g)].map(([, name]) => name));
-    expect([...options]).to.have.members([...Object.keys(OPTIONS), ...Object.keys(COMMON_OPTIONS), 'help', 'version']);
+  it('has the usage and options of every command, as defined (UPDATE_DOCS=1 writes them)', () => {
+    if (process.env['UPDATE_DOCS'] === '1') writeFileSync(file, regenerate(page()));
+    expect(page()).to.equal(regenerate(page()));
+  });
+
+  it('mentions only options that exist', () => {
+    const mentioned = new Set(page().match(/(?<=`)--[a-z-]+/g));
+    expect([...COMMANDS.flatMap(flagsOf), '--help', '--version']).to.include.members([...mentioned]);
   });
 });
+
+/** Rewrites headings, usage lines and option tables, and keeps the prose below them. */
+function regenerate(page: string): string {
+  const generated = /^(?:Usage: .*\n\n)?(?:\| option .*\n(?:\|.*\n)+\n)?/;
+  const proseOf = (heading: string) =>
+    page.split(`\n${heading}\n\n`)[1]?.split(/^##+ /m)[0]?.replace(generated, '') ?? '';
+  const part = (heading: string, text: string) => `${heading}\n\n${text}${proseOf(heading)}`;
+  const sections = Object.entries(SECTIONS).flatMap(([title, entries]) => [
+    `## Commands: ${title}\n\n`,
+    ...entries
+      .flatMap((entry) => ('commands' in entry ? entry.commands : entry))
+      .map((each) => part(`### ts ${each.name}`, `Usage: \`ts ${usageOf(each)}\`\n\n${tableOf(each.options)}`)),
+  ]);
+  return page.replace(
+    /^## Commands[^]*(?=^## Errors)/m,
+    () => sections.join('') + part('## Global options', tableOf(GLOBAL_OPTIONS)),
+  );
+}
+
+function tableOf(options: OptionTable): string {
+  const rows = Object.entries(options).map(([flags, help]) => `| \`${flags}\` | ${help} |\n`);
+  return rows.length === 0 ? '' : `| option | meaning |\n| --- | --- |\n${rows.join('')}\n`;
+}

@@ -55,7 +55,7 @@ describe('ts', () => {
 
   it('removes nothing with replace host while the copy is not complete', async () => {
     withServer8('syncing');
-    const { exitCode, stderr } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', '--wait', '0', ...at]);
+    const { exitCode, stderr } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', '--timeout', '0', ...at]);
     expect([exitCode, stderr]).to.satisfy(([code, text]: [number, string]) => code === 3 && text.includes('syncing'));
     expect(kinds()).to.deep.equal(['add']);
   });

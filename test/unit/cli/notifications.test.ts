@@ -39,27 +39,30 @@ describe('the receivers of events', () => {
 
   it('are shown with what waits and who sends', async () => {
     channels = [MAIL];
-    const { exitCode, stdout } = await run('show', 'events');
+    const { exitCode, stdout } = await run('show', 'notifications');
     expect(exitCode).to.equal(0);
     expect(stdout).to.match(/^Channel +Waiting +Sent By +Last Sent +Problem\n/);
     expect(stdout).to.match(/\nmail ops@example\.org +0 +10\.0\.0\.5:26379 +2027-01-15 \d\d:00:00 +-\n$/);
-    expect(JSON.parse((await run('show', 'events', '--json')).stdout)).to.deep.equal({
+    expect(JSON.parse((await run('show', 'notifications', '--json')).stdout)).to.deep.equal({
       groups: [{ group: 'telemetry', monitor: '10.0.0.5:26379', channels }],
     });
   });
 
   it('are shown with their problems', async () => {
     channels = [MAIL, PROGRAM];
-    const { exitCode, stdout } = await run('show', 'events');
+    const { exitCode, stdout } = await run('show', 'notifications');
     expect(exitCode).to.equal(1);
     expect(stdout).to.match(/\nprogram \S+ +2 +every monitor +- +10\.0\.0\.6:26379: \S+ exited with 1\n$/);
     channels = [];
-    expect(await run('show', 'events')).to.deep.include({ exitCode: 0, stdout: 'Events are not sent anywhere.\n' });
+    expect(await run('show', 'notifications')).to.deep.include({
+      exitCode: 0,
+      stdout: 'Events are not sent anywhere.\n',
+    });
   });
 
   it('get a sample', async () => {
     tests = [{ channel: 'mail ops@example.org', problem: null }];
-    expect(await run('test', 'events')).to.deep.include({
+    expect(await run('check', 'notifications')).to.deep.include({
       exitCode: 0,
       stdout: 'mail ops@example.org: 10.0.0.5:26379 has sent a sample\n',
     });
@@ -70,12 +73,12 @@ describe('the receivers of events', () => {
 
   it('are named if they cannot be reached', async () => {
     tests = [{ channel: 'webhook example.org', problem: 'the receiver answered 500' }];
-    expect(await run('test', 'events')).to.deep.include({
+    expect(await run('check', 'notifications')).to.deep.include({
       exitCode: 1,
       stdout: 'webhook example.org: 10.0.0.5:26379 cannot send: the receiver answered 500\n',
     });
     tests = [];
-    const { exitCode, stderr } = await run('test', 'events');
+    const { exitCode, stderr } = await run('check', 'notifications');
     expect(exitCode).to.equal(64);
     expect(stderr).to.contain('sends events nowhere [E_USAGE]');
   });
@@ -83,7 +86,7 @@ describe('the receivers of events', () => {
   it('leave a failed test in the history as failed', async () => {
     for (const problem of [null, 'no route']) {
       tests = [{ channel: 'mail', problem }];
-      await run('test', 'events');
+      await run('check', 'notifications');
     }
     const outcomes = bed.reception.entries.map(({ outcome, text }) => `${outcome} ${text ?? ''}`);
     expect(outcomes).to.deep.equal(['done ', 'failed mail: no route']);
@@ -92,6 +95,6 @@ describe('the receivers of events', () => {
   it('get no sample from a stranger', async () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'sixteen characters and more' });
-    expect((await run('test', 'events')).stderr).to.contain('[E_UNAUTHORIZED]');
+    expect((await run('check', 'notifications')).stderr).to.contain('[E_UNAUTHORIZED]');
   });
 });

@@ -48,7 +48,7 @@ export function quorate(name: string, postgres: PostgresLabOptions['postgres']):
       writers: lab.writers,
       pooler: isPooled ? PGBOUNCER : null,
       pids: { monitor: master.monitor.pid(), agent: master.agent.pid() },
-      move: () => tsOn(master, 'failover'),
+      move: () => tsOn(master, 'switchover'),
       countKept: async () => {
         await lab.repair();
         return (await lab.report()).lostAndFound;

@@ -14,7 +14,7 @@ import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-addr
 import { engineOf } from '../../../engines/registry.js';
 import { AppError } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
-import type { ShowOptions } from '../../client/options.js';
+import type { ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';

@@ -1,12 +1,11 @@
 import { systemTimers } from '../../../platform/timers.js';
 import { askCheck } from '../../client/questions.js';
 import { askEveryMonitor } from '../../client/every-monitor.js';
-import type { ShowOptions } from '../../client/options.js';
+import type { ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf, type Style } from '../../terminal/style.js';
-import type { CheckAnswers } from './answered-check.js';
-import { exitCodeOf, renderResults, type CheckResult } from './check-result.js';
+import { exitCodeOf, renderResults, type CheckAnswers, type CheckResult } from './check-result.js';
 import { judgeCluster } from './judge-cluster.js';
 import { renderReachTable } from './reach-table.js';
 

@@ -1,5 +1,4 @@
-import type { AnsweredCheck } from './answered-check.js';
-import type { CheckResult } from './check-result.js';
+import type { AnsweredCheck, CheckResult } from './check-result.js';
 
 /** Smaller differences do not mix up the order of a history. */
 const MAX_MS = 1000;

@@ -1,6 +1,12 @@
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import { answeredIn, unansweredIn, type AnsweredCheck, type CheckAnswers } from './answered-check.js';
-import { inOrder, type CheckResult } from './check-result.js';
+import {
+  answeredIn,
+  unansweredIn,
+  inOrder,
+  type AnsweredCheck,
+  type CheckAnswers,
+  type CheckResult,
+} from './check-result.js';
 import { clockResults } from './clock-check.js';
 
 /** Compares the answers of all monitors. A check without an answer never passes; pure. */

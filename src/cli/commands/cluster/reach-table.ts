@@ -1,7 +1,7 @@
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { renderTextTable } from '../../tables/text-table.js';
 import type { Style } from '../../terminal/style.js';
-import { answeredIn, type AnsweredCheck, type CheckAnswers } from './answered-check.js';
+import { answeredIn, type AnsweredCheck, type CheckAnswers } from './check-result.js';
 
 /** Who reaches whom: a row for each monitor, a column for each host, and the ports that are not reached; pure. */
 export function renderReachTable(answers: CheckAnswers, style?: Style): string {

@@ -4,15 +4,18 @@ import type { ServerDocument } from '../../../api/server.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { factDocumentSchema, type FactDocument } from '../../../api/fact.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
-import type { ConfirmedOptions } from '../../client/options.js';
+import { askMonitors, type ChangeOptions } from '../../client/session.js';
 import { retry } from '../../client/retry.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { askGroups, askOnlyGroup, askRemoveMember, groupPath } from '../../client/questions.js';
-import { askMonitors } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { printable } from '../../../platform/values/printable.js';
 import { evenText } from '../../../texts/refusals.js';
 import { doneDocumentSchema } from '../../../api/change.js';
+
+interface ConfirmedOptions extends ChangeOptions {
+  readonly yes: boolean | undefined;
+}
 
 type Tell = (text: string) => void;
 

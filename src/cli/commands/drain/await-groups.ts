@@ -4,15 +4,18 @@ import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
-import type { ReplaceOptions } from '../../client/options.js';
+import { askMonitors, type ChangeOptions } from '../../client/session.js';
 import { askGroups } from '../../client/questions.js';
-import { askMonitors } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 
-/** The value of `--wait`, in ms. Throws AppError E_USAGE. */
-export function readWaitMs({ wait = '600' }: ReplaceOptions): number {
-  if (/^[1-9]\d{0,6}$/.test(wait)) return 1000 * Number(wait);
-  throw new AppError('E_USAGE', `--wait needs a whole number of seconds, not "${wait}"`, {
+export interface WaitOptions extends ChangeOptions {
+  readonly timeout: string | undefined;
+}
+
+/** The value of `--timeout`, in ms. Throws AppError E_USAGE. */
+export function readWaitMs({ timeout = '600' }: WaitOptions): number {
+  if (/^[1-9]\d{0,6}$/.test(timeout)) return 1000 * Number(timeout);
+  throw new AppError('E_USAGE', `--timeout needs a whole number of seconds, not "${timeout}"`, {
     hint: 'Leave it out to wait for 600 s.',
   });
 }
@@ -32,8 +35,8 @@ export function troubleOf(document: GroupDocument, drained: string | null): stri
   return `${group}: ${ill.length > 0 ? ill.join(', ') : (notes[0]?.text ?? state)}`;
 }
 
-/** Waits until nothing is missing, and prints each new reason. Throws AppError E_TIMEOUT after `--wait`. */
-export async function awaitAll(io: Io, options: ReplaceOptions, missing: () => Promise<string | null>): Promise<void> {
+/** Waits until nothing is missing, and prints each new reason. Throws AppError E_TIMEOUT after `--timeout`. */
+export async function awaitAll(io: Io, options: WaitOptions, missing: () => Promise<string | null>): Promise<void> {
   const timers = io.timers ?? systemTimers;
   const untilMs = timers.nowMs() + readWaitMs(options);
   for (let told = ''; ; await pause(timers, 250)) {
@@ -43,14 +46,15 @@ export async function awaitAll(io: Io, options: ReplaceOptions, missing: () => P
     });
     if (reason === null) return;
     if (timers.nowMs() >= untilMs)
-      throw new AppError('E_TIMEOUT', `the time of --wait is over: ${reason}`, {
+      throw new AppError('E_TIMEOUT', `timed out: ${reason}`, {
         hint: 'ts show server says what to repair.',
       });
-    if (reason !== told) io.stdout.write(`waiting: ${printable((told = reason))}\n`);
+    if (reason !== told)
+      (options.json === true ? io.stderr : io.stdout).write(`waiting: ${printable((told = reason))}\n`);
   }
 }
 
 /** The groups that `--group` names, or all. */
-export function readGroups(io: Io, options: ReplaceOptions): Promise<readonly GroupDocument[]> {
+export function readGroups(io: Io, options: WaitOptions): Promise<readonly GroupDocument[]> {
   return askMonitors(io, options, (client) => askGroups(client, options.group));
 }

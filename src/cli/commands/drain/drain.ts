@@ -6,14 +6,24 @@ import { drainText } from '../../../texts/drain-text.js';
 import { printable } from '../../../platform/values/printable.js';
 import { parseMonitorAddress } from '../../client/monitor-address.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
-import type { DrainOptions } from '../../client/options.js';
+import { askMonitors, listMonitors, type CommonOptions, type ChangeOptions } from '../../client/session.js';
 import { operatorName } from '../../client/operator.js';
 import { groupPath } from '../../client/questions.js';
 import { retry } from '../../client/retry.js';
-import { askMonitors, listMonitors, type CommonOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { renderJson } from '../../terminal/json-output.js';
+import { renderJson, renderDone } from '../../terminal/json-output.js';
 import { doneDocumentSchema } from '../../../api/change.js';
+
+interface DrainOptions extends ChangeOptions {
+  readonly check: boolean | undefined;
+  readonly owner: string | undefined;
+  readonly reason: string | undefined;
+}
+
+interface UndrainOptions extends ChangeOptions {
+  readonly owner: string | undefined;
+  readonly force: boolean | undefined;
+}
 
 /** The refusals that a late answer or a change in progress can cause. */
 export const PASSING = [
@@ -38,6 +48,7 @@ export interface Draining {
 
 /** `ts drain HOST`: moves everything that the host leads, if every group can do without it. */
 export async function drain(io: Io, host: string, options: DrainOptions): Promise<number> {
+  if (options.dryRun === true && options.check !== true) return previewDrain(io, host, options);
   const draining = drainingOf(io, host, options);
   const found = await askHost(io, host, options, (client) =>
     options.check === true ? checkHost(client) : drainHost(io, client, draining),
@@ -48,14 +59,37 @@ export async function drain(io: Io, host: string, options: DrainOptions): Promis
 }
 
 /** `ts undrain HOST`: lets the host take part as before. The host stays drained if a group cannot take it back. */
-export async function undrain(io: Io, host: string, options: DrainOptions): Promise<number> {
+export async function undrain(io: Io, host: string, options: UndrainOptions): Promise<number> {
   const draining = drainingOf(io, host, options);
-  await askHost(io, host, options, (client) => undrainHost(io, client, draining));
-  draining.say(`${host} is back in service.`);
+  const result = await askHost(io, host, options, async (client) => {
+    if (options.dryRun === true) return previewUndrain(await checkHost(client), draining);
+    await undrainHost(io, client, draining);
+    return `${host} is back in service.`;
+  });
+  io.stdout.write(renderDone(result, options));
   return EXIT.ok;
 }
 
-function drainingOf(io: Io, host: string, { owner, reason = '', force = false, json }: DrainOptions): Draining {
+async function previewDrain(io: Io, host: string, options: ChangeOptions): Promise<number> {
+  const found = await askHost(io, host, options, checkHost);
+  const moves = found.groups.filter(({ leads }) => leads).map(({ group }) => `${group} would move to another host.`);
+  const mark = found.drain === null ? `${host} would be drained.` : `${host} is already ${drainText(found.drain)}.`;
+  const lines = hasNoObstacle(found) ? [...moves, mark] : verdictOf(host, found);
+  io.stdout.write(options.json === true ? renderJson(found) : `${lines.map(printable).join('\n')}\n`);
+  return hasNoObstacle(found) ? EXIT.ok : EXIT.failed;
+}
+
+function previewUndrain(found: HostDocument, { host, claim }: Draining): string {
+  if (found.drain === null) return `${host} is not drained.`;
+  if (claim.force || claim.owner === found.drain.owner) return `${host} would return to service.`;
+  throw new AppError('E_NOT_OWNER', `${host} is ${drainText(found.drain)}`, { hint: 'Use --force to override.' });
+}
+
+function drainingOf(
+  io: Io,
+  host: string,
+  { owner, reason = '', force = false, json }: Partial<DrainOptions & UndrainOptions>,
+): Draining {
   const say = (line: string): void => void (json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
   return { host, claim: { owner: owner ?? operatorName(io.env), reason, force }, say };
 }

@@ -8,16 +8,19 @@ import { drainText } from '../../../texts/drain-text.js';
 import { printable } from '../../../platform/values/printable.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import { operatorName } from '../../client/operator.js';
-import type { RollingOptions } from '../../client/options.js';
 import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
-import { awaitAll, readGroups, readWaitMs, troubleOf } from './await-groups.js';
+import { awaitAll, readGroups, readWaitMs, troubleOf, type WaitOptions } from './await-groups.js';
 import { askHost, checkHost, drainHost, PASSING, post, undrainGroups, verdictOf, type Draining } from './drain.js';
+
+interface RollingOptions extends WaitOptions {
+  readonly resume: string | undefined;
+}
 
 /** Each run owns its drains under a name of its own, which begins like this. */
 const OWNER_PREFIX = 'rolling-';
 
-/** How long a fault may last before a run gives up, unless `--wait` is shorter; in ms. */
+/** How long a fault may last before a run gives up, unless `--timeout` is shorter; in ms. */
 const SHORT_FAULT_MS = 30_000;
 
 /** `ts rolling -- COMMAND`: runs the command for each host while that host is drained. It stops at the first failure. */

@@ -4,14 +4,28 @@ import type { MonitorConfig } from '../../../config/config.js';
 import { readDrift } from '../../../config/read-drift.js';
 import { readConfig } from '../../../config/read.js';
 import { AppError, EXIT, errorCode } from '../../../platform/errors.js';
-import { checkHost } from './host-check.js';
 import type { Io } from '../../terminal/io.js';
-import type { CheckOptions } from '../../client/options.js';
 import { printable } from '../../../platform/values/printable.js';
+import { readFileSync } from 'node:fs';
+import { renderJson } from '../../terminal/json-output.js';
+
+interface CheckOptions {
+  readonly offline: boolean | undefined;
+  readonly json: boolean | undefined;
+}
 
 /** `ts check config FILE`: reads the file as the daemon would and checks this host for it, but starts nothing. */
 export async function checkConfig(io: Io, file: string, options: CheckOptions): Promise<number> {
   const config = readGiven(file);
+  if (options.json !== true) return printFindings(io, config, file, options);
+  const messages: string[] = [];
+  const sink = { write: (line: string) => messages.push(line.trimEnd()) };
+  const exitCode = await printFindings({ ...io, stdout: sink, stderr: sink }, config, file, options);
+  io.stdout.write(renderJson({ file, monitor: config.monitor, is_ok: exitCode === EXIT.ok, messages }));
+  return exitCode;
+}
+
+async function printFindings(io: Io, config: MonitorConfig, file: string, options: CheckOptions): Promise<number> {
   const { monitor, groups, warnings } = config;
   for (const warning of [...warnings, ...readDrift(config, file)]) io.stderr.write(`warning: ${printable(warning)}\n`);
   const names = groups.map(({ name, servers }) => `${name} (${countText(servers.length, 'server')})`);
@@ -64,4 +78,47 @@ async function tellOfHost(io: Io, config: MonitorConfig, file: string): Promise<
 
 function countText(count: number, one: string, many = `${one}s`): string {
   return count === 1 ? `1 ${one}` : `${count} ${many}`;
+}
+
+/** The result of checking a host for its configuration. */
+interface HostCheck {
+  /** One line each: `problem: ` or `warning: `, the place in the file, what is wrong, what to do. Or `change: `. */
+  readonly lines: readonly string[];
+  /** How many lines name a problem that keeps this host from doing what the configuration says. */
+  readonly obstacles: number;
+  /** Virtual addresses that may come to this host. */
+  readonly addresses: number;
+}
+
+/** Checks this host, if the configuration is for it; null when it is for another one. */
+async function checkHost(io: Io, config: MonitorConfig, file: string): Promise<HostCheck | null> {
+  const host = io.host ?? (await systemHost(io));
+  if (!host.isOwnAddress(config.address)) return null;
+  const { findingsOf, groupsHere } = await import('../../../host/preflight/preflight.js');
+  const groups = groupsHere({ config, host });
+  const findings = await findingsOf({ config, host });
+  const { describeIssue } = await import('../../../config/file/problem.js');
+  const { parseSource } = await import('../../../config/file/source.js');
+  const source = parseSource(findings.length === 0 ? '' : readFileSync(file, 'utf8'));
+  return {
+    lines: findings.map((finding) => {
+      if (finding.isPlanned === true)
+        return `change: this server ${[finding.problem, finding.hint].filter((part) => part !== '').join('; ')}`;
+      const { line, column, text } = describeIssue(finding, source);
+      return `${finding.isObstacle ? 'problem' : 'warning'}: ${file}:${line}:${column}  ${text}`;
+    }),
+    obstacles: findings.filter(({ isObstacle }) => isObstacle).length,
+    addresses: groups.reduce((sum, { group }) => sum + group.virtualAddresses.length, 0),
+  };
+}
+
+async function systemHost(io: Io) {
+  const { createSystemHost } = await import('../../../host/preflight/system-host.js');
+  const { findKeepalived } = await import('../../../host/virtual-address/keepalived/find-keepalived.js');
+  const { systemTimers } = await import('../../../platform/timers.js');
+  return createSystemHost({
+    timers: io.timers ?? systemTimers,
+    searchPath: io.env['PATH'],
+    findKeepalived: () => (io.keepalived === undefined ? findKeepalived() : io.keepalived),
+  });
 }

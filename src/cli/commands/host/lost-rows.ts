@@ -2,14 +2,13 @@ import { createReadStream, existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { LostTable } from '../../../engines/contract/diverged-writes.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import type { GroupOptions } from '../../client/options.js';
+import type { GroupOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { findDivergence } from '../lost/lost-histories.js';
+import { findDivergence } from '../../client/divergences.js';
 import { readOwnConfig } from './own-config.js';
 
-export interface LostRowsOptions extends GroupOptions {
-  readonly sql?: boolean;
-  readonly csv?: string;
+interface LostRowsOptions extends GroupOptions {
+  readonly csv: string | undefined;
 }
 
 /** `ts lost show --sql` and `--csv`. The rows are read from this host's disk: no monitor sends them over the network. */

@@ -2,11 +2,14 @@ import type { MonitorId } from '../../../../sentinel/index.js';
 import { canonicalHost, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
-import type { PrintOptions } from '../../client/options.js';
 import { printableLines } from '../../../platform/values/printable.js';
 
 /** `ts print config SENTINEL_CONF`: turns the configuration of a redis-sentinel into a quorate.yaml. */
-export async function printConfig(io: Io, file: string, { host }: PrintOptions): Promise<number> {
+export async function printConfig(
+  io: Io,
+  file: string,
+  { host }: { readonly host: string | undefined },
+): Promise<number> {
   const { readConfigFile } = await import('../../../config/read.js');
   const { readSentinelConf } = await import('../../../config/sentinel-conf/read.js');
   const { ownerOf, toQuorateYaml } = await import('../../../config/sentinel-conf/to-quorate-yaml.js');

@@ -1,16 +1,159 @@
 import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
-import type { GroupOptions } from '../../client/options.js';
+import type { GroupOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { groupsNamed, ownConfigFile, readOwnConfig } from './own-config.js';
+import { hostOf, type ServerId } from '../../../../sentinel/index.js';
+import type { GroupConfig } from '../../../config/config.js';
+import { shownAddresses } from '../../../platform/endpoint/host-port.js';
+import { engineOf } from '../../../engines/registry.js';
 
 /** `ts print haproxy`: prints a haproxy.cfg that sends clients to the master, and readers to the replicas. */
 export async function printHaproxy(io: Io, options: GroupOptions): Promise<number> {
   const { groups, httpPort } = readOwnConfig(io, options);
   const wanted = groupsNamed(groups, options.group);
-  const { haproxyFile } = await import('./haproxy-file.js');
   const tls = (await readHostConfig(ownConfigFile(io, options)))?.tls ?? null;
   const caFile = tls === null ? null : (tls.caFile ?? '@system-ca');
   io.stdout.write(haproxyFile({ groups, wanted, httpPort, caFile }));
   return EXIT.ok;
+}
+
+/** What a haproxy.cfg is made of. */
+export interface HaproxySource {
+  /** All groups of the configuration: the port of a group follows from its place. */
+  readonly groups: readonly GroupConfig[];
+  /** The groups in the file. */
+  readonly wanted: readonly GroupConfig[];
+  /** The HTTP port of every monitor. */
+  readonly httpPort: number;
+  /** The authority that signs the monitors' certificates, as a file; null where the monitors speak no TLS. */
+  readonly caFile: string | null;
+}
+
+/** The port of the first listener. The others follow, two for each group. */
+const FIRST_PORT = 5000;
+
+/** The complete haproxy.cfg, for HAProxy 2.2 and later; pure. */
+function haproxyFile(source: HaproxySource): string {
+  const sections = source.groups.flatMap((group, place) => {
+    if (!source.wanted.includes(group)) return [];
+    const port = FIRST_PORT + 2 * place;
+    if (group.isActiveActive === true) return membersListener(group, port, source);
+    return [
+      masterListener(group, port, source),
+      hasReaders(group) ? replicasListener(group, port + 1, source) : processesListener(group, port + 1, source),
+    ];
+  });
+  return [HEAD, ...sections].join('');
+}
+
+const HEAD = `# haproxy.cfg for the groups of quorate.yaml, complete. Make it again when a host joins or leaves: ts print haproxy
+# Test it before you use it: haproxy -c -f FILE
+#
+# HAProxy asks the monitor on the host of each server. As soon as the monitor says that its server is not the master, new
+# connections go to another one. Only if the monitor does not answer for 3 s, open connections are closed, too.
+#
+# Check these lines:
+# - bind: the port must be free. 127.0.0.1 serves only programs on this host; to serve others, write an address of this
+#   host, and open the port in the firewall. The ports follow the order of the groups, so add new groups at the end of
+#   quorate.yaml. With SELinux, HAProxy may use these ports only after: setsebool -P haproxy_connect_any 1
+# - stick: a client host stays with one replica, so that it never reads older data than before, or with one process, so
+#   that its users stay logged in. Without the two lines its connections spread over all of them.
+# - /replica: to leave out replicas that are far behind, add for example &lag=10MB.
+# - timeout client, timeout server: a connection on which nothing is sent for so long is closed. Connections in pools and
+#   those of subscribers may be idle for long.
+
+global
+    log /dev/log local0
+    user haproxy
+    group haproxy
+    chroot /var/lib/haproxy
+
+defaults
+    log global
+    mode tcp
+    option tcplog
+    option redispatch 1
+    timeout connect 1s
+    timeout check 1s
+    timeout client 1h
+    timeout server 1h
+`;
+
+/** Whether there are replicas with data. Processes without data are a leader and its standbys. */
+function hasReaders({ engine }: GroupConfig): boolean {
+  const kind = engineOf(engine);
+  return kind.elects === 'servers' || kind.hasData;
+}
+
+function masterListener(group: GroupConfig, port: number, source: HaproxySource): string {
+  return `
+# ${group.name}: the server that takes writes
+listen ${group.name}-master
+    bind 127.0.0.1:${port}
+    option httpchk OPTIONS /primary?group=${group.name}
+    http-check expect status 200 error-status L7OKC
+    default-server ${checks(source)} inter 500ms fall 6 rise 1 on-marked-down shutdown-sessions
+${serverLines(group)}`;
+}
+
+function replicasListener(group: GroupConfig, port: number, source: HaproxySource): string {
+  return `
+# ${group.name}: the replicas, for reading; the master while there is none
+listen ${group.name}-replicas
+    bind 127.0.0.1:${port}
+    use_backend ${group.name}-master if { nbsrv(${group.name}-replicas) eq 0 }
+    balance random
+${loyalClients(group, '/replica', source)}`;
+}
+
+function processesListener(group: GroupConfig, port: number, source: HaproxySource): string {
+  return `
+# ${group.name}: all processes that run, for what the standbys do, too
+listen ${group.name}-all
+    bind 127.0.0.1:${port}
+    balance roundrobin
+${loyalClients(group, '/health', source)}`;
+}
+
+function membersListener(group: GroupConfig, port: number, source: HaproxySource): string {
+  return `
+# ${group.name}: all members that work
+listen ${group.name}
+    bind 127.0.0.1:${port}
+    balance roundrobin
+${loyalClients(group, '/readiness', source)}`;
+}
+
+/** Every client host stays with one server, as long as the probe finds that server well. */
+function loyalClients(group: GroupConfig, probe: string, source: HaproxySource): string {
+  return `    stick-table type ipv6 size 100k expire 30m
+    stick on src
+    option httpchk OPTIONS ${probe}?group=${group.name}
+    http-check expect status 200
+    default-server ${checks(source)} inter 1s fall 3 rise 1 on-marked-down shutdown-sessions
+${serverLines(group)}`;
+}
+
+/** The monitor on the host of each server is asked, not the server itself. */
+function checks({ httpPort, caFile }: HaproxySource): string {
+  return `check port ${httpPort}${caFile === null ? '' : ` check-ssl verify required ca-file "${caFile}"`}`;
+}
+
+function serverLines(group: GroupConfig): string {
+  const shown = shownAddresses(group.servers);
+  const lines = group.servers.map((server) => {
+    // HAProxy allows no brackets in names.
+    const line = `    server ${shown(server).replace(/[[\]]/g, '')} ${server}\n`;
+    return isJudged(server, group) ? line : `${NOT_JUDGED}${line}`;
+  });
+  return lines.join('');
+}
+
+const NOT_JUDGED = '    # Check: the next server gets no connections: its host has no monitor, or several servers.\n';
+
+/** Whether there is a monitor that answers for this server. */
+function isJudged(server: ServerId, { servers, voters }: GroupConfig): boolean {
+  const host = hostOf(server);
+  return voters.some((voter) => hostOf(voter) === host) && servers.filter((each) => hostOf(each) === host).length === 1;
 }

@@ -8,8 +8,15 @@ import type { Io } from '../../terminal/io.js';
 import { readPresent, replaceFile } from './keepalived-install.js';
 import { readOwnConfig } from './own-config.js';
 import { checkWithKeepalived, reloadKeepalived } from './keepalived-program.js';
-import type { PrintOptions } from '../../client/options.js';
+import type { GroupOptions } from '../../client/session.js';
 import { printableLines } from '../../../platform/values/printable.js';
+
+interface PrintOptions extends GroupOptions {
+  readonly host: string | undefined;
+  readonly write: boolean | undefined;
+  readonly reload: boolean | undefined;
+  readonly dryRun: boolean | undefined;
+}
 
 /** `ts print keepalived`: prints keepalived.conf for every host, or for one; `--write` installs the file of this host. */
 export async function printKeepalived(io: Io, options: PrintOptions): Promise<number> {
@@ -73,12 +80,12 @@ async function writeOwn(io: Io, { config, files, options }: Writing): Promise<nu
   else {
     io.stdout.write(printableLines(await differenceOf(configFile, present ?? '', own.text)));
     const code = await checkOwn(io, own, 'Nothing was written. ');
-    if (code !== EXIT.ok) return code;
+    if (code !== EXIT.ok || options.dryRun === true) return code;
     const hasSecret = movedGroups(config).some(({ keepalived }) => keepalived.password !== null);
     await replaceFile(configFile, own.text, hasSecret);
     io.stdout.write(`${configFile} is written\n`);
   }
-  if (options.reload === true) {
+  if (options.reload === true && options.dryRun !== true) {
     io.stdout.write(`keepalived (process ${await reloadKeepalived(pidFile)}) reads it again\n`);
   } else if (present !== own.text) io.stdout.write('To use it: systemctl reload keepalived\n');
   return EXIT.ok;

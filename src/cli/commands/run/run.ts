@@ -7,10 +7,22 @@ import { memberSocketOf } from '../../../engines/member/member-socket.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
 import { duration } from '../../../platform/values/quantity.js';
-import type { RunOptions } from '../../client/options.js';
+import type { GroupOptions } from '../../client/session.js';
 import { DEFAULT_CONFIG_FILE, readGroupPlace } from '../../client/host-config.js';
 import type { Io } from '../../terminal/io.js';
 import { Wrapper, type Manner } from './wrapper.js';
+
+interface RunOptions extends GroupOptions {
+  readonly standby: boolean | undefined;
+  readonly signal: string | undefined;
+  readonly hook: string | undefined;
+  readonly url: string | undefined;
+  readonly every: string | undefined;
+  readonly health: string | undefined;
+  readonly name: string | undefined;
+  readonly role: string | undefined;
+  readonly fingerprint: readonly string[] | undefined;
+}
 
 /** `ts run --group G -- COMMAND`: runs a program as a member of an application group; without one, the agent of a group. */
 export async function run(io: Io, command: readonly string[], options: RunOptions): Promise<number> {

@@ -13,15 +13,15 @@ import { renderBroken, renderTotals, renderViolation, totalsDocument } from './s
 
 /** The options as given on the command line. */
 export interface SimulateFlags {
-  readonly seeds?: string;
-  readonly from?: string;
-  readonly seed?: string;
-  readonly jobs?: string;
-  readonly monitors?: string;
-  readonly servers?: string;
-  readonly mixed?: boolean;
-  readonly trace?: boolean;
-  readonly json?: boolean;
+  readonly seeds?: string | undefined;
+  readonly from?: string | undefined;
+  readonly seed?: string | undefined;
+  readonly jobs?: string | undefined;
+  readonly monitors?: string | undefined;
+  readonly servers?: string | undefined;
+  readonly mixed?: boolean | undefined;
+  readonly trace?: boolean | undefined;
+  readonly json?: boolean | undefined;
 }
 
 export interface Simulation extends Omit<SimulateOptions, 'nowMs' | 'runners' | 'onSeed'> {

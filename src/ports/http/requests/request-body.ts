@@ -26,8 +26,13 @@ export function readServer(body: unknown): string {
   throw new AppError('E_USAGE', '"server" must be an address', { hint: 'Send {"server": "10.0.0.5"}.' });
 }
 
-/** Reads `{"force": "10.0.0.6"}` or `{"accept_loss_bytes": 0}`. Throws AppError E_USAGE or E_UNKNOWN_SERVER. */
+/** Reads `{"force": "10.0.0.6"}`, `{"planned": true}` or `{"accept_loss_bytes": 0}`. Throws AppError E_USAGE or E_UNKNOWN_SERVER. */
 export function readFailover(body: unknown, servers: readonly ServerId[]): PreviewedChange {
+  if (readFields(body, null, '{}').has('planned')) {
+    if (readField(body, 'planned', '{"planned": true}') === true)
+      return { kind: 'failover', acceptLossBytes: 0, isPlanned: true };
+    throw new AppError('E_USAGE', '"planned" must be true', { hint: 'Omit it to allow a failover.' });
+  }
   if (!readFields(body, null, '{}').has('force'))
     return { kind: 'failover', acceptLossBytes: readAcceptLossBytes(body) };
   const address = readText(body, ['force'], '{"force": "10.0.0.6"}').get('force') ?? '';

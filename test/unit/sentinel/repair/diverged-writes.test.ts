@@ -153,7 +153,7 @@ describe('keeping the history of a returning server', () => {
       .feed(ended(FULL))
       .passWell(9000);
     expect(lab.status(6)).to.equal('history not kept');
-    expect(lab.notes().join()).to.contain('the disk is full').and.contain('ts lost give-up');
+    expect(lab.notes().join()).to.contain('the disk is full').and.contain('ts lost discard');
     expect(lab.wanted('follow')).to.deep.equal([]);
     lab.passWell(1100);
     expect(lab.wanted('saveDivergedWrites')).to.have.length(2);

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { COMMANDS } from '../../../../src/cli/command-list.js';
+import { COMMANDS } from '../../../../src/cli/sections.js';
 import { invitation } from '../../../../tools/demo/console-text.js';
 import type { Host } from '../../../../tools/local-hosts/cluster.js';
 import { DEMO_ENGINES } from '../../../../tools/demo/engines.js';

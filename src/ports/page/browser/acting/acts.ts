@@ -33,7 +33,7 @@ function moveTo(server: string, group: GroupDocument): Act {
   return {
     title: `Make ${server} the master`,
     effect: { path: `${pathOf(group, 'preview')}?order=${order.join(',')}` },
-    command: `ts failover ${server} --group ${group.group}`,
+    command: `ts switchover ${server} --group ${group.group}`,
     method: 'PUT',
     path: pathOf(group, 'order'),
     body: { order },

@@ -34,7 +34,7 @@ describe('what an operator can do on the page', () => {
   it('is the same as a command of ts', () => {
     const act = actOf(/^Make 10.0.0.7/);
     expect(act.body).to.deep.equal({ order: ['10.0.0.7', '10.0.0.5', '10.0.0.6'] });
-    expect(act.command).to.equal('ts failover 10.0.0.7 --group telemetry');
+    expect(act.command).to.equal('ts switchover 10.0.0.7 --group telemetry');
   });
 
   it('is to end the pause if there is one', () => {

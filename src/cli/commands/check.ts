@@ -1,0 +1,108 @@
+// The `check` commands: diagnostics whose exit code is their verdict.
+
+import { AppError, EXIT } from '../../platform/errors.js';
+import { askMonitors } from '../client/session.js';
+import { askGroupNames, askNotificationTest, askGroups } from '../client/questions.js';
+import { printable } from '../../platform/values/printable.js';
+import type { GroupDocument } from '../../api/group.js';
+import { defineCommand, GROUP, JSON_OUTPUT, type Family } from './definition.js';
+import { renderJson } from '../terminal/json-output.js';
+
+export const CHECK: Family = {
+  name: 'check',
+  summary: 'check the configuration, the cluster, client access and more',
+  commands: [
+    defineCommand({
+      name: 'check quorum',
+      summary: 'check that enough monitors can vote for a failover',
+      example: 'check quorum',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      async run(io, options) {
+        const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
+        const results = groups.map((each) => ({
+          group: each.group,
+          has_quorum: each.has_quorum,
+          voting: countVoting(each),
+          text: verdict(each),
+        }));
+        if (options.json === true) io.stdout.write(renderJson({ groups: results }));
+        else for (const group of groups) io.stdout.write(`${printable(verdict(group))}\n`);
+        return Math.max(EXIT.ok, ...groups.map(exitCodeOfQuorum));
+      },
+    }),
+    defineCommand({
+      name: 'check config',
+      args: '<file>',
+      summary: 'validate a configuration and check this host',
+      example: 'check config /etc/quorate/quorate.yaml',
+      options: { '--offline': 'validate the file only; skip the host checks', ...JSON_OUTPUT },
+      completes: 'files',
+      run: async (io, options, file) => (await import('./host/check-config.js')).checkConfig(io, file, options),
+    }),
+    defineCommand({
+      name: 'check cluster',
+      summary: 'check every host and the links between them',
+      example: 'check cluster',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      run: async (io, options) => (await import('./cluster/check-cluster.js')).checkCluster(io, options),
+    }),
+    defineCommand({
+      name: 'check access',
+      args: '<address>',
+      summary: 'check that an address routes clients to the master',
+      example: 'check access 10.0.0.20:5000',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      run: async (io, options, address) =>
+        (await import('./cluster/check-access.js')).checkAccess(io, address, options),
+    }),
+    defineCommand({
+      name: 'check replication',
+      summary: 'check that a write reaches all PostgreSQL standbys',
+      example: 'check replication',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      run: async (io, options) => (await import('./host/check-replication.js')).checkReplication(io, options),
+    }),
+    defineCommand({
+      name: 'check notifications',
+      summary: 'send a test event on every channel',
+      example: 'check notifications',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      async run(io, options) {
+        const { monitor, tests } = await askMonitors(io, options, async (client) => {
+          const [group = ''] = await askGroupNames(client, options.group);
+          return askNotificationTest(client, group);
+        });
+        if (tests.length === 0) {
+          throw new AppError('E_USAGE', `${monitor} sends events nowhere`, {
+            hint: 'Add notifications to quorate.yaml on every host, and restart the monitors.',
+          });
+        }
+        const lines = tests.map(({ channel, problem }) => {
+          const result = problem === null ? `${monitor} has sent a sample` : `${monitor} cannot send: ${problem}`;
+          return `${printable(`${channel}: ${result}`)}\n`;
+        });
+        io.stdout.write(options.json === true ? renderJson({ monitor, tests }) : lines.join(''));
+        return tests.every(({ problem }) => problem === null) ? EXIT.ok : EXIT.degraded;
+      },
+    }),
+  ],
+};
+
+function verdict(group: GroupDocument): string {
+  const live = countVoting(group);
+  const needed = Math.max(group.majority, group.quorum);
+  const counts = `${live} of ${group.monitors.length} monitors vote, ${needed} needed`;
+  if (!group.has_quorum) return `${group.group}: no quorum: ${counts}; a lost master is not replaced`;
+  const spare = live - needed;
+  if (spare <= 0) return `${group.group}: quorum, but no further monitor may fail: ${counts}`;
+  return `${group.group}: quorum, and ${spare} more ${spare === 1 ? 'monitor' : 'monitors'} may fail: ${counts}`;
+}
+
+function exitCodeOfQuorum(group: GroupDocument): number {
+  if (!group.has_quorum) return EXIT.noQuorum;
+  return countVoting(group) < group.monitors.length ? EXIT.degraded : EXIT.ok;
+}
+
+function countVoting({ monitors }: GroupDocument): number {
+  return monitors.filter(({ is_live, muted }) => is_live && muted === null).length;
+}

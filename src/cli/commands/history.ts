@@ -1,0 +1,132 @@
+// The commands that explain what happened to a group: `why` and `history`.
+
+import { EXIT } from '../../platform/errors.js';
+import { askMonitors } from '../client/session.js';
+import { askGroupNames, askHistory, askEvents, askGroups, askWhy } from '../client/questions.js';
+import { renderHistory, renderEvent } from '../tables/history-table.js';
+import type { Io } from '../terminal/io.js';
+import { renderJson } from '../terminal/json-output.js';
+import { styleOf } from '../terminal/style.js';
+import { printable } from '../../platform/values/printable.js';
+import type { EventDocument } from '../../api/event.js';
+import { pause, systemTimers } from '../../platform/timers.js';
+import type { MonitorClient } from '../client/monitor-client.js';
+import { renderWhy } from '../tables/why-tables.js';
+import { exitCodeOf } from '../terminal/exit-code.js';
+import { defineCommand, GROUP, JSON_OUTPUT, type Entry, type OptionsOf } from './definition.js';
+
+const HISTORY_OPTIONS = {
+  ...GROUP,
+  '--last <count>': 'number of entries, at most 1000 (default: 100)',
+  '--all': 'list every event from every monitor, one per line',
+  '--follow': 'keep printing new events; implies --all',
+  ...JSON_OUTPUT,
+};
+
+type HistoryOptions = OptionsOf<typeof HISTORY_OPTIONS>;
+
+export const HISTORY_COMMANDS: readonly Entry[] = [
+  defineCommand({
+    name: 'why',
+    summary: 'explain the last failover and predict the next',
+    example: 'why',
+    options: { ...GROUP, ...JSON_OUTPUT },
+    async run(io, options) {
+      const groups = await askMonitors(io, options, async (client) => {
+        const documents = await askGroups(client, options.group);
+        return Promise.all(
+          documents.map(async ({ group, state, notes }) => ({ state, notes, ...(await askWhy(client, group)) })),
+        );
+      });
+      const texts = groups.map(
+        (each) =>
+          (groups.length === 1 ? '' : `Group: ${printable(each.group)}\n`) + renderWhy(each, styleOf(io, options)),
+      );
+      io.stdout.write(options.json === true ? renderJson({ groups }) : texts.join('\n'));
+      return exitCodeOf(groups.map(({ state }) => state));
+    },
+  }),
+  defineCommand({
+    name: 'history',
+    summary: 'show what happened to a group, when and why',
+    example: 'history --last 20',
+    options: HISTORY_OPTIONS,
+    run: (io, options) => ((options.all ?? options.follow) ? showLog(io, options) : showHistory(io, options)),
+  }),
+];
+
+/** The changes of each group, with their reasons. */
+async function showHistory(io: Io, options: HistoryOptions): Promise<number> {
+  const groups = await askMonitors(io, options, async (client) => {
+    const names = await askGroupNames(client, options.group);
+    return Promise.all(names.map((group) => askHistory(client, group, options.last)));
+  });
+  if (options.json === true) {
+    io.stdout.write(renderJson({ groups }));
+    return EXIT.ok;
+  }
+  const texts = groups.map(({ group, history }) => {
+    const heading = groups.length === 1 ? '' : `Group: ${printable(group)}\n`;
+    return heading + renderHistory(history, styleOf(io, options));
+  });
+  io.stdout.write(texts.join('\n'));
+  return EXIT.ok;
+}
+
+/** How often `--follow` asks for new events, in ms. */
+const INTERVAL_MS = 1000;
+
+/** Events that `--follow` asks for. If all of them are new, it asks for ten times as many. */
+const USUAL_EVENTS = 100;
+
+/** Every event of each group, one line each. */
+async function showLog(io: Io, options: HistoryOptions): Promise<number> {
+  const known = new Set<string>();
+  const print = (events: readonly EventDocument[]): void => {
+    for (const event of events.toSorted((a, b) => a.at.localeCompare(b.at))) {
+      io.stdout.write(`${options.json === true ? JSON.stringify(event) : printable(renderEvent(event))}\n`);
+    }
+  };
+  const readEvents = async (askGroup: AskGroup): Promise<readonly EventDocument[]> => {
+    const groups = await askMonitors(io, options, async (client) => {
+      const names = await askGroupNames(client, options.group);
+      return Promise.all(names.map((group) => askGroup(client, group)));
+    });
+    return groups.flat();
+  };
+  print(await readEvents((client, group) => askFirst({ client, group, known }, options)));
+  while (options.follow === true) {
+    await pause(io.timers ?? systemTimers, INTERVAL_MS);
+    const events = await readEvents((client, group) => askNew({ client, group, known }));
+    for (const { id } of events) known.add(id);
+    print(events);
+  }
+  return EXIT.ok;
+}
+
+type AskGroup = (client: MonitorClient, group: string) => Promise<readonly EventDocument[]>;
+
+interface Question {
+  readonly client: MonitorClient;
+  readonly group: string;
+  /** The ids of the events that are not new. */
+  readonly known: Set<string>;
+}
+
+/** The last events, as many as the operator wants. If only a few are wanted, those before them are not new either. */
+async function askFirst({ client, group, known }: Question, { last, follow }: HistoryOptions) {
+  const isFew = follow === true && last !== undefined && /^[1-9]\d?$/.test(last);
+  const { events } = await askEvents(client, group, isFew ? String(USUAL_EVENTS) : last);
+  for (const { id } of events) known.add(id);
+  return isFew ? events.slice(-Number(last)) : events;
+}
+
+async function askNew({ client, group, known }: Question): Promise<readonly EventDocument[]> {
+  for (let most = USUAL_EVENTS; ; most *= 10) {
+    const { events } = await askEvents(client, group, String(most));
+    const firstKnown = events.findIndex(({ id }) => known.has(id));
+    if (firstKnown !== -1 || events.length < most) {
+      return events.slice(Math.max(0, firstKnown)).filter(({ id }) => !known.has(id));
+    }
+  }
+}

@@ -1,0 +1,55 @@
+import { serverId } from '../../../../sentinel/index.js';
+import type { GroupConfig } from '../../../config/config.js';
+import { joinAddress } from '../../../platform/endpoint/host-port.js';
+import type { VerifyStep } from '../../../engines/contract/engine-kind.js';
+import { engineOf } from '../../../engines/registry.js';
+import { AppError, EXIT } from '../../../platform/errors.js';
+import { systemTimers } from '../../../platform/timers.js';
+import { printable } from '../../../platform/values/printable.js';
+import { askMonitors, type ShowOptions } from '../../client/session.js';
+import { askGroups } from '../../client/questions.js';
+import type { Io } from '../../terminal/io.js';
+import { renderJson } from '../../terminal/json-output.js';
+import { groupsNamed, readOwnConfig } from './own-config.js';
+
+/** `ts check replication`: writes a marker on the master of each group, with the login in this host's configuration. */
+export async function checkReplication(io: Io, options: ShowOptions): Promise<number> {
+  const groups = groupsNamed(readOwnConfig(io, options).groups, options.group).filter(
+    (group) => verifierOf(group) !== undefined,
+  );
+  if (groups.length === 0) {
+    throw new AppError('E_USAGE', 'only groups with engine: postgres can be verified', {
+      hint: 'For other groups try: ts check cluster',
+    });
+  }
+  const steps: (VerifyStep & { readonly group: string })[] = [];
+  for (const group of groups)
+    steps.push(...(await stepsOf(io, options, group)).map((step) => ({ group: group.name, ...step })));
+  const lines = steps.map(({ group, server, claim, problem }) =>
+    printable(
+      problem === null ? `PASS  ${group}: ${server} ${claim}` : `FAIL  ${group}: ${server} ${claim}: ${problem}`,
+    ),
+  );
+  io.stdout.write(options.json === true ? renderJson({ steps }) : `${lines.join('\n')}\n`);
+  return steps.every(({ problem }) => problem === null) ? EXIT.ok : EXIT.degraded;
+}
+
+function verifierOf({ engine, isWatched }: GroupConfig) {
+  const kind = engineOf(engine);
+  return kind.elects === 'monitors' && !isWatched ? kind.verify : undefined;
+}
+
+async function stepsOf(io: Io, options: ShowOptions, group: GroupConfig): Promise<readonly VerifyStep[]> {
+  const [document] = await askMonitors(io, options, (client) => askGroups(client, group.name));
+  const withRole = (role: string) =>
+    (document?.servers ?? [])
+      .filter((each) => each.role === role)
+      .map(({ host, port }) => serverId(joinAddress(host, port)));
+  const [master] = withRole('master');
+  if (master === undefined)
+    throw new AppError('E_NO_MASTER', `group ${group.name} has no master`, { hint: 'See ts show server.' });
+  return (
+    (await verifierOf(group)?.(group, { master, replicas: withRole('replica'), timers: io.timers ?? systemTimers })) ??
+    []
+  );
+}

@@ -1,0 +1,73 @@
+// The commands for planned maintenance and for recovery.
+
+import { EXIT } from '../../platform/errors.js';
+import { askMonitors } from '../client/session.js';
+import { askOnlyGroup, groupPath } from '../client/questions.js';
+import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry } from './definition.js';
+import { renderDone } from '../terminal/json-output.js';
+import { LOST } from './lost.js';
+
+export const MAINTENANCE_COMMANDS: readonly Entry[] = [
+  defineCommand({
+    name: 'drain',
+    args: '<host>',
+    summary: 'move all masters off a host so that it can be restarted',
+    example: 'drain 10.0.0.5',
+    options: {
+      '--check': 'only report whether the host is safe to restart now',
+      '--owner <name>': 'owner of the drain (default: your user name)',
+      '--reason <text>': 'reason, shown in the status output',
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
+    isChange: true,
+    run: async (io, options, host) => (await import('./drain/drain.js')).drain(io, host, options),
+  }),
+  defineCommand({
+    name: 'undrain',
+    args: '<host>',
+    summary: 'return a drained host to service',
+    example: 'undrain 10.0.0.5',
+    options: {
+      '--owner <name>': 'owner of the drain (default: your user name)',
+      '--force': "end another owner's drain, and skip steps that fail",
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
+    isChange: true,
+    run: async (io, options, host) => (await import('./drain/drain.js')).undrain(io, host, options),
+  }),
+  defineCommand({
+    name: 'rolling',
+    args: '<command...>',
+    summary: 'drain each host in turn, run a command, and undrain it',
+    example: 'rolling -- ssh {host} apt-get -y upgrade',
+    options: { ...TIMEOUT, '--resume <hosts>': 'resume a stopped run on these comma-separated hosts', ...DRY_RUN },
+    isChange: true,
+    run: async (io, options, command) => (await import('./drain/rolling.js')).rolling(io, command, options),
+  }),
+  defineCommand({
+    name: 'rebalance',
+    summary: 'spread RabbitMQ queue leaders across the nodes',
+    example: 'rebalance --group broker',
+    options: { ...GROUP, ...JSON_OUTPUT },
+    isChange: true,
+    async run(io, options) {
+      const { post } = await import('./drain/drain.js');
+      const done = await askMonitors(io, options, async (client) =>
+        post(client, `${groupPath(await askOnlyGroup(client, options.group))}/rebalance`),
+      );
+      io.stdout.write(renderDone(done, options));
+      return EXIT.ok;
+    },
+  }),
+  LOST,
+  defineCommand({
+    name: 'reset-cluster',
+    summary: 'remove lost hosts, even if they are the majority',
+    example: 'reset-cluster --dry-run',
+    options: { ...GROUP, ...YES, ...DRY_RUN, ...JSON_OUTPUT },
+    isChange: true,
+    run: async (io, options) => (await import('./cluster/reset-cluster.js')).resetCluster(io, options),
+  }),
+];

@@ -1,0 +1,273 @@
+// The commands that move the master, or keep it from moving.
+
+import { AppError, EXIT } from '../../platform/errors.js';
+import { parseAddress } from '../../platform/endpoint/host-port.js';
+import type { GroupDocument } from '../../api/group.js';
+import { CHANGE_GOES_ON, type Io } from '../terminal/io.js';
+import { renderDone, renderJson } from '../terminal/json-output.js';
+import { askMonitors, type GroupOptions, type ShowOptions, type ChangeOptions } from '../client/session.js';
+import { orderAdvice } from './order-advice.js';
+import {
+  askGroups,
+  askOnlyGroup,
+  askOrder,
+  askOrderPreview,
+  askDiagnosis,
+  askFailover,
+  askFailoverPreview,
+  groupPath,
+  askPause,
+  askResume,
+  type FailoverBody,
+} from '../client/questions.js';
+import { findServer } from '../client/find-server.js';
+import { readTime, waitUntil } from './wait-until.js';
+import { printable } from '../../platform/values/printable.js';
+import { retry } from '../client/retry.js';
+import { doneDocumentSchema } from '../../api/change.js';
+import { factDocumentSchema } from '../../api/fact.js';
+import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry, type OptionsOf } from './definition.js';
+
+const SWITCHOVER_OPTIONS = {
+  ...GROUP,
+  '--local': 'switch over every master on this host',
+  '--at <time>': 'wait until this time, such as 03:00',
+  ...DRY_RUN,
+  ...JSON_OUTPUT,
+};
+const FAILOVER_OPTIONS = {
+  ...GROUP,
+  '--accept-loss <bytes>': 'maximum amount of acknowledged writes to lose',
+  '--force': 'promote the named server regardless of its data',
+  ...YES,
+  ...DRY_RUN,
+  ...JSON_OUTPUT,
+};
+const PAUSE_OPTIONS = {
+  ...GROUP,
+  '--for <duration>': 'length of the pause, such as 30m (required)',
+  '--reason <text>': 'reason, shown in the status output (required)',
+  ...JSON_OUTPUT,
+};
+
+type SwitchoverOptions = Partial<OptionsOf<typeof SWITCHOVER_OPTIONS>>;
+type FailoverOptions = Partial<OptionsOf<typeof FAILOVER_OPTIONS>>;
+
+export const MOVE_COMMANDS: readonly Entry[] = [
+  defineCommand({
+    name: 'switchover',
+    args: '[address]',
+    summary: 'move a healthy master to a replica without losing writes',
+    example: 'switchover 10.0.0.6 --at 03:00',
+    options: SWITCHOVER_OPTIONS,
+    isChange: true,
+    completes: 'servers',
+    run: switchover,
+  }),
+  defineCommand({
+    name: 'failover',
+    args: '[address]',
+    summary: 'replace a lost master, or switch over if it is healthy',
+    example: 'failover --dry-run',
+    options: FAILOVER_OPTIONS,
+    isChange: true,
+    completes: 'servers',
+    run: failover,
+  }),
+  defineCommand({
+    name: 'add server',
+    args: '<addresses...>',
+    summary: 'set the order; the first server becomes master',
+    example: 'add server 10.0.0.6 10.0.0.5 10.0.0.7',
+    options: { ...GROUP, ...DRY_RUN },
+    isChange: true,
+    completes: 'servers',
+    run: (io, options, addresses) => setOrder(io, addresses, options),
+  }),
+  defineCommand({
+    name: 'pause',
+    summary: 'suspend automatic failover for a limited time',
+    example: "pause --for 30m --reason 'new disks'",
+    options: PAUSE_OPTIONS,
+    isChange: true,
+    run: pauseFailovers,
+  }),
+  defineCommand({
+    name: 'resume',
+    summary: 'resume automatic failover',
+    example: 'resume',
+    options: { ...GROUP, ...JSON_OUTPUT },
+    isChange: true,
+    run: resumeFailovers,
+  }),
+  defineCommand({
+    name: 'rejoin',
+    summary: 'bring a failed master back and restore its role',
+    example: 'rejoin',
+    options: { ...GROUP, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
+    isChange: true,
+    run: async (io, options) => (await import('./drain/rejoin.js')).rejoin(io, options),
+  }),
+];
+
+/** The monitors refuse a switchover if the master is lost. A check made here could be stale by the time they act. */
+export async function switchover(io: Io, options: SwitchoverOptions, address: string | undefined): Promise<number> {
+  if (options.local === true && address !== undefined) {
+    throw new AppError('E_USAGE', '--local cannot be used with an address', {
+      hint: 'It switches each master on this host over to the best replica.',
+    });
+  }
+  const move = async (how: ChangeOptions): Promise<number> => {
+    if (options.local === true) return (await import('./drain/step-down.js')).stepDown(io, how);
+    return address === undefined ? moveToBest(io, how, { planned: true }) : moveTo(io, address, how);
+  };
+  if (options.at === undefined) return move(options);
+  const atUnixMs = readTime(options.at, Date.now());
+  if (options.dryRun === true) return move(options);
+  // Report problems before the wait, while the operator is still watching.
+  await switchover(options.json === true ? { ...io, stdout: io.stderr } : io, { ...options, dryRun: true }, address);
+  // This request needs the same permission as the change.
+  await askMonitors(io, options, askDiagnosis);
+  await waitUntil(io, atUnixMs);
+  io.setLastWords?.(CHANGE_GOES_ON);
+  return move(options);
+}
+
+export async function failover(io: Io, options: FailoverOptions, address: string | undefined): Promise<number> {
+  if (options.force === true) return forcePromotion(io, address, options);
+  if (address === undefined)
+    return moveToBest(io, options, { accept_loss_bytes: readBytes(options.acceptLoss ?? '0') });
+  if (options.acceptLoss === undefined) return moveTo(io, address, options);
+  throw new AppError('E_USAGE', '--accept-loss cannot be used with an address', {
+    hint: `A switchover loses nothing. To replace a lost master with this server: ts failover ${address} --force`,
+  });
+}
+
+async function moveToBest(io: Io, options: ChangeOptions, body: FailoverBody): Promise<number> {
+  const ask = options.dryRun === true ? askFailoverPreview : askFailover;
+  const done = await askMonitors(io, options, async (client) =>
+    ask(client, await askOnlyGroup(client, options.group), body),
+  );
+  io.stdout.write(renderDone(done, options));
+  return EXIT.ok;
+}
+
+/** `ts add server A B C`: sets the order; its first server becomes master. */
+async function setOrder(io: Io, addresses: readonly string[], options: ChangeOptions): Promise<number> {
+  for (const address of addresses) parseAddress(address);
+  const ask = options.dryRun === true ? askOrderPreview : askOrder;
+  try {
+    const done = await askMonitors(io, options, async (client) =>
+      ask(client, await askOnlyGroup(client, options.group), addresses),
+    );
+    io.stdout.write(renderDone(done, options));
+    return EXIT.ok;
+  } catch (error) {
+    if (!(error instanceof AppError) || !EXPLAINED.has(error.code)) throw error;
+    const group = await askMember(io, options);
+    throw (group && orderAdvice(group, addresses, error)) ?? error;
+  }
+}
+
+const EXPLAINED: ReadonlySet<string> = new Set([
+  'E_UNKNOWN_SERVER',
+  'E_MISSING_SERVER',
+  'E_NO_QUORUM',
+  'E_NOT_ELIGIBLE',
+]);
+
+/** The group as a member knows it; null when no member answers. A host that waits to be added has no table yet. */
+async function askMember(io: Io, options: GroupOptions): Promise<GroupDocument | null> {
+  try {
+    return await askMonitors(io, options, async (client) => {
+      const [group] = await askGroups(client, await askOnlyGroup(client, options.group));
+      if (group !== undefined && group.last_changed_at !== null) return group;
+      throw new AppError('E_NOT_MEMBER', 'this monitor has no table yet');
+    });
+  } catch (error) {
+    if (error instanceof AppError) return null;
+    throw error;
+  }
+}
+
+/** Puts the server first in the order; the others stay in theirs. */
+async function moveTo(io: Io, address: string, options: ChangeOptions): Promise<number> {
+  const order = await askMonitors(io, options, async (client) => {
+    const groups = await askGroups(client, await askOnlyGroup(client, options.group));
+    const { group, server } = findServer(groups, address);
+    return [server.server, ...group.order.filter((name) => name !== server.server)];
+  });
+  return setOrder(io, order, options);
+}
+
+function readBytes(text: string): number {
+  const bytes = Number(text);
+  if (/^\d+$/.test(text) && Number.isSafeInteger(bytes)) return bytes;
+  throw new AppError('E_USAGE', `--accept-loss needs a whole number of bytes, not "${text}"`, {
+    hint: 'Leave it out to lose nothing.',
+  });
+}
+
+/** After a power cut the monitors vote only when every lease has ended, which can take longer than one request. */
+const PATIENCE = { codes: ['E_BUSY', 'E_TIMEOUT'], timeoutMs: 60_000 } as const;
+
+/** `ts failover ADDRESS --force`: shows what may be lost, and with `--yes` promotes the server whatever data it has. */
+async function forcePromotion(io: Io, address: string | undefined, options: FailoverOptions): Promise<number> {
+  if (address === undefined || options.acceptLoss !== undefined) {
+    throw new AppError('E_USAGE', '--force needs the address of a server, and cannot be used with --accept-loss', {
+      hint: 'For example: ts failover 10.0.0.6 --force',
+    });
+  }
+  parseAddress(address);
+  const path = groupPath(await askMonitors(io, options, (client) => askOnlyGroup(client, options.group)));
+  const preview = await retry(io, PATIENCE, () =>
+    askMonitors(io, options, (client) =>
+      client.get(`${path}/preview?force=${encodeURIComponent(address)}`, factDocumentSchema),
+    ),
+  );
+  const finish = (done: boolean, text: string): number => {
+    io.stdout.write(options.json === true ? renderJson({ done, text, preview }) : `${printable(text)}\n`);
+    return EXIT.ok;
+  };
+  if (options.dryRun === true) return finish(false, preview.text);
+  if (preview.kind === 'master-settled') return finish(true, preview.text);
+  if (options.yes !== true) {
+    throw new AppError('E_USAGE', preview.text, { hint: 'To confirm, repeat the command with --yes.' });
+  }
+  if (options.json !== true) io.stdout.write(`${printable(preview.text)}\n`);
+  const change = { body: { force: address }, read: doneDocumentSchema };
+  const { text } = await retry(io, PATIENCE, () =>
+    askMonitors(io, options, (client) => client.change('POST', `${path}/failover`, change)),
+  );
+  return finish(true, text);
+}
+
+/** `ts pause`: no monitor replaces the master by itself for a time. */
+export async function pauseFailovers(io: Io, options: Partial<OptionsOf<typeof PAUSE_OPTIONS>>): Promise<number> {
+  const { for: length, reason } = options;
+  if (length === undefined || reason === undefined) {
+    throw new AppError('E_USAGE', 'a pause needs a length and a reason', {
+      hint: "For example: ts pause --for 30m --reason 'new disks'",
+    });
+  }
+  const done = await askMonitors(io, options, async (client) =>
+    askPause(client, await askOnlyGroup(client, options.group), { for: length, reason }),
+  );
+  io.stdout.write(renderDone(done, options));
+  return EXIT.ok;
+}
+
+/** `ts resume`: ends the pause now. */
+export async function resumeFailovers(io: Io, options: ShowOptions): Promise<number> {
+  const done = await askMonitors(io, options, async (client) =>
+    askResume(client, await askOnlyGroup(client, options.group)),
+  ).catch((cause: unknown) => {
+    if (!(cause instanceof AppError) || cause.code !== 'E_NO_REPLICA') throw cause;
+    throw new AppError(cause.code, `the pause goes on, because the master is down and ${cause.message}`, {
+      hint: cause.hint,
+      cause,
+    });
+  });
+  io.stdout.write(renderDone(done, options));
+  return EXIT.ok;
+}

@@ -1,0 +1,189 @@
+// The `show` commands: read-only views of the current state.
+
+import { EXIT, AppError } from '../../platform/errors.js';
+import { askMonitors, type ShowOptions } from '../client/session.js';
+import { askGroupNames, askNotifications, askGroups, askVirtualAddresses, askGroupList } from '../client/questions.js';
+import { renderChannelTables } from '../tables/channel-table.js';
+import type { Io } from '../terminal/io.js';
+import { renderJson } from '../terminal/json-output.js';
+import { styleOf } from '../terminal/style.js';
+import { joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
+import type { VirtualAddressesDocument } from '../../api/virtual-addresses.js';
+import { renderVirtualAddressTable, virtualAddressViews } from '../tables/virtual-address-table.js';
+import { renderPauses } from '../tables/pause-lines.js';
+import type { GroupSummary } from '../../api/group.js';
+import { exitCodeOf } from '../terminal/exit-code.js';
+import { renderGroupTable } from '../tables/group-table.js';
+import { renderLeaseTables } from '../tables/lease-table.js';
+import { renderMonitorTables } from '../tables/monitor-table.js';
+import { findServer, type Found } from '../client/find-server.js';
+import { renderServerDetail } from '../tables/server-detail.js';
+import { renderServerTables } from '../tables/server-table.js';
+import { defineCommand, GROUP, JSON_OUTPUT, type Family } from './definition.js';
+
+export const SHOW: Family = {
+  name: 'show',
+  summary: 'show servers, groups, monitors, leases and more',
+  commands: [
+    defineCommand({
+      name: 'show server',
+      args: '[address]',
+      summary: 'show masters and replicas, or one server in detail',
+      example: 'show server 10.0.0.7',
+      options: { ...GROUP, '--wide': 'include the replication lag', ...JSON_OUTPUT },
+      completes: 'servers',
+      async run(io, options, address) {
+        const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
+        if (address !== undefined) return showOne(io, findServer(groups, address), options);
+        const style = { ...styleOf(io, options), isWide: options.wide === true };
+        io.stdout.write(options.json === true ? renderJson({ groups }) : renderServerTables(groups, style));
+        return exitCodeOf(groups.map(({ state }) => state));
+      },
+    }),
+    defineCommand({
+      name: 'show group',
+      summary: 'show the state of each group',
+      example: 'show group',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      async run(io, options) {
+        const all = await askMonitors(io, options, askGroupList);
+        const groups = all.filter(({ group }) => options.group === undefined || group === options.group);
+        if (groups.length === 0 && options.group !== undefined) {
+          throw new AppError('E_UNKNOWN_GROUP', `there is no group "${options.group}"`, {
+            hint: `The groups are ${all.map(({ group }) => group).join(', ')}.`,
+          });
+        }
+        io.stdout.write(
+          options.json === true ? renderJson({ groups }) : renderGroupTable(groups, styleOf(io, options)),
+        );
+        if (options.json !== true) await showPauses(io, options, groups);
+        return exitCodeOf(groups.map(({ state }) => state));
+      },
+    }),
+    defineCommand({
+      name: 'show monitor',
+      summary: 'show which monitors are live and how they voted',
+      example: 'show monitor --json',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      async run(io, options) {
+        const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
+        const content = {
+          groups: groups.map(({ group, state, monitors, asked }) => ({ group, state, monitors, asked })),
+        };
+        io.stdout.write(
+          options.json === true
+            ? renderJson(content)
+            : renderMonitorTables(groups, styleOf(io, options)) + renderPauses(groups),
+        );
+        return exitCodeOf(groups.map(({ state }) => state));
+      },
+    }),
+    defineCommand({
+      name: 'show lease',
+      summary: "show the master's lease and who granted it",
+      example: 'show lease',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      async run(io, options) {
+        const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
+        const content = {
+          groups: groups.map(({ group, state, master, lease, asked }) => ({ group, state, master, lease, asked })),
+        };
+        io.stdout.write(
+          options.json === true
+            ? renderJson(content)
+            : renderLeaseTables(groups, styleOf(io, options)) + renderPauses(groups),
+        );
+        return exitCodeOf(groups.map(({ state }) => state));
+      },
+    }),
+    defineCommand({
+      name: 'show address',
+      summary: 'show which hosts hold the virtual addresses',
+      example: 'show address',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      async run(io, options) {
+        const { groups, port } = await askMonitors(io, options, async (client) => ({
+          groups: await askGroups(client, options.group),
+          port: client.monitor.port,
+        }));
+        const views = await Promise.all(
+          groups.map(async ({ group, monitors, servers }) => {
+            const names = monitors.map(({ monitor }) => monitor);
+            const answers = await Promise.all(names.map((name) => askOne(io, { ...options, group, name, port })));
+            const known = answers.filter((answer) => answer !== null);
+            if (known.length === 0) throw nobodyAnswers(group, port);
+            const silent = names.filter((_, place) => answers[place] === null);
+            return virtualAddressViews({ answers: known, silent, servers: servers.map(({ server }) => server) });
+          }),
+        );
+        const all = views.flat();
+        io.stdout.write(
+          options.json === true
+            ? renderJson({ addresses: all })
+            : renderVirtualAddressTable(all, styleOf(io, options)) + renderPauses(groups),
+        );
+        return all.every((view) => view.is_ok) ? EXIT.ok : EXIT.degraded;
+      },
+    }),
+    defineCommand({
+      name: 'show notifications',
+      summary: 'show the delivery status of each channel',
+      example: 'show notifications',
+      options: { ...GROUP, ...JSON_OUTPUT },
+      async run(io, options) {
+        const groups = await askMonitors(io, options, async (client) => {
+          const names = await askGroupNames(client, options.group);
+          return Promise.all(names.map((group) => askNotifications(client, group)));
+        });
+        io.stdout.write(
+          options.json === true ? renderJson({ groups }) : renderChannelTables(groups, styleOf(io, options)),
+        );
+        const isWell = groups.every(({ channels }) => channels.every(({ problem }) => problem === null));
+        return isWell ? EXIT.ok : EXIT.degraded;
+      },
+    }),
+  ],
+};
+
+interface Question extends ShowOptions {
+  readonly group: string;
+  readonly name: string;
+  readonly port: number;
+}
+
+/** Null where the monitor does not answer. */
+async function askOne(io: Io, { group, name, port, ...options }: Question): Promise<VirtualAddressesDocument | null> {
+  const monitor = [joinAddress(splitAddress(name).host, port)];
+  try {
+    return await askMonitors(io, { ...options, monitor }, (client) => askVirtualAddresses(client, group));
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'E_UNREACHABLE') return null;
+    throw error;
+  }
+}
+
+function nobodyAnswers(group: string, port: number): AppError {
+  return new AppError('E_UNREACHABLE', `no monitor of ${group} answers on port ${port}`, {
+    hint: 'All monitors must have the same http_port.',
+  });
+}
+
+/** A group in a pause is never `ok`. */
+async function showPauses(io: Io, options: ShowOptions, groups: readonly GroupSummary[]): Promise<void> {
+  const unwell = groups.filter(({ state }) => state !== 'ok');
+  if (unwell.length === 0) return;
+  const documents = await askMonitors(io, options, async (client) => {
+    const answers = [];
+    for (const { group } of unwell) answers.push(...(await askGroups(client, group)));
+    return answers;
+  });
+  io.stdout.write(renderPauses(documents));
+}
+
+function showOne(io: Io, { group, server }: Found, options: ShowOptions): number {
+  const content = { group: group.group, state: group.state, server };
+  io.stdout.write(
+    options.json === true ? renderJson(content) : renderServerDetail(group, server, styleOf(io, options)),
+  );
+  return exitCodeOf([group.state]);
+}

@@ -1,0 +1,46 @@
+import { AppError } from '../../platform/errors.js';
+import { pause, systemTimers } from '../../platform/timers.js';
+import { formatAge } from '../tables/age.js';
+import { localTime } from '../../platform/values/times.js';
+import type { Io } from '../terminal/io.js';
+
+/**
+ * Reads `03:00`, the next time that the clock of this host shows it, or a time in ISO 8601; into Unix time in ms. Throws
+ * AppError E_USAGE, also for a time that has passed.
+ */
+export function readTime(text: string, nowUnixMs: number): number {
+  const [, hours, minutes] = /^(\d\d):(\d\d)$/.exec(text) ?? [];
+  const atUnixMs = hours === undefined ? readIsoTime(text) : nextTime(Number(hours), Number(minutes), nowUnixMs);
+  if (atUnixMs > nowUnixMs) return atUnixMs;
+  const problem = Number.isNaN(atUnixMs) ? 'is not a time' : 'has passed';
+  throw new AppError('E_USAGE', `--at: "${text}" ${problem}`, {
+    hint: 'Write 03:00, 2027-01-15T03:00 or 2027-01-15T03:00Z.',
+  });
+}
+
+/** NaN for anything else. Without a time zone it is the time of this host. */
+function readIsoTime(text: string): number {
+  const [, date = '', day] = /^(\d{4}-\d\d-(\d\d))T\d\d:\d\d/.exec(text) ?? [];
+  // Date turns 30 February into a day in March.
+  return new Date(date).getUTCDate() === Number(day) ? Date.parse(text) : Number.NaN;
+}
+
+function nextTime(hours: number, minutes: number, nowUnixMs: number): number {
+  if (hours > 23 || minutes > 59) return Number.NaN;
+  const time = new Date(nowUnixMs);
+  time.setHours(hours, minutes, 0, 0);
+  if (time.getTime() <= nowUnixMs) time.setDate(time.getDate() + 1);
+  return time.getTime();
+}
+
+/** Waits in the foreground. A terminal shows how much time is left. */
+export async function waitUntil({ stderr, timers = systemTimers }: Io, atUnixMs: number): Promise<void> {
+  const endMs = timers.nowMs() + atUnixMs - Date.now();
+  const isTerminal = stderr.columns !== undefined;
+  stderr.write(`ts waits until ${localTime(new Date(atUnixMs))}. If you end it before that, nothing is changed.\n`);
+  for (let leftMs = endMs - timers.nowMs(); leftMs > 0; leftMs = endMs - timers.nowMs()) {
+    if (isTerminal) stderr.write(`\r${formatAge(leftMs / 1000)} left  `);
+    await pause(timers, Math.min(leftMs, 1000));
+  }
+  if (isTerminal) stderr.write('\n');
+}

@@ -1,0 +1,39 @@
+// All commands, in the sections and order of the help page.
+
+import { EXIT } from '../platform/errors.js';
+import { CHECK } from './commands/check.js';
+import { defineCommand, type Definition, type Entry } from './commands/definition.js';
+import { HISTORY_COMMANDS } from './commands/history.js';
+import { MAINTENANCE_COMMANDS } from './commands/maintain.js';
+import { MEMBER_COMMANDS } from './commands/members.js';
+import { MOVE_COMMANDS } from './commands/move.js';
+import { SHOW } from './commands/show.js';
+import { TOOL_COMMANDS } from './commands/tools.js';
+import { renderCompletion } from './completion.js';
+import { WATCH } from './watch/command.js';
+
+/** Defined here because it needs the list of all commands. */
+const COMPLETION = defineCommand({
+  name: 'completion',
+  args: '<shell>',
+  summary: 'print a completion script for bash or zsh',
+  example: 'completion bash',
+  options: {},
+  completes: 'shells',
+  async run(io, _options, shell) {
+    io.stdout.write(renderCompletion(shell, COMMANDS, io.programName));
+    return EXIT.ok;
+  },
+});
+
+export const SECTIONS: Readonly<Record<string, readonly Entry[]>> = {
+  Look: [SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
+  'Move the master': MOVE_COMMANDS,
+  Maintain: MAINTENANCE_COMMANDS,
+  'Set up': MEMBER_COMMANDS,
+  Tools: [...TOOL_COMMANDS, COMPLETION],
+};
+
+export const COMMANDS: readonly Definition[] = Object.values(SECTIONS)
+  .flat()
+  .flatMap((entry) => ('commands' in entry ? entry.commands : entry));

@@ -1,0 +1,79 @@
+import { expect } from 'chai';
+import { serverId } from '../../../../sentinel/index.js';
+import { pressKey } from '../../../../src/cli/watch/keys.js';
+import { takeAnswer, takeEffect, type WatchState } from '../../../../src/cli/watch/watch-state.js';
+import { sampleServer } from '../../../kit/monitor/sample-snapshot.js';
+import { seenGroups, watching } from './sample-state.js';
+
+const press = (state: WatchState, ...keys: readonly string[]): WatchState => keys.reduce(pressKey, state);
+
+/** Asks for a change, sees what it would do, and says yes. */
+function confirm(state: WatchState, ...keys: readonly string[]): WatchState {
+  const asked = press(state, ...keys);
+  return asked.page.kind === 'act' ? press(takeEffect(asked, asked.page.act, 'this and that'), 'y') : asked;
+}
+
+describe('the keys of ts watch', () => {
+  const state = watching({}, { group: 'billing' });
+
+  for (const [keys, changed] of [
+    [['down', 'j', 'up'], { cursor: 1 }],
+    [['up'], { cursor: 0 }],
+    [['down', 'down', 'down', 'down'], { cursor: 2 }],
+    [['f'], { isFrozen: true }],
+    [['f', 'space'], { isFrozen: false }],
+    [['tab'], { chosen: 'billing' }],
+    [['tab', 'tab'], { chosen: 'telemetry' }],
+    [['q'], { isOver: true }],
+    [['?', 'q'], { isOver: false, page: { kind: 'table' } }],
+    [['?', 'ctrl-c'], { isOver: true }],
+    [['m', 'n'], { running: null, page: { kind: 'table' }, message: 'Nothing was changed.' }],
+    [['m', 'n', 'x'], { message: '' }],
+    [['g'], { page: { kind: 'table' }, message: '10.0.0.5 has nothing to give up.' }],
+  ] as const) {
+    it(`${keys.join(', ')} makes ${JSON.stringify(changed)}`, () => {
+      expect(press(state, ...keys)).to.deep.include(changed);
+    });
+  }
+
+  for (const [keys, command] of [
+    [['m'], 'ts switchover --group telemetry'],
+    [['down', 'down', 'm'], 'ts switchover 10.0.0.7 --group telemetry'],
+  ] as const) {
+    it(`${keys.join(', ')} and a yes run ${command}`, () => {
+      expect(confirm(state, ...keys).running?.command).to.equal(command);
+    });
+  }
+
+  it('pause automatic failovers, or end the pause', () => {
+    expect(confirm(state, 'p').running?.command).to.equal(
+      "ts pause --for 30m --reason 'asked for in ts watch' --group telemetry",
+    );
+    const paused = { kind: 'paused', untilUnixMs: 1, reason: 'new disks', isMasterDown: false } as const;
+    expect(confirm(watching({ notes: [paused] }), 'p').running?.command).to.equal('ts resume --group telemetry');
+  });
+
+  it('accept no yes before the operator can read what would happen', () => {
+    const { running, page } = press(state, 'm', 'y');
+    expect([running, page.kind]).to.deep.equal([null, 'act']);
+  });
+
+  it('give up only writes that could not be kept', () => {
+    const server = serverId('10.0.0.7:6379');
+    const servers = [sampleServer({ server, role: 'replica', status: { kind: 'divergedWritesNotSaved' } })];
+    expect(confirm(watching({ servers }), 'g').running?.command).to.equal(
+      'ts lost discard 10.0.0.7 --yes --group telemetry',
+    );
+  });
+
+  it('begin no second change while one is under way', () => {
+    const busy = confirm(state, 'm');
+    expect(confirm(busy, 'down', 'm').running).to.equal(busy.running);
+  });
+
+  it('show a group as soon as its answer comes, and no late answer about another', () => {
+    const switched = press(state, 'tab');
+    expect(takeAnswer(switched, seenGroups({})).seen).to.equal(state.seen);
+    expect(takeAnswer(switched, seenGroups({ group: 'billing' })).seen.group.group).to.equal('billing');
+  });
+});

@@ -1,0 +1,201 @@
+import { expect } from 'chai';
+import { serverId, type GroupSnapshot, type Status } from '../../../../sentinel/index.js';
+import { pressKey } from '../../../../src/cli/watch/keys.js';
+import { renderScreen, type ScreenOptions } from '../../../../src/cli/watch/screen.js';
+import { takeEffect, type WatchState } from '../../../../src/cli/watch/watch-state.js';
+import { localTime } from '../../../../src/platform/values/times.js';
+import { sampleServer } from '../../../kit/monitor/sample-snapshot.js';
+import { watching } from './sample-state.js';
+
+const FRESH: ScreenOptions = { width: 80, height: 24, hasColor: false, ageMs: 0, isLate: false };
+
+/** The whole screen; many empty lines are counted. */
+function drawn(state: WatchState, options: Partial<ScreenOptions> = {}): string {
+  const all = { ...FRESH, ...options };
+  const { lines } = renderScreen(state, all);
+  expect(lines).to.have.length(all.height);
+  expect(lines.filter((line) => line.length > all.width && !all.hasColor)).to.deep.equal([]);
+  return `\n${lines.join('\n')}\n`.replace(/\n{4,}/g, (empty) => `\n(${empty.length - 1} empty lines)\n`);
+}
+
+/** A group whose master has this status, and a note. */
+function troubled(status: Status): Partial<GroupSnapshot> {
+  const [master, ...replicas] = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.7:6379'].map(serverId);
+  return {
+    servers: [
+      sampleServer({ server: master!, status }),
+      ...replicas.map((server) => sampleServer({ server, role: 'replica' })),
+    ],
+    notes: [{ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'eth0 is down' }],
+  };
+}
+
+const DEGRADED = troubled({ kind: 'degraded' });
+
+describe('the screen of ts watch', () => {
+  it('has every column with 80x24, and the other groups that are not well', () => {
+    expect(drawn(watching({}, { group: 'billing', hasQuorum: false }, { group: 'mail' }))).to.equal(`
+telemetry: ok   billing: no-quorum
+From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
+
+  Server    Role     Master    Replicas            Status  Last Changed  Lag
+  --------  -------  --------  ------------------  ------  ------------  ----
+> 10.0.0.5  master   10.0.0.5  10.0.0.6, 10.0.0.7  ok      50s           -
+  10.0.0.6  replica  10.0.0.5  -                   ok      50s           17 B
+  10.0.0.7  replica  10.0.0.5  -                   ok      50s           17 B
+(15 empty lines)
+q quit  ? help  Enter details  m move master  p pause failovers  Tab group
+`);
+  });
+
+  it('does without other columns before it wraps a status', () => {
+    expect(drawn(watching(DEGRADED))).to.equal(`
+telemetry: degraded
+From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
+
+  Server    Role     Status                                Last Changed    Lag
+  --------  -------  ------------------------------------  --------------  -----
+> 10.0.0.5  master   degraded, no further failure allowed  50s             -
+  10.0.0.6  replica  ok                                    50s             17 B
+  10.0.0.7  replica  ok                                    50s             17 B
+
+  On 10.0.0.5 eth0 is down.
+(13 empty lines)
+q quit  ? help  Enter details  m move master  p pause failovers  Tab group
+`);
+  });
+
+  it('has all of it with 120x40', () => {
+    expect(drawn(watching(DEGRADED), { width: 120, height: 40 })).to.equal(`
+telemetry: degraded
+From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
+
+  Server    Role     Master    Replicas            Status                                Last Changed    Lag
+  --------  -------  --------  ------------------  ------------------------------------  --------------  -----
+> 10.0.0.5  master   10.0.0.5  10.0.0.6, 10.0.0.7  degraded, no further failure allowed  50s             -
+  10.0.0.6  replica  10.0.0.5  -                   ok                                    50s             17 B
+  10.0.0.7  replica  10.0.0.5  -                   ok                                    50s             17 B
+
+  On 10.0.0.5 eth0 is down.
+(29 empty lines)
+q quit  ? help  Enter details  m move master  p pause failovers  Tab group  g give up
+`);
+  });
+
+  it('has the essential with 40x15', () => {
+    expect(drawn(watching(DEGRADED), { width: 40, height: 15 })).to.equal(`
+telemetry: degraded
+From 10.0.0.5:8379, 0s ago. Lease: off.
+3 of 3 monitors live.
+
+  Server    Role     Status
+  --------  -------  -------------------
+> 10.0.0.5  master   degraded, no
+>                    further failure
+>                    allowed
+  10.0.0.6  replica  ok
+  10.0.0.7  replica  ok
+
+  On 10.0.0.5 eth0 is down.
+
+q quit  ? help  Enter details
+`);
+  });
+
+  it('says that there is more below, and scrolls to what is selected', () => {
+    const small = { width: 40, height: 11 };
+    const state = watching(DEGRADED);
+    expect(drawn(state, small)).to.match(/\n {2}10\.0\.0\.6 .*\nDown more {2}q quit .*\n$/);
+    const atNote = ['down', 'down', 'down'].reduce(pressKey, state);
+    expect(drawn(atNote, small)).to.match(/\n\n> On 10\.0\.0\.5 eth0 is down\.\nq quit .*\n$/);
+  });
+
+  it('has the last changes below the notes', () => {
+    const at = '2027-01-15T08:00:00.000Z';
+    const change = { id: '1', at, event: 'master-changed', text: '10.0.0.5 is the master now.', details: [] };
+    const state = watching(DEGRADED);
+    const text = drawn({ ...state, seen: { ...state.seen, history: [change, change] } });
+    const line = `  ${localTime(new Date(at))}  10.0.0.5 is the master now.`;
+    expect(text).to.include(`\n\n  On 10.0.0.5 eth0 is down.\n\n${line}\n${line}\n`);
+  });
+
+  it('has as many changes as there is room for', () => {
+    const at = '2027-01-15T08:00:00.000Z';
+    const state = watching({});
+    const history = Array.from({ length: 50 }, (_, place) => ({
+      id: '',
+      at,
+      event: '',
+      text: `${place}.`,
+      details: [],
+    }));
+    const text = drawn({ ...state, seen: { ...state.seen, history } }, { width: 80, height: 40 });
+    expect(text).to.match(/ 0\.\n[^]* 29\.\nq quit .*\n$/);
+  });
+
+  it('shows what a change will do before it is made', () => {
+    const asked = ['down', 'm'].reduce(pressKey, watching({}));
+    expect(drawn(asked)).to.include('\n\nAsking what would happen ...\n\n');
+    const { page } = asked;
+    const answered = page.kind === 'act' ? takeEffect(asked, page.act, '10.0.0.6 would become the master.') : asked;
+    expect(drawn(answered)).to.equal(`
+telemetry: ok
+From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
+
+Make 10.0.0.6 the master of telemetry?
+
+10.0.0.6 would become the master.
+
+The same as: ts switchover 10.0.0.6 --group telemetry
+(15 empty lines)
+y do it  other keys: no
+`);
+  });
+
+  it('never scrolls further than to the end of a page', () => {
+    const keys = ['?', ...Array.from({ length: 50 }, () => 'down')];
+    expect(drawn(keys.reduce(pressKey, watching({})), { width: 40, height: 9 })).to.equal(`
+telemetry: ok
+From 10.0.0.5:8379, 0s ago. Lease: off.
+3 of 3 monitors live.
+
+f      freeze the screen: stop asking
+       the monitors, or go on
+Up     select the line above
+Down   select the line below
+other keys: back
+`);
+  });
+
+  it('shows all about a server as ts show server ADDRESS does', () => {
+    const text = drawn(['down', 'return'].reduce(pressKey, watching({})));
+    expect(text).to.match(/\n\nServer: +10\.0\.0\.6\nGroup: +telemetry\n/);
+    expect(text).to.match(/\n10\.0\.0\.7:26379 +ok +no +replica +0s\nother keys: back\n$/);
+  });
+
+  for (const [situation, changes, options, expected] of [
+    ['is frozen', { isFrozen: true }, { ageMs: 61_000 }, 'FROZEN: this is 1m:01s old.'],
+    [
+      'has no answer yet',
+      {},
+      { ageMs: 3000, isLate: true },
+      'OLD: this is 3s old; 10.0.0.5:8379 has not answered yet.',
+    ],
+    ['has no answer', { failure: 'no monitor answered:\n  it' }, {}, 'OLD: this is 0s old; no monitor answered:\n  it'],
+  ] as const) {
+    it(`says that it is old when it ${situation}`, () => {
+      expect(drawn({ ...watching({}), ...changes }, options)).to.include(`\ntelemetry: ok\n${expected}\n\n`);
+    });
+  }
+
+  it('has colours beside the words where they are wanted', () => {
+    const text = drawn(watching(troubled({ kind: 'noQuorum' })), { hasColor: true });
+    expect(text).to.include('telemetry: \u001B[33mdegraded\u001B[39m\n');
+    expect(text).to.include('  \u001B[31mno quorum\u001B[39m  ');
+  });
+
+  it('does not let other programs steer the terminal', () => {
+    const notes = [{ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'bad\u001B[2J' }] as const;
+    expect(drawn(watching({ notes }))).to.include('On 10.0.0.5 bad?[2J.');
+  });
+});

@@ -1,0 +1,132 @@
+import { PassThrough } from 'node:stream';
+import type { ReadStream, WriteStream } from 'node:tty';
+import { expect } from 'chai';
+import { serverId } from '../../../../sentinel/index.js';
+import { startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
+import { sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
+import { waitFor } from '../../../kit/wait-for.js';
+import { ts, type TsResult } from '../ts-bed.js';
+
+/** A terminal in memory, with what stands on it. */
+function createTerminal() {
+  const modes: boolean[] = [];
+  const input = Object.assign(new PassThrough(), { setRawMode: (isRaw: boolean) => modes.push(isRaw) });
+  let text = '';
+  const output = Object.assign(new PassThrough(), { columns: 80, rows: 24 });
+  output.on('data', (chunk: Buffer) => (text = chunk.toString()));
+  const terminal = {
+    input: input as unknown as ReadStream,
+    output: output as unknown as WriteStream,
+    atExit: () => undefined,
+  };
+  return { terminal, modes, type: (keys: string) => input.write(keys), screen: () => text, output };
+}
+
+describe('ts watch', () => {
+  let beds: readonly HttpBed[];
+  let at: readonly string[];
+  beforeEach(async () => {
+    beds = [await startHttpBed(), await startHttpBed()];
+    at = beds.flatMap(({ server }) => ['--monitor', `127.0.0.1:${server.port}`]);
+  });
+  afterEach(() => Promise.all(beds.map(({ server }) => server.close())));
+
+  /** Runs it while the operator does something, and then quits. */
+  async function whileWatching(act: (terminal: ReturnType<typeof createTerminal>) => Promise<void>): Promise<TsResult> {
+    const opened = createTerminal();
+    const run = ts(['watch', '--interval', '0.1', ...at], { openTerminal: () => opened.terminal });
+    await waitFor('the first table', () => opened.screen().includes('> 10.0.0.5  master'));
+    await act(opened);
+    opened.type('q');
+    const result = await run;
+    expect(opened.modes).to.deep.equal([true, false]);
+    return result;
+  }
+
+  it('shows what has changed since', async () => {
+    const result = await whileWatching(async ({ screen }) => {
+      beds[0]!.supervisor.snapshots = [sampleSnapshot({ hasQuorum: false })];
+      await waitFor('the new state', () => screen().includes('telemetry: no-quorum'));
+    });
+    expect(result).to.deep.equal({ exitCode: 0, stdout: '', stderr: '' });
+  });
+
+  it('goes on with another monitor when one does not answer, and says so', async () => {
+    await whileWatching(async ({ screen }) => {
+      const [gone, next] = beds.map(({ server }) => `127.0.0.1:${server.port}`);
+      await beds[0]!.server.close();
+      await waitFor('the message', () => screen().includes(`${gone} did not answer. Now ${next} is asked.`));
+      expect(screen()).to.include(`From ${next}, 0s ago.`);
+    });
+  });
+
+  it('says why its snapshot is old when no monitor answers', async () => {
+    await whileWatching(async ({ screen }) => {
+      for (const { server } of beds) await server.close();
+      await waitFor('the reason', () => /OLD: this is \ds old; no monitor answered:/.test(screen()));
+      expect(screen()).to.include('nothing listens there').and.to.include('> 10.0.0.5  master');
+    });
+  });
+
+  /** Asks to move the master, and waits for what that would do. */
+  async function askToMove({ type, screen }: ReturnType<typeof createTerminal>): Promise<void> {
+    const [master, former] = ['10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
+    beds[0]!.supervisor.preview = () => ({ kind: 'move', master: master!, former: former!, timeoutMs: 5000 });
+    type('m');
+    await waitFor('the preview', () => screen().includes('10.0.0.6:6379 would become the master'));
+    expect(beds[0]!.supervisor.requests).to.deep.equal([]);
+  }
+
+  it('says what a change would do, makes it after a yes, and shows what came of it', async () => {
+    await whileWatching(async (terminal) => {
+      await askToMove(terminal);
+      terminal.type('y');
+      await waitFor('the answer', () => terminal.screen().includes('the order is set'));
+      expect(beds[0]!.supervisor.requests).to.deep.equal([
+        { group: 'telemetry', change: { kind: 'failover', acceptLossBytes: 0, isPlanned: true } },
+      ]);
+    });
+  });
+
+  it('shows why a change was refused', async () => {
+    await whileWatching(async (terminal) => {
+      beds[0]!.supervisor.answer = { isDone: false, code: 'E_BUSY', text: 'another change is under way' };
+      await askToMove(terminal);
+      terminal.type('y');
+      await waitFor('the refusal', () => terminal.screen().includes('another change is under way [E_BUSY]'));
+    });
+  });
+
+  it('says that a change may go on when the operator quits before its end', async () => {
+    const { stderr } = await whileWatching(async (terminal) => {
+      beds[0]!.supervisor.answer = new Promise(() => undefined);
+      await askToMove(terminal);
+      terminal.type('y');
+      await waitFor('the request', () => beds[0]!.supervisor.requests.length > 0);
+    });
+    expect(stderr).to.equal('ts: interrupted, but the monitors may go on with the change: see ts show server\n');
+  });
+
+  it('draws anew when the terminal gets another size', async () => {
+    await whileWatching(async ({ screen, output }) => {
+      Object.assign(output, { columns: 40 }).emit('resize');
+      await waitFor('the narrow screen', () => screen().endsWith('Enter details'));
+    });
+  });
+
+  it('without a terminal names the command to use', async () => {
+    const { exitCode, stderr } = await ts(['watch', ...at], { openTerminal: () => null });
+    expect([exitCode, stderr]).to.deep.equal([
+      64,
+      'ts: ts watch needs a terminal [E_USAGE]\nWithout one, use ts show server.\n',
+    ]);
+  });
+
+  for (const interval of ['0', '1s', '-1', '4000']) {
+    it(`refuses an interval of ${interval}`, async () => {
+      const { exitCode, stderr } = await ts(['watch', '--interval', interval, ...at]);
+      expect(exitCode).to.equal(64);
+      expect(stderr).to.include(`--interval needs a number of seconds from 0.1 to 3600, not "${interval}"`);
+    });
+  }
+});
