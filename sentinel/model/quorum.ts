@@ -7,7 +7,7 @@ export function majorityOf(voters: number): number {
 
 /**
  * Votes that a candidate needs: a majority of the voters, and never fewer than the configured quorum (as Redis
- * Sentinel counts it), so that a monitor that has not met its peers yet cannot act alone.
+ * Sentinel counts it).
  */
 export function votesNeeded(voters: number, quorum: number): number {
   return Math.max(majorityOf(voters), quorum);

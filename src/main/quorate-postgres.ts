@@ -79,7 +79,6 @@ async function serve(config: MonitorConfig): Promise<void> {
   }
   const { log, close } = createLog({
     level: config.logLevel,
-    destination: 'stdout',
     name: config.name,
     onFault: () => undefined,
   });

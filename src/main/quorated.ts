@@ -42,7 +42,6 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
   const config = read();
   const { log, close, lastLines } = createLog({
     level: config.logLevel,
-    destination: 'stdout',
     name: config.name,
     onFault: complain,
   });

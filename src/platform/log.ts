@@ -1,8 +1,6 @@
 // Structured logging as JSON lines. Writes never block: if the reader falls too far behind, lines are dropped.
 
-import { openSync } from 'node:fs';
 import { destination as openDestination, pino, stdTimeFunctions } from 'pino';
-import { AppError, errorMessage } from './errors.js';
 import { loggedError } from './logged-error.js';
 
 /** Messages are constant; variable data goes in the fields. */
@@ -27,8 +25,8 @@ export interface OwnedLog {
 
 export interface LogOptions {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
-  /** A file is given by its absolute path and is appended to. */
-  readonly destination: 'stdout' | { readonly file: string };
+  /** A file descriptor. Default: standard output. */
+  readonly descriptor?: number;
   /** The monitor's name, included in every line. */
   readonly name: string;
   /** Called when writing fails. */
@@ -38,8 +36,7 @@ export interface LogOptions {
 const MAX_BACKLOG_BYTES = 4 * 1024 * 1024;
 
 /** Throws E_CONFIG_FILE if the file cannot be opened. */
-export function createLog({ level, destination, name, onFault }: LogOptions): OwnedLog {
-  const descriptor = destination === 'stdout' ? STDOUT : openFile(destination.file);
+export function createLog({ level, descriptor = STDOUT, name, onFault }: LogOptions): OwnedLog {
   const stream = openDestination({ dest: descriptor, sync: false, maxLength: MAX_BACKLOG_BYTES });
   stream.on('error', onFault);
   const base = { pid: process.pid, monitor: name };
@@ -73,15 +70,6 @@ function reportDroppedLines(stream: ReturnType<typeof openDestination>, log: Pic
 }
 
 const STDOUT = 1;
-
-function openFile(file: string): number {
-  try {
-    return openSync(file, 'a', 0o640);
-  } catch (cause) {
-    const reason = errorMessage(cause);
-    throw new AppError('E_CONFIG_FILE', `cannot open the log file: ${reason}`, { cause });
-  }
-}
 
 /** Hours of output from an idle monitor, or minutes from a busy one. */
 const MAX_TAIL_CHARS = 1024 * 1024;

@@ -3,8 +3,8 @@ import type { Address } from '../../platform/endpoint/host-port.js';
 import type { MonitorTls } from '../tls/monitor-tls.js';
 
 export interface CallerOptions {
-  /** This monitor's address, from which peers expect it; null when this host does not have the address. */
-  readonly localAddress: string | null;
+  /** This monitor's address, from which peers expect it. */
+  readonly localAddress: string;
   /** Null: links are not encrypted. */
   readonly tls: Pick<MonitorTls, 'call' | 'settings'> | null;
 }
@@ -25,7 +25,7 @@ export function createCaller({ localAddress, tls }: CallerOptions): Caller {
     open: ({ host, port }) => {
       // Peers keep places for the address that they know. Without this the system could choose another address of this
       // host.
-      const isSameFamily = localAddress !== null && localAddress.includes(':') === host.includes(':');
+      const isSameFamily = localAddress.includes(':') === host.includes(':');
       return connect({ host, port, ...(isSameFamily ? { localAddress } : {}) });
     },
     secure: (socket, isPlain) => {

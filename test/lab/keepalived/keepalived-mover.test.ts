@@ -16,7 +16,7 @@ const LONG_MS = 60_000;
 
 describe('virtual addresses that the real keepalived moves', function () {
   let hosts: KeepalivedHosts;
-  const owned = createLog({ level: 'error', destination: 'stdout', name: 'test', onFault: () => undefined });
+  const owned = createLog({ level: 'error', name: 'test', onFault: () => undefined });
   const movers = new Map<string, VirtualAddressMover>();
 
   before(async function () {

@@ -63,7 +63,7 @@ describe('resp/server with real clients', () => {
     try {
       await client.ping();
       await waitFor('ioredis subscribed to events', async () =>
-        (await cli('CLIENT', 'LIST', 'TYPE', 'pubsub')).includes('id='),
+        (await cli('-a', PASSWORD, '--no-auth-warning', 'CLIENT', 'LIST', 'TYPE', 'pubsub')).includes('id='),
       );
       await replica.cli('REPLICAOF', 'NO', 'ONE');
       bed.supervisor.snapshots = [snapshotOf(replica, master)];

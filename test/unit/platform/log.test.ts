@@ -19,7 +19,7 @@ describe('createLog', () => {
   const open = (name: string) =>
     createLog({
       level: 'info',
-      destination: { file: join(directory, name) },
+      descriptor: openSync(join(directory, name), 'a'),
       name: 'ts01',
       onFault: (error) => expect.fail(error.message),
     });
@@ -71,12 +71,6 @@ describe('createLog', () => {
     const kept = lines.filter(({ msg }) => msg === 'line').length;
     expect(kept).to.be.within(1, 59);
     expect(lines.filter(({ msg }) => msg !== 'line').map((line) => line['lines'])).to.deep.equal([60 - kept]);
-  });
-
-  it('refuses a file that cannot be opened', () => {
-    expect(() => open('none/log'))
-      .to.throw(AppError)
-      .with.property('code', 'E_CONFIG_FILE');
   });
 });
 

@@ -47,7 +47,7 @@ export function failureOfConnect(error: Error): Failure {
 }
 
 /** The setting that has the password. */
-const WHERE = 'groups[].auth in quorate.yaml (with quorate-sentinel: sentinel auth-pass)';
+const WHERE = 'groups[].auth in quorate.yaml';
 
 /** Reads the error reply to a command that every supervised server must answer. */
 export function failureOfReply(command: string, reply: ErrorReply): Failure {

@@ -4,7 +4,7 @@ import type { SubscriptionKind } from '../context/subscriptions.js';
 import type { Client } from '../context/client.js';
 import type { Call, Command, Result } from '../context/context.js';
 
-/** Subscriptions to events, and PUBLISH, with which genuine Sentinels send their hello messages. */
+/** Subscriptions to events, and PUBLISH. */
 export const PUBSUB_COMMANDS: readonly Command[] = [
   { name: 'publish', arity: 3, need: 'right', run: publishHello },
   { name: 'subscribe', arity: -2, need: 'reading', isForSubscribers: true, run: (call) => subscribe(call, 'channels') },
@@ -33,10 +33,7 @@ export const PUBSUB_COMMANDS: readonly Command[] = [
 
 const HELLO_CHANNEL = '__sentinel__:hello';
 
-/**
- * Genuine Sentinels publish their hellos here as well as on the servers. Those that come here are ignored: to publish
- * on a server, a client must know its password, but here anybody could invent monitors.
- */
+/** Replies as Redis Sentinel does, and discards the message. */
 function publishHello({ args }: Call): Reply {
   if (args[1] !== HELLO_CHANNEL) return error('ERR Only HELLO messages are accepted by Sentinel instances.');
   return integer(1);

@@ -11,7 +11,7 @@ export const SENTINEL_REFUSALS: readonly Subcommand[] = [
   refusal('flushconfig', 2, 'The state is always on disk; there is nothing to flush.'),
   refusal('info-cache', -3, 'Ask the server itself with INFO.'),
   refusal('monitor', 6, GROUPS),
-  refusal('pending-scripts', 2, 'The log names the scripts that failed.'),
+  refusal('pending-scripts', 2, 'Quorate runs no Sentinel scripts; use notifications.program.'),
   refusal('remove', 3, GROUPS),
   refusal('set', -5, SETTINGS),
 ];

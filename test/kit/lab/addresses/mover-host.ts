@@ -9,7 +9,7 @@ import { FLOOD_LANES, type MoverPlan, type MoverQuestion } from './mover-client.
 
 // Runs a mover on a host. Each line of the input is a command, and is answered with a line.
 const plan = JSON.parse(process.argv[2] ?? '') as MoverPlan;
-const { log } = createLog({ level: 'error', destination: 'stdout', name: 'mover', onFault: () => undefined });
+const { log } = createLog({ level: 'error', name: 'mover', onFault: () => undefined });
 const findings: string[] = [];
 const connections: Socket[] = [];
 const ENOUGH_CONNECTIONS = 200;

@@ -29,7 +29,7 @@ function look(address: string, was: boolean, lastMs: number): void {
 }
 
 function listen(frames: number): void {
-  const owned = createLog({ level: 'error', destination: 'stdout', name: 'watch', onFault: () => undefined });
+  const owned = createLog({ level: 'error', name: 'watch', onFault: () => undefined });
   const link = openNetworkLink({ interfaceName: 'eth0', timers, log: owned.log });
   let awake = { lastMs: 0, beforeMs: 0 };
   const last = new Map<string, { readonly mac: string; readonly atMs: number }>();

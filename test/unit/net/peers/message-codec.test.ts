@@ -134,7 +134,7 @@ describe('peers/message-codec', () => {
   const STRANGE: readonly [string, object, string][] = [
     ['a negative priority', { priority: -1 }, 'heartbeat: views.1.priority:'],
     ['a negative offset', { position: { ...VIEW.position, offset: -1 } }, 'heartbeat: views.1.position.offset:'],
-    ['a lineage of 257 characters', { position: { ...VIEW.position, history: 'x'.repeat(257) } }, 'position.history:'],
+    ['a lineage of 257 characters', { position: { ...VIEW.position, lineage: 'x'.repeat(257) } }, 'position.lineage:'],
     ['a master that is no address', { follows: 'x'.repeat(300) }, 'heartbeat: views.1.follows:'],
     ['an unknown evidence', { evidence: 'mood' }, 'heartbeat: views.1'],
   ];

@@ -21,7 +21,7 @@ describe('the guard of a track file', () => {
 
   function open(script: string, trackFile = '/run/g.hold') {
     const timers = createManualTimers();
-    const { log } = createLog({ level: 'error', destination: 'stdout', name: 'test', onFault: () => undefined });
+    const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
     const launcher = { name: 'quorate-hold', command: [process.execPath, '-e', script], socket: null } as const;
     const guard = openHoldGuard({ trackFile, timers, log, launcher });
     opened.push(guard);

@@ -18,7 +18,7 @@ describe('the connection to quorate-wire', () => {
 
   const open = (command: readonly [string, ...string[]], timers = createManualTimers()) => {
     const heard: WireMessage[] = [];
-    const { log } = createLog({ level: 'error', destination: 'stdout', name: 'test', onFault: () => undefined });
+    const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
     const onMessage = (message: WireMessage) => message.channel === 'I' || heard.push(message);
     const launcher = { name: 'quorate-wire', command, socket: null };
     const wire = openWireProgram({ interfaceName: 'eth0', timers, log, onMessage, launcher });

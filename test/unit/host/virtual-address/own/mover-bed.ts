@@ -19,7 +19,7 @@ export function moverWith(
   const link = fakeLink('eth0');
   const findings: string[] = [];
   const doubts: (string | null)[] = [];
-  const { log } = createLog({ level: 'error', destination: 'stdout', name: 'test', onFault: () => undefined });
+  const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
   const mover = createQuorateMover({
     addresses,
     hosts: ['10.0.0.5', '10.0.0.6'],
