@@ -1,3 +1,5 @@
+// Entry point of the command line: runs a command and turns its errors into messages and exit codes.
+
 import { CommanderError } from '@commander-js/extra-typings';
 import { AppError, EXIT, errorStack } from '../platform/errors.js';
 import { exitCodeOfError } from './terminal/exit-code.js';

@@ -1,3 +1,5 @@
+// Collects the saved diverged writes from every monitor of a group.
+
 import { AppError } from '../../platform/errors.js';
 import type { Manifest } from '../../host/lost-and-found/manifest.js';
 import { askEveryMonitor } from './every-monitor.js';

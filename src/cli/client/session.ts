@@ -1,3 +1,5 @@
+// Finds the monitors and the operator's credentials, and tries each monitor until one responds.
+
 import { joinAddress, HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { systemTimers } from '../../platform/timers.js';

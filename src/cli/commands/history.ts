@@ -3,7 +3,7 @@
 import { EXIT } from '../../platform/errors.js';
 import { askMonitors } from '../client/session.js';
 import { askGroupNames, askHistory, askEvents, askGroups, askWhy } from '../client/questions.js';
-import { renderHistory, renderEvent } from '../tables/history-table.js';
+import { renderHistory, renderEvent, renderWhy } from '../tables/history-table.js';
 import type { Io } from '../terminal/io.js';
 import { renderJson } from '../terminal/json-output.js';
 import { styleOf } from '../terminal/style.js';
@@ -11,7 +11,6 @@ import { printable } from '../../platform/values/printable.js';
 import type { EventDocument } from '../../api/event.js';
 import { pause, systemTimers } from '../../platform/timers.js';
 import type { MonitorClient } from '../client/monitor-client.js';
-import { renderWhy } from '../tables/why-tables.js';
 import { exitCodeOf } from '../terminal/exit-code.js';
 import { defineCommand, GROUP, JSON_OUTPUT, type Entry, type OptionsOf } from './definition.js';
 

@@ -1,3 +1,5 @@
+// Suggests the right command when the monitors reject a server order.
+
 import { joinAddress, parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import type { GroupDocument } from '../../api/group.js';

@@ -3,22 +3,23 @@
 import { EXIT, AppError } from '../../platform/errors.js';
 import { askMonitors, type ShowOptions } from '../client/session.js';
 import { askGroupNames, askNotifications, askGroups, askVirtualAddresses, askGroupList } from '../client/questions.js';
-import { renderChannelTables } from '../tables/channel-table.js';
+import {
+  renderChannelTables,
+  renderPauses,
+  renderGroupTable,
+  renderLeaseTables,
+  renderMonitorTables,
+} from '../tables/group-tables.js';
 import type { Io } from '../terminal/io.js';
 import { renderJson } from '../terminal/json-output.js';
 import { styleOf } from '../terminal/style.js';
 import { joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import type { VirtualAddressesDocument } from '../../api/virtual-addresses.js';
 import { renderVirtualAddressTable, virtualAddressViews } from '../tables/virtual-address-table.js';
-import { renderPauses } from '../tables/pause-lines.js';
 import type { GroupSummary } from '../../api/group.js';
 import { exitCodeOf } from '../terminal/exit-code.js';
-import { renderGroupTable } from '../tables/group-table.js';
-import { renderLeaseTables } from '../tables/lease-table.js';
-import { renderMonitorTables } from '../tables/monitor-table.js';
 import { findServer, type Found } from '../client/find-server.js';
-import { renderServerDetail } from '../tables/server-detail.js';
-import { renderServerTables } from '../tables/server-table.js';
+import { renderServerDetail, renderServerTables } from '../tables/server-table.js';
 import { defineCommand, GROUP, JSON_OUTPUT, type Family } from './definition.js';
 
 export const SHOW: Family = {

@@ -1,3 +1,5 @@
+// Parses the time given to `--at` and waits for it.
+
 import { AppError } from '../../platform/errors.js';
 import { pause, systemTimers } from '../../platform/timers.js';
 import { formatAge } from '../tables/age.js';

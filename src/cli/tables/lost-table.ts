@@ -2,8 +2,7 @@ import type { Manifest } from '../../host/lost-and-found/manifest.js';
 import type { Style } from '../terminal/style.js';
 import { sizeText } from '../../platform/values/measure-text.js';
 import { localTime } from '../../platform/values/times.js';
-import { renderFields } from './field-list.js';
-import { renderTextTable } from './text-table.js';
+import { renderFields, renderTextTable } from './text-table.js';
 import { printable } from '../../platform/values/printable.js';
 
 /** The server has no column: its address is the end of the id. */

@@ -1,3 +1,5 @@
+// Lays out tables and field lists to fit the width of the terminal.
+
 import stringWidth from 'fast-string-width';
 import { printable } from '../../platform/values/printable.js';
 import { paint, type Color, type Style } from '../terminal/style.js';
@@ -106,4 +108,10 @@ function renderPiece(cell: Cell, piece: string, width: number): string {
 
 function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, each) => total + each, 0);
+}
+
+/** All about one thing: a name and a value on each line, with the values aligned. */
+export function renderFields(fields: readonly (readonly [name: string, value: string])[]): string {
+  const width = Math.max(...fields.map(([name]) => name.length)) + 3;
+  return fields.map(([name, value]) => `${`${name}:`.padEnd(width)}${printable(value)}\n`).join('');
 }

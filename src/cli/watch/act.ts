@@ -33,12 +33,12 @@ export function moveMaster({ group }: GroupDocument, { server, role, is_ok }: Se
   };
 }
 
-/** Gives up the writes that only this server has, and that could not be kept. Null if there are none. */
+/** Discards the writes that only this server has, and that could not be kept. Null if there are none. */
 export function discardDivergedWrites({ group }: GroupDocument, { server, status }: ServerDocument): Act | null {
   if (status.kind !== 'diverged-writes-not-saved') return null;
   return {
     group,
-    question: `Give up the writes that only ${server} has?`,
+    question: `Discard the writes that only ${server} has?`,
     command: `ts lost discard ${server} --yes --group ${group}`,
     preview: saying(`THESE WRITES WOULD BE DESTROYED. Then ${server} would follow the master.`),
     run: (io, options) => discard(io, { ...options, yes: true }, server),

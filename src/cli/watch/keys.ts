@@ -57,8 +57,8 @@ export const KEYS: readonly Key[] = [
   {
     key: 'g',
     names: ['g'],
-    word: 'give up',
-    help: 'give up the writes of a server whose status is "history not kept"',
+    word: 'discard',
+    help: 'discard the writes of a server whose status is "history not kept"',
     press: (state) => askFirst(state, (server) => discardDivergedWrites(state.seen.group, server)),
   },
   {
@@ -112,7 +112,7 @@ function askFirst(state: WatchState, actOn: (server: ServerDocument) => Act | nu
   const server = selectedServer(state);
   if (server === null) return { ...state, message: 'Select a server first.' };
   const act = actOn(server);
-  if (act === null) return { ...state, message: `${server.server} has nothing to give up.` };
+  if (act === null) return { ...state, message: `${server.server} has nothing to discard.` };
   return ask(state, act);
 }
 

@@ -1,6 +1,11 @@
 import type { GroupDocument } from '../../api/group.js';
-import { renderServerDetail } from '../tables/server-detail.js';
-import { WIDE_HEADS, serverRow, serversByAddress, type ServerHead } from '../tables/server-table.js';
+import {
+  renderServerDetail,
+  WIDE_HEADS,
+  serverRow,
+  serversByAddress,
+  type ServerHead,
+} from '../tables/server-table.js';
 import { layOutTable, renderTextTable, type TableLines } from '../tables/text-table.js';
 import { printable, printableLines } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';

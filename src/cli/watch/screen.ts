@@ -1,5 +1,5 @@
 import { formatAge } from '../tables/age.js';
-import { leaseText } from '../tables/lease-table.js';
+import { leaseText } from '../tables/group-tables.js';
 import { stateColor } from '../tables/state-color.js';
 import { printable, printableLines } from '../../platform/values/printable.js';
 import { paint, type Color, type Style } from '../terminal/style.js';

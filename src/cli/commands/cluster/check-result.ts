@@ -1,3 +1,5 @@
+// The findings of the cluster and access checks: their order, table and exit code.
+
 import { EXIT, type AppError } from '../../../platform/errors.js';
 import { renderTextTable } from '../../tables/text-table.js';
 import type { Style } from '../../terminal/style.js';

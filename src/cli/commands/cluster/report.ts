@@ -11,8 +11,7 @@ import type { Io } from '../../terminal/io.js';
 import { styleOf, type Style } from '../../terminal/style.js';
 import { askCheck, askDiagnosis, askEvents, askGroups, askHistory } from '../../client/questions.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
-import { renderLeaseTables } from '../../tables/lease-table.js';
-import { renderMonitorTables } from '../../tables/monitor-table.js';
+import { renderLeaseTables, renderMonitorTables } from '../../tables/group-tables.js';
 import { renderServerTables } from '../../tables/server-table.js';
 import { renderJson } from '../../terminal/json-output.js';
 

@@ -1,3 +1,5 @@
+// Polls groups until they are healthy or `--timeout` expires.
+
 import type { FactDocument } from '../../../api/fact.js';
 import type { GroupDocument } from '../../../api/group.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';

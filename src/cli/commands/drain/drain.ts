@@ -1,3 +1,5 @@
+// Takes a host out of service for maintenance, and returns it afterwards.
+
 import { hostDocumentSchema, type HostDocument, type HostGroupDocument } from '../../../api/host.js';
 import { joinAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';

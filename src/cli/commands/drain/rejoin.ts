@@ -1,3 +1,5 @@
+// Returns a failed master to service in a group with `rejoin: manual`.
+
 import { EXIT } from '../../../platform/errors.js';
 import { askMonitors } from '../../client/session.js';
 import { askFailover, askOnlyGroup, askOrder, askFailoverPreview } from '../../client/questions.js';

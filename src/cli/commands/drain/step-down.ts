@@ -1,3 +1,5 @@
+// Switches over every master on this host. The systemd units run this at shutdown.
+
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { printable } from '../../../platform/values/printable.js';
 import { askMonitors, listMonitors, type ChangeOptions } from '../../client/session.js';

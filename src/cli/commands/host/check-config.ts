@@ -1,3 +1,5 @@
+// Validates a configuration file and runs the preflight checks on this host.
+
 import { hostname } from 'node:os';
 import { hasExpired } from '../../../config/checks/certificate-checks.js';
 import type { MonitorConfig } from '../../../config/config.js';

@@ -1,3 +1,5 @@
+// Tests replication end to end with a real write.
+
 import { serverId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
 import { joinAddress } from '../../../platform/endpoint/host-port.js';

@@ -1,3 +1,5 @@
+// Generates an HAProxy configuration that routes by the monitors' health checks.
+
 import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
 import type { GroupOptions } from '../../client/session.js';

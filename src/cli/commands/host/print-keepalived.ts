@@ -5,9 +5,8 @@ import { canonicalHost } from '../../../platform/endpoint/host-port.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
-import { readPresent, replaceFile } from './keepalived-install.js';
+import { readPresent, replaceFile, checkWithKeepalived, reloadKeepalived } from './keepalived-install.js';
 import { readOwnConfig } from './own-config.js';
-import { checkWithKeepalived, reloadKeepalived } from './keepalived-program.js';
 import type { GroupOptions } from '../../client/session.js';
 import { printableLines } from '../../../platform/values/printable.js';
 

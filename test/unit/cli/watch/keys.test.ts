@@ -29,7 +29,7 @@ describe('the keys of ts watch', () => {
     [['?', 'ctrl-c'], { isOver: true }],
     [['m', 'n'], { running: null, page: { kind: 'table' }, message: 'Nothing was changed.' }],
     [['m', 'n', 'x'], { message: '' }],
-    [['g'], { page: { kind: 'table' }, message: '10.0.0.5 has nothing to give up.' }],
+    [['g'], { page: { kind: 'table' }, message: '10.0.0.5 has nothing to discard.' }],
   ] as const) {
     it(`${keys.join(', ')} makes ${JSON.stringify(changed)}`, () => {
       expect(press(state, ...keys)).to.deep.include(changed);
@@ -58,7 +58,7 @@ describe('the keys of ts watch', () => {
     expect([running, page.kind]).to.deep.equal([null, 'act']);
   });
 
-  it('give up only writes that could not be kept', () => {
+  it('discard only writes that could not be kept', () => {
     const server = serverId('10.0.0.7:6379');
     const servers = [sampleServer({ server, role: 'replica', status: { kind: 'divergedWritesNotSaved' } })];
     expect(confirm(watching({ servers }), 'g').running?.command).to.equal(

@@ -78,7 +78,7 @@ From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
 
   On 10.0.0.5 eth0 is down.
 (29 empty lines)
-q quit  ? help  Enter details  m move master  p pause failovers  Tab group  g give up
+q quit  ? help  Enter details  m move master  p pause failovers  Tab group  g discard
 `);
   });
 

@@ -1,0 +1,114 @@
+// Renders groups, their monitors, leases, pauses and notification channels.
+
+import type { NotificationsDocument } from '../../api/notifications.js';
+import { printable } from '../../platform/values/printable.js';
+import type { Style } from '../terminal/style.js';
+import { localTime } from '../../platform/values/times.js';
+import { renderTextTable, type Cell } from './text-table.js';
+import type { GroupSummary, GroupDocument, MonitorDocument } from '../../api/group.js';
+import { formatAge } from './age.js';
+import { stateColor } from './state-color.js';
+
+const GROUP_HEADS = ['Group', 'Engine', 'State', 'Master', 'Servers', 'Monitors', 'Epoch', 'Last Changed'];
+
+/** What `ts show group` prints; counts have the form `healthy/all`. */
+export function renderGroupTable(groups: readonly GroupSummary[], style?: Style): string {
+  const rows = groups.map((group) => [
+    group.group,
+    group.engine,
+    { text: group.state, color: stateColor(group.state) },
+    group.master ?? '-',
+    `${group.servers_ok}/${group.servers}`,
+    `${group.monitors_live}/${group.monitors}`,
+    String(group.epoch),
+    formatAge(group.last_changed_seconds),
+  ]);
+  return renderTextTable(GROUP_HEADS, rows, style);
+}
+
+const MONITOR_HEADS = ['Monitor', 'Live', 'Votes', 'Promised', 'Voted For', 'Last Heard'];
+
+/** What `ts show monitor` prints: the monitors of each group, as the monitor that answers knows them. */
+export function renderMonitorTables(groups: readonly GroupDocument[], style?: Style): string {
+  if (groups.length === 1) return groups.map((group) => renderMonitorTable(group, style)).join('');
+  return groups.map((group) => `Group: ${printable(group.group)}\n${renderMonitorTable(group, style)}`).join('\n');
+}
+
+function renderMonitorTable({ monitors, asked }: GroupDocument, style?: Style): string {
+  return renderTextTable(
+    MONITOR_HEADS,
+    monitors.map((monitor) => monitorRow(monitor, asked.monitor)),
+    style,
+  );
+}
+
+/** Whether a silent monitor would vote is not known. */
+function votesText({ is_live, muted }: MonitorDocument): string {
+  if (!is_live) return '-';
+  return muted === null ? 'yes' : `no (${muted.text})`;
+}
+
+function monitorRow(monitor: MonitorDocument, asked: string): readonly Cell[] {
+  return [
+    monitor.monitor,
+    monitor.is_live ? 'yes' : { text: 'no', color: 'red' },
+    monitor.muted === null ? votesText(monitor) : { text: votesText(monitor), color: 'yellow' },
+    monitor.promised_epoch === null ? '-' : String(monitor.promised_epoch),
+    monitor.voted_for ?? '-',
+    monitor.monitor === asked ? 'asked' : formatAge(monitor.heard_seconds),
+  ];
+}
+
+/** The pauses of automatic failovers, to stand below a table that has no notes; pure. */
+export function renderPauses(groups: readonly GroupDocument[]): string {
+  const lines = groups.flatMap(({ group, notes }) =>
+    notes.filter(({ kind }) => kind === 'paused').map(({ text }) => printable(`${group}: ${text}`)),
+  );
+  return lines.length === 0 ? '' : `\n${lines.join('\n')}\n`;
+}
+
+const LEASE_HEADS = ['Group', 'Master', 'Local monitor', 'Lease', 'Promised By'];
+
+/** What `ts show lease` prints: one row per group, as the monitor that answers last heard it. */
+export function renderLeaseTables(groups: readonly GroupDocument[], style?: Style): string {
+  return renderTextTable(LEASE_HEADS, groups.map(leaseRow), style);
+}
+
+function leaseRow({ group, master, lease }: GroupDocument): readonly Cell[] {
+  const text = leaseText(lease);
+  const held: Cell = lease.is_on && lease.held_ms === null ? { text, color: 'red' } : text;
+  return [group, master ?? '-', lease.local_monitor ?? '-', held, promisesText(lease)];
+}
+
+/** Whether the master may take writes, and for how much longer. */
+export function leaseText({ is_on, held_ms }: GroupDocument['lease']): string {
+  if (!is_on) return 'off';
+  return held_ms === null ? 'none' : `held, ${held_ms}ms left`;
+}
+
+function promisesText({ is_on, local_monitor: localMonitor, needed, promises }: GroupDocument['lease']): string {
+  if (!is_on) return '-';
+  const given = promises.filter((promise) => promise.local_monitor === localMonitor);
+  const names = given.map(({ monitor, left_ms }) => `${monitor} (${left_ms}ms)`).join(', ');
+  return `${names === '' ? 'nobody' : names}; ${needed} needed`;
+}
+
+const CHANNEL_HEADS = ['Channel', 'Waiting', 'Sent By', 'Last Sent', 'Problem'];
+
+/** What `ts show notifications` prints: a table for each group. */
+export function renderChannelTables(groups: readonly NotificationsDocument[], style?: Style): string {
+  const tables = groups.map(({ group, channels }) => {
+    const heading = groups.length === 1 ? '' : `Group: ${printable(group)}\n`;
+    const rows = channels.map(({ channel, waiting, sender, last_sent_at, problem }) => [
+      channel,
+      String(waiting),
+      sender ?? 'every monitor',
+      last_sent_at === null ? '-' : localTime(new Date(last_sent_at)),
+      problem === null ? '-' : ({ text: problem, color: 'red' } as const),
+    ]);
+    return (
+      heading + (rows.length === 0 ? 'Events are not sent anywhere.\n' : renderTextTable(CHANNEL_HEADS, rows, style))
+    );
+  });
+  return tables.join('\n');
+}
