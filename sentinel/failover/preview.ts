@@ -58,7 +58,7 @@ export interface Loss {
 }
 
 /** `overwritten`: it replicates from the new master already, or nothing is saved on its host. */
-export type Fate = 'saved' | 'savedOnReturn' | 'overwritten';
+export type Fate = 'saved' | 'saved-on-return' | 'overwritten';
 
 /** The changes that can be previewed. */
 export type PreviewedChange = Extract<Change, { readonly kind: 'order' | 'failover' | 'force' | 'reset' }>;
@@ -115,5 +115,5 @@ function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): L
 function fateOf(state: State, server: ServerId, master: ServerId): Fate {
   if (!areDivergedWritesSaved(state, server) || healthOf(state, server).report?.upstream?.master === master)
     return 'overwritten';
-  return isAnswering(state, server) ? 'saved' : 'savedOnReturn';
+  return isAnswering(state, server) ? 'saved' : 'saved-on-return';
 }

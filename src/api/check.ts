@@ -35,7 +35,7 @@ export type CheckDocument = Infer<typeof checkDocumentSchema>;
 const linkDocumentSchema = documentSchema(() => ({
   monitor: z.string(),
   /** Of two monitors only one opens the connection. It knows best why that fails. */
-  is_caller: z.boolean(),
+  is_initiator: z.boolean(),
   /** For how long they are linked; null when they are not. */
   linked_seconds: orNull(z.number()),
   /** Why they are not linked, and what to do; null while they are. */
@@ -56,7 +56,7 @@ export type ReachDocument = Infer<typeof reachDocumentSchema>;
 export function linkDocument(monitor: MonitorId, { isCaller, linkedForMs, failure }: LinkState): LinkDocument {
   return {
     monitor,
-    is_caller: isCaller,
+    is_initiator: isCaller,
     linked_seconds: toSeconds(linkedForMs),
     problem: failure?.problem ?? null,
     hint: failure?.hint ?? null,
@@ -82,7 +82,7 @@ const findingDocumentSchema = documentSchema(() => ({
   /** Empty when the text says it already. */
   hint: z.string(),
   /** Whether something does not work because of it; otherwise it is only a probable mistake. */
-  is_obstacle: z.boolean(),
+  is_blocking: z.boolean(),
 }));
 export type FindingDocument = Infer<typeof findingDocumentSchema>;
 
@@ -102,17 +102,17 @@ export async function hostFindings(options: HostFindingsOptions): Promise<readon
   const drift = driftIssues(config, records).map((issue) => ({ ...issue, isObstacle: false }));
   const placed = [...drift, ...(await findingsOf({ config, host }))];
   return [
-    ...warningsAbout(config).map((text) => ({ text, hint: '', is_obstacle: false })),
+    ...warningsAbout(config).map((text) => ({ text, hint: '', is_blocking: false })),
     ...(certificate === null ? [] : certificateFindings(certificate, nowUnixMs)),
     ...placed.map(({ path, problem, hint, isObstacle }) => ({
       text: `${pathText(path)}: ${problem}`,
       hint,
-      is_obstacle: isObstacle,
+      is_blocking: isObstacle,
     })),
   ];
 }
 
 function certificateFindings(certificate: string, nowUnixMs: number): readonly FindingDocument[] {
-  const is_obstacle = hasExpired(certificate, nowUnixMs);
-  return certificateWarnings(certificate, nowUnixMs).map((text) => ({ text, hint: '', is_obstacle }));
+  const is_blocking = hasExpired(certificate, nowUnixMs);
+  return certificateWarnings(certificate, nowUnixMs).map((text) => ({ text, hint: '', is_blocking }));
 }

@@ -71,6 +71,6 @@ const DATA = {
 
 const FATES: Readonly<Record<Fate, string>> = {
   saved: 'would become its replica, after data that differ are saved (ts lost list)',
-  savedOnReturn: 'does not answer; if it returns, data that differ are saved first',
+  'saved-on-return': 'does not answer; if it returns, data that differ are saved first',
   overwritten: 'would copy its data, and nothing would be saved: back it up first if you need what it has',
 };

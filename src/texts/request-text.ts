@@ -40,7 +40,7 @@ const WORDS: readonly (readonly [path: RegExp, write: Write])[] = [
   ],
   [/\/members\/remove$/, ({ host }) => host && `the removal of ${host}`],
   [/\/drop$/, (_body, request) => `the deletion of the saved history ${request.split('/').at(-2)}`],
-  [/\/give-up$/, ({ server }) => server && `the loss of the writes that only ${server} has`],
+  [/\/discard$/, ({ server }) => server && `the loss of the writes that only ${server} has`],
   [/\/drain$/, (_body, _request, askedHost) => `the drain of ${askedHost}`],
   [/\/undrain$/, (_body, _request, askedHost) => `the end of the drain of ${askedHost}`],
   [/\/rebalance$/, () => 'a rebalance'],

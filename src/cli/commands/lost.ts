@@ -107,7 +107,7 @@ export async function discard(
     });
   }
   const said = await askEveryMonitor(io, options, (client, group) =>
-    client.change('POST', `${groupPath(group)}/give-up`, { body: { server }, read: doneDocumentSchema }),
+    client.change('POST', `${groupPath(group)}/lost/discard`, { body: { server }, read: doneDocumentSchema }),
   );
   const failures = said.flatMap(({ answer }) => (answer instanceof AppError ? answer : []));
   const texts = said.flatMap(({ answer }) => (answer instanceof AppError ? [] : answer.text));

@@ -113,7 +113,7 @@ function manifestOf(
     id,
     group,
     server,
-    kept_by: monitor,
+    saved_by: monitor,
     taken_at: new Date(now).toISOString(),
     expires_at: new Date(now + keepMs).toISOString(),
     position: positionOf(found.position),

@@ -26,7 +26,7 @@ export const manifestSchema = z.object({
   /** The server that had these writes: `host:port`. */
   server: z.string(),
   /** The monitor that saved the writes and stores them. */
-  kept_by: z.string(),
+  saved_by: z.string(),
   taken_at: z.string(),
   expires_at: z.string(),
   /** The position of the server; null when the server could not report it. */

@@ -17,8 +17,7 @@ export interface AccessOptions {
 
 /** Checks which clients may make changes over HTTP. */
 export interface Access {
-  /** Answers with a nonce, with which one request can be signed. */
-  readonly giveNonce: RequestHandler;
+  readonly issueNonce: () => NonceDocument;
   /**
    * Lets a request through if it is signed with a common secret: a change, or a question that needs the same right.
    * Otherwise the error is AppError E_UNAUTHORIZED.
@@ -59,10 +58,7 @@ export function createAccess({ secrets, timers }: AccessOptions): Access {
   };
 
   return {
-    giveNonce: (_request, response) => {
-      const nonce = nonces.issue();
-      response.json({ nonce, expires_in_seconds: NONCE_LIFE_MS / 1000 } satisfies NonceDocument);
-    },
+    issueNonce: () => ({ nonce: nonces.issue(), expires_in_seconds: NONCE_LIFE_MS / 1000 }),
     require: (request, _response, next) => next(refusalOf(request) ?? undefined),
     verifyBody: (request, _response, body) => {
       const claim = claims.get(request);

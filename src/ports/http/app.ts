@@ -1,3 +1,5 @@
+// The express application: wires the routes and probes to access control, auditing and error responses.
+
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import express from 'express';
 import type { Express, NextFunction, Request, RequestHandler, Response } from 'express';
@@ -14,18 +16,13 @@ import type { Timers } from '../../platform/timers.js';
 import { createAccess } from './access.js';
 import { createChangeAudit } from './change-audit.js';
 import { errorAnswer } from '../../api/error.js';
-import { healthDocument } from '../../api/probe.js';
-import { createDiagnosisHandlers } from './diagnosis-handlers.js';
-import { createGroupHandlers } from './group-handlers.js';
+import { createGroupDocuments } from '../../api/group.js';
 import { hasOwnName, requireOwnName } from './host-names.js';
-import { createHistoryHandlers } from './history-handlers.js';
-import { createLostHandlers } from './lost-handlers.js';
 import { probeKeys } from './probes/probe-query.js';
 import { createProbes, PROBE_PATHS } from './probes/probes.js';
-import { refuseOtherKeys } from './requests/query.js';
-import { requireObject, requireText } from './requests/request-body.js';
-import { ROUTE_KEYS, ROUTES, type RoutePath } from './routes.js';
-import { createHostHandlers } from './host-handlers.js';
+import { refuseOtherKeys, requireText } from './requests.js';
+import { createCaches, type RouteContext } from './route.js';
+import { ROUTES } from './routes.js';
 
 /** The text for a Prometheus scrape. */
 export interface MetricsSource {
@@ -105,14 +102,8 @@ function addProbes(app: Express, supervisor: Supervisor): void {
 }
 
 function addRoutes(app: Express, options: AppOptions, requireName: RequestHandler, scrape: RequestHandler): void {
-  const { supervisor, audit, timers, nowUnixMs } = options;
+  const { supervisor, diagnosis, audit, timers, nowUnixMs } = options;
   const nowMs = (): number => timers.nowMs();
-  const groups = createGroupHandlers({ supervisor, nowMs, nowUnixMs });
-  const history = createHistoryHandlers({ supervisor, nowMs });
-  const lost = createLostHandlers({ supervisor, nowMs });
-  const diagnosis = createDiagnosisHandlers(options);
-  const host = createHostHandlers(supervisor);
-  const page = createPageHandlers(options);
   const access = createAccess(options);
   const { begin, admit } = createChangeAudit({ audit, operatorOf: access.operatorOf, nowMs });
   const verify = (request: IncomingMessage, response: unknown, body: Buffer): void => {
@@ -120,62 +111,36 @@ function addRoutes(app: Express, options: AppOptions, requireName: RequestHandle
     requireText(body);
   };
   const readBody = express.json({ limit: '64kb', inflate: false, verify });
-  const change = [access.require, admit, readBody, requireObject];
-  const handlers: Readonly<Record<RoutePath, RequestHandler[]>> = {
-    '/': [page.page],
-    '/page/:version/*name': [page.file],
-    '/api/v1/live': [page.live],
-    '/api/v1/groups': [groups.list],
-    '/api/v1/groups/:name': [groups.show],
-    '/api/v1/groups/:name/live': [page.live],
-    '/api/v1/groups/:name/addresses': [groups.addresses],
-    '/api/v1/groups/:name/history': [history.history],
-    '/api/v1/groups/:name/events': [history.events],
-    '/api/v1/groups/:name/check': [diagnosis.check],
-    '/api/v1/groups/:name/why': [history.why],
-    '/api/v1/groups/:name/preview': [history.preview],
-    '/api/v1/groups/:name/order': [...change, groups.changeOrder],
-    '/api/v1/groups/:name/failover': [...change, groups.failOver],
-    '/api/v1/groups/:name/pause': [...change, groups.pause],
-    '/api/v1/groups/:name/resume': [...change, groups.resume],
-    '/api/v1/groups/:name/lost': [lost.list],
-    '/api/v1/groups/:name/lost/:id/drop': [...change, lost.drop],
-    '/api/v1/groups/:name/give-up': [...change, lost.giveUp],
-    '/api/v1/groups/:name/members/add': [...change, groups.addMember],
-    '/api/v1/groups/:name/members/remove': [...change, groups.removeMember],
-    '/api/v1/groups/:name/members/reset': [...change, groups.resetMembers],
-    '/api/v1/groups/:name/notifications': [diagnosis.notifications],
-    '/api/v1/groups/:name/notifications/test': [...change, diagnosis.testNotifications],
-    '/api/v1/groups/:name/drain': [...change, host.inGroup('drain')],
-    '/api/v1/groups/:name/undrain': [...change, host.inGroup('undrain')],
-    '/api/v1/groups/:name/rebalance': [...change, host.inGroup('rebalance')],
-    '/api/v1/host': [host.show],
-    '/api/v1/host/drain': [...change, host.mark(true)],
-    '/api/v1/host/undrain': [...change, host.mark(false)],
-    '/api/v1/diagnosis': [access.require, admit, diagnosis.show],
-    '/api/v1/nonce': [access.giveNonce],
-    '/healthz': [answerHealth(supervisor)],
-    '/metrics': [scrape],
+  const context: RouteContext = {
+    supervisor,
+    diagnosis,
+    access,
+    scrape,
+    nowUnixMs,
+    page: createPageHandlers(options),
+    caches: createCaches(supervisor, nowMs),
+    documentOf: createGroupDocuments(options),
   };
-  for (const { method, path } of ROUTES) {
+  for (const { method, path, right, query = [], body, handle } of ROUTES) {
     const route = app.route(path);
-    // The log of changes begins first, so that it has every refusal.
-    if (method !== 'GET' || path === '/api/v1/diagnosis') route[METHODS[method]](begin);
-    if (path !== '/healthz') route.all(requireName);
-    if (path.startsWith('/api/')) route.all(refuseOtherKeys(ROUTE_KEYS[path] ?? []));
-    route[METHODS[method]](handlers[path]);
+    const use = (...handlers: RequestHandler[]) => route[METHODS[method]](handlers);
+    // Auditing comes first, so that it records every refusal.
+    if (right === 'admin') use(begin);
+    if (right !== 'public') route.all(requireName);
+    if (path.startsWith('/api/')) route.all(refuseOtherKeys(query));
+    if (right === 'admin') use(access.require, admit);
+    if (body !== undefined) use(readBody);
+    use(async (request, response, next) => {
+      const result = handle({ ...context, request, response, next });
+      // A synchronous result is sent at once, so that the scheduler charges its serialization to this client.
+      const document: unknown = result instanceof Promise ? await result : result;
+      if (document !== undefined) response.json(document);
+    });
     route.all(refuseMethod(method));
   }
 }
 
 const METHODS = { GET: 'get', PUT: 'put', POST: 'post' } as const;
-
-function answerHealth(supervisor: Supervisor): RequestHandler {
-  return (_request, response) => {
-    const health = healthDocument(supervisor.groupNames().flatMap((name) => supervisor.snapshot(name) ?? []));
-    response.status(health.status === 'ok' ? 200 : 503).json(health);
-  };
-}
 
 /** Scrapes within this time get the same text. */
 const SCRAPE_LIFE_MS = 500;

@@ -15,7 +15,7 @@ export function sampleCheck(host: string, hosts: readonly string[] = HOSTS): Che
     has_secret: true,
     links: others.map((other) => ({
       monitor: `${other}:26379`,
-      is_caller: host < other,
+      is_initiator: host < other,
       linked_seconds: 50,
       problem: null,
       hint: null,

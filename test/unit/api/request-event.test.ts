@@ -14,7 +14,7 @@ const ROWS: readonly (readonly [request: string, given: object | string, text: s
   [`POST ${GROUP}/members/add`, { arbiter: '10.0.0.8' }, 'the new arbiter 10.0.0.8'],
   [`POST ${GROUP}/members/remove`, { host: '10.0.0.7' }, 'the removal of 10.0.0.7'],
   [`POST ${GROUP}/lost/a1/drop`, {}, 'the deletion of the saved history a1'],
-  [`POST ${GROUP}/give-up`, { server: '10.0.0.7' }, 'the loss of the writes that only 10.0.0.7 has'],
+  [`POST ${GROUP}/lost/discard`, { server: '10.0.0.7' }, 'the loss of the writes that only 10.0.0.7 has'],
   [`POST ${GROUP}/notifications/test`, {}, 'a test of the notifications'],
   [`POST ${GROUP}/drain`, {}, 'the drain of 10.0.0.5'],
   [`POST ${GROUP}/undrain`, {}, 'the end of the drain of 10.0.0.5'],

@@ -128,7 +128,7 @@ Id                                 On Host     Lost Writes                 Size 
   it('discard is refused if no monitor waits with this server', async () => {
     const { exitCode, stderr } = await run('discard', '10.0.0.5', '--yes');
     expect(exitCode).to.equal(1);
-    expect(stderr).to.contain('has no history of 10.0.0.5:6379 that it could not keep [E_NO_DIVERGED_WRITES]');
+    expect(stderr).to.contain('has no diverged writes of 10.0.0.5:6379 that it could not save [E_NO_DIVERGED_WRITES]');
     expect((await run('discard', '10.0.0.9', '--yes')).stderr).to.contain('[E_UNKNOWN_SERVER]');
   });
 });
@@ -170,7 +170,7 @@ function manifestOf(id: string, takenAt: string): Manifest {
     id,
     group: 'telemetry',
     server: '10.0.0.5:6379',
-    kept_by: '10.0.0.5:26379',
+    saved_by: '10.0.0.5:26379',
     taken_at: takenAt,
     expires_at: '2027-02-14T08:00:00.000Z',
     position,

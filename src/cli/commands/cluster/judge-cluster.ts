@@ -48,7 +48,7 @@ function linkResults(answered: readonly AnsweredCheck[]): readonly CheckResult[]
   const missing = answered.flatMap(({ host, document }) =>
     document.links
       .filter(({ linked_seconds }) => linked_seconds === null)
-      .filter(({ is_caller, monitor }) => is_caller || !hosts.includes(splitAddress(monitor).host))
+      .filter(({ is_initiator, monitor }) => is_initiator || !hosts.includes(splitAddress(monitor).host))
       .map(({ monitor, problem, hint }) => fail(host, `no link to the monitor ${monitor}: ${problem}`, hint)),
   );
   return missing.length > 0 ? missing : [pass(hosts, 'linked with all other monitors')];
@@ -101,8 +101,8 @@ function hostResults({ host, document }: AnsweredCheck): readonly CheckResult[] 
     return [{ result: 'unverified', hosts: [host], text, hint: 'run ts check config there, as root' }];
   }
   if (findings.length === 0) return [pass([host], 'its configuration, rights and server are right')];
-  return findings.map(({ text, hint, is_obstacle }) => ({
-    result: is_obstacle ? 'fail' : 'warn',
+  return findings.map(({ text, hint, is_blocking }) => ({
+    result: is_blocking ? 'fail' : 'warn',
     hosts: [host],
     text,
     hint,

@@ -11,7 +11,7 @@ import {
 } from '../../../api/probe.js';
 import { findSnapshot, type Supervisor } from '../../../api/supervisor.js';
 import { Gate } from '../gate/gate.js';
-import { queryOf } from '../requests/query.js';
+import { queryOf } from '../requests.js';
 import { readProbeQuery } from './probe-query.js';
 
 /** The paths that load balancers ask, with GET, HEAD or OPTIONS; docs/reference/http.md explains each. */

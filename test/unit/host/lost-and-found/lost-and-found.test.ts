@@ -81,7 +81,7 @@ describe('saving the history of a server', () => {
       position: at(1017),
       text: `17 bytes (1 writes) that the master does not have, kept as ${entry?.id}`,
     });
-    expect(entry).to.deep.include({ kept_by: M(5), server: S(5), fork: { lineage: 'h0', offset: 1000 } });
+    expect(entry).to.deep.include({ saved_by: M(5), server: S(5), fork: { lineage: 'h0', offset: 1000 } });
     expect(entry?.lost).to.deep.equal({ bytes: 17, writes: 1, seconds: 3 });
     expect(entry?.expires_at).to.equal('2027-01-15T09:00:03.000Z');
     expect(entry?.master).to.deep.equal({

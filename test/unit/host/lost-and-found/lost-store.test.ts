@@ -57,7 +57,7 @@ describe('the store of lost histories', () => {
       id,
       group: 'telemetry',
       server: '10.0.0.5:6379',
-      kept_by: '10.0.0.5:26379',
+      saved_by: '10.0.0.5:26379',
       ...times,
       position: null,
       master: { server: '10.0.0.6:6379', position: null },

@@ -11,7 +11,7 @@ function kept(day: number, gigabytes: number, lost: number | null): Manifest {
     id: `day-${day}`,
     group: 'telemetry',
     server: '10.0.0.5:6379',
-    kept_by: '10.0.0.5:26379',
+    saved_by: '10.0.0.5:26379',
     taken_at: `2027-01-0${day}T00:00:00.000Z`,
     expires_at: '2027-02-01T00:00:00.000Z',
     position: null,

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect } from 'chai';
 import type { HostLoss, Preview, ServerProspect } from '../../../../sentinel/index.js';
 import { AppError, ERROR_CODES } from '../../../../src/platform/errors.js';
@@ -11,7 +11,21 @@ import { EVERY_NOTE } from '../../../kit/monitor/every-note.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 
-const page = readFileSync(new URL('../../../../docs/reference/http.md', import.meta.url), 'utf8');
+const PAGE = new URL('../../../../docs/reference/http.md', import.meta.url);
+const ROUTE_TABLE = /^\| method \| path \| right \|.*\n(?:\|.*\n)+/m;
+
+function routeTable(): string {
+  const rows = ROUTES.map(({ method, path, right, summary, query, body }) => {
+    const parameters = query === undefined ? '' : ` Query: \`${query.join('`, `')}\`.`;
+    const example = body === undefined ? '' : ` Body: \`${body.example}\``;
+    return `| ${method} | \`${path}\` | ${right} | ${summary}${parameters}${example} |\n`;
+  });
+  return `| method | path | right | description |\n| --- | --- | --- | --- |\n${rows.join('')}`;
+}
+
+if (process.env['UPDATE_DOCS'] === '1')
+  writeFileSync(PAGE, readFileSync(PAGE, 'utf8').replace(ROUTE_TABLE, routeTable));
+const page = readFileSync(PAGE, 'utf8');
 const document = groupDocument({ snapshot: sampleSnapshot(), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 
 type Kind = ServerProspect['kind'] | HostLoss['kind'] | Exclude<Preview['kind'], 'answered'>;
@@ -35,12 +49,24 @@ const FORECASTS: Readonly<Record<Kind, 1>> = {
 };
 
 describe('docs/reference/http.md', () => {
+  it('has the generated route table', () => {
+    expect(ROUTE_TABLE.exec(page)?.[0]).to.equal(routeTable());
+  });
+
+  it('shows only example bodies that are valid', () => {
+    const invalid = ROUTES.filter(({ body }) => body?.schema.safeParse(JSON.parse(body.example)).success === false);
+    expect(invalid).to.deep.equal([]);
+  });
+
   it('lists every route, and no other', () => {
     const listed = [...page.matchAll(/^\| (GET|PUT|POST|DELETE) \| `([^`]+)` \|/gm)].map(([, method, path]) => ({
       method,
       path,
     }));
-    expect(listed).to.deep.equal([...ROUTES, ...PROBE_PATHS.map((path) => ({ method: 'GET', path }))]);
+    expect(listed).to.deep.equal([
+      ...ROUTES.map(({ method, path }) => ({ method, path })),
+      ...PROBE_PATHS.map((path) => ({ method: 'GET', path })),
+    ]);
   });
 
   it('shows a group with exactly the fields that it has', () => {

@@ -84,7 +84,7 @@ describe('the check of a cluster', () => {
   });
 
   it('fails for an obstacle on a host, warns of a mistake, and says when a host was not checked', () => {
-    const finding = (text: string, is_obstacle: boolean) => ({ text, hint: '', is_obstacle });
+    const finding = (text: string, is_blocking: boolean) => ({ text, hint: '', is_blocking });
     const findings = [finding('no such interface', true), finding('is slow', false)];
     expect(judge({ [A]: { findings }, [B]: { findings: null } })).to.deep.equal([
       `fail ${A}: no such interface`,

@@ -1,0 +1,247 @@
+// Validates request bodies and query strings, and translates them into changes for the core. Invalid input is thrown as
+// AppError E_USAGE, E_HOST_NAME or E_UNKNOWN_SERVER.
+
+import { isUtf8 } from 'node:buffer';
+import type { Request, RequestHandler } from 'express';
+import * as z from 'zod/mini';
+import {
+  MAX_MEMBERS,
+  monitorId,
+  serverId,
+  type Change,
+  type GroupSnapshot,
+  type MonitorId,
+  type PreviewedChange,
+  type ServerId,
+} from '../../../sentinel/index.js';
+import { joinAddress, parseAddress, splitAddress } from '../../platform/endpoint/host-port.js';
+import { AppError } from '../../platform/errors.js';
+import { printable } from '../../platform/values/printable.js';
+import { duration } from '../../platform/values/quantity.js';
+
+export interface BodySchema<Body> {
+  /** The error message of a field completes a sentence that begins with the field's name. */
+  readonly schema: z.ZodMiniType<Body>;
+  /** Shown in the reference, and as the hint of a validation error. */
+  readonly example: string;
+  /** More specific hints, by field. */
+  readonly hints?: Readonly<Record<string, string>>;
+}
+
+type BodyOf<Definition extends BodySchema<unknown>> = z.output<Definition['schema']>;
+
+export function parseBody<Body>({ schema, example, hints }: BodySchema<Body>, body: unknown): Body {
+  const result = schema.safeParse(body);
+  if (result.success) return result.data;
+  const { issues } = result.error;
+  const hint = `Send ${example} with Content-Type: application/json.`;
+  // A misspelled field is also a missing one, and its spelling is the more useful report.
+  const [unknown] = issues.flatMap((issue) => (issue.code === 'unrecognized_keys' ? issue.keys : []));
+  if (unknown !== undefined) throw new AppError('E_USAGE', `unknown field "${unknown.slice(0, 64)}"`, { hint });
+  const field = issues[0]?.path[0];
+  if (typeof field !== 'string') throw new AppError('E_USAGE', 'the body must be a JSON object', { hint });
+  throw new AppError('E_USAGE', `"${field}" ${issues[0]?.message}`, { hint: hints?.[field] ?? hint });
+}
+
+/** The JSON parser would accept an empty body as `{}`, and silently replace invalid UTF-8. */
+export function requireText(body: Buffer): void {
+  if (body.length > 0 && isUtf8(body)) return;
+  throw new AppError('E_USAGE', body.length === 0 ? 'the body is empty' : 'the body is not valid UTF-8', {
+    hint: 'Send a JSON object, at least {}.',
+  });
+}
+
+const addressField = z.string('must be an address');
+
+function lineField(minLength: number, maxLength: number) {
+  const error = `must be one line of at most ${maxLength} characters`;
+  const isLine = (text: string) => text.length >= minLength && text.length <= maxLength && text === printable(text);
+  return z.string(error).check(z.refine(isLine, error));
+}
+
+function durationField(min: string, max: string) {
+  const kind = duration(min, max);
+  const toMs = (input: unknown): number | null => {
+    const reading = kind.read(input);
+    return 'value' in reading ? reading.value : null;
+  };
+  return z.pipe(z.transform(toMs), z.number(`must be ${kind.form}`));
+}
+
+export const emptyBody = { schema: z.strictObject({}), example: '{}' };
+
+export const serverBody = { schema: z.strictObject({ server: addressField }), example: '{"server": "10.0.0.5"}' };
+
+export const pauseBody = {
+  schema: z.strictObject({
+    for: durationField('1m', '7d'),
+    reason: z.pipe(z.string('must be a string').check(z.trim()), lineField(1, 256)),
+  }),
+  example: '{"for": "30m", "reason": "new disks"}',
+  hints: { for: 'For example: 30m', reason: 'For example: new disks' },
+};
+
+export const drainBody = {
+  schema: z.pipe(
+    z.strictObject({
+      owner: z.prefault(lineField(1, 128), 'api'),
+      reason: z.prefault(lineField(0, 4096), ''),
+      force: z.prefault(z.boolean('must be true or false'), false),
+    }),
+    z.transform(({ owner, reason, force }) => ({ owner, reason, isForced: force })),
+  ),
+  example: '{"owner": "alice", "reason": "new kernel", "force": false}',
+};
+
+const ORDER_ERROR = `must be a list of 1 to ${MAX_MEMBERS} addresses`;
+
+export const orderBody = {
+  schema: z.strictObject({
+    order: z
+      .array(z.string(ORDER_ERROR), ORDER_ERROR)
+      .check(z.minLength(1, ORDER_ERROR), z.maxLength(MAX_MEMBERS, ORDER_ERROR)),
+  }),
+  example: '{"order": ["10.0.0.6", "10.0.0.5", "10.0.0.7"]}',
+};
+
+export function orderChange(body: BodyOf<typeof orderBody>, { order }: GroupSnapshot): PreviewedChange {
+  return { kind: 'order', order: body.order.map((text) => resolveServer(text, order)) };
+}
+
+const BYTES_ERROR = 'must be a whole number, 0 or more';
+
+export const failoverBody = {
+  schema: z.strictObject({
+    accept_loss_bytes: z.optional(z.int(BYTES_ERROR).check(z.gte(0, BYTES_ERROR))),
+    force: z.optional(addressField),
+    planned: z.optional(z.literal(true, 'must be true')),
+  }),
+  example: '{"accept_loss_bytes": 0}',
+  hints: {
+    accept_loss_bytes: 'It is the number of bytes of acknowledged writes that may be lost; omit it to lose none.',
+    planned: 'Omit it to allow a failover.',
+    force: 'Send {"force": "10.0.0.6"}.',
+  },
+};
+
+export function failoverChange(body: BodyOf<typeof failoverBody>, { order }: GroupSnapshot): PreviewedChange {
+  if (Object.keys(body).length > 1) {
+    throw new AppError('E_USAGE', '"accept_loss_bytes", "force" and "planned" are mutually exclusive', {
+      hint: 'Send at most one of them.',
+    });
+  }
+  if (body.force !== undefined) return { kind: 'force', server: resolveServer(body.force, order) };
+  if (body.planned === true) return { kind: 'failover', acceptLossBytes: 0, isPlanned: true };
+  return { kind: 'failover', acceptLossBytes: body.accept_loss_bytes ?? 0 };
+}
+
+export const addBody = {
+  schema: z.partial(z.strictObject({ host: addressField, arbiter: addressField, before: addressField })),
+  example: '{"host": "10.0.0.8", "before": "10.0.0.6"}',
+};
+
+/** The new monitor gets this monitor's RESP port. The server's port defaults to that of the other servers. */
+export function addChange({ host, arbiter, before }: BodyOf<typeof addBody>, snapshot: GroupSnapshot): Change {
+  const text = host ?? arbiter;
+  if (text === undefined || (host !== undefined && arbiter !== undefined)) {
+    throw new AppError('E_USAGE', 'exactly one of "host" and "arbiter" is required', {
+      hint: 'Send {"host": "10.0.0.8"} or {"arbiter": "10.0.0.8"}.',
+    });
+  }
+  const address = parseAddress(text);
+  const monitor = monitorId(joinAddress(address.host, splitAddress(snapshot.self).port));
+  if (host === undefined) return { kind: 'add', monitor, server: null, before: null };
+  const server = serverId(joinAddress(address.host, address.port ?? usualPort(snapshot)));
+  return { kind: 'add', monitor, server, before: serverAt(snapshot, before) };
+}
+
+export const removeBody = { schema: z.strictObject({ host: addressField }), example: '{"host": "10.0.0.7"}' };
+
+/** Also matches a former member, so that the request can be repeated. */
+export function removeChange({ host: text }: BodyOf<typeof removeBody>, snapshot: GroupSnapshot): Change {
+  const { host } = parseAddress(text);
+  const former = snapshot.former.findLast((each) => isOn(host, each.monitor) || isOn(host, each.server));
+  return {
+    kind: 'remove',
+    monitor:
+      monitorAt(snapshot, host) ?? former?.monitor ?? monitorId(joinAddress(host, splitAddress(snapshot.self).port)),
+    server: serverAt(snapshot, text) ?? former?.server ?? null,
+  };
+}
+
+function usualPort({ order }: GroupSnapshot): number {
+  const ports = [...new Set(order.map((server) => splitAddress(server).port))];
+  const [only] = ports;
+  if (only !== undefined && ports.length === 1) return only;
+  throw new AppError('E_USAGE', 'the servers of this group have several ports', { hint: 'Write HOST:PORT.' });
+}
+
+function monitorAt({ monitors }: GroupSnapshot, host: string): MonitorId | null {
+  return monitors.find(({ monitor }) => isOn(host, monitor))?.monitor ?? null;
+}
+
+function serverAt({ order }: GroupSnapshot, text: string | undefined): ServerId | null {
+  if (text === undefined) return null;
+  const { host, port } = parseAddress(text);
+  return order.find((server) => isOn(host, server) && (port === null || splitAddress(server).port === port)) ?? null;
+}
+
+function isOn(host: string, id: string | null): boolean {
+  return id !== null && splitAddress(id).host === host;
+}
+
+/** The port may be omitted if the host has exactly one server. A full address is checked later, by the core. */
+export function resolveServer(text: string, servers: readonly ServerId[]): ServerId {
+  const { host, port } = parseAddress(text);
+  if (port !== null) return serverId(joinAddress(host, port));
+  const candidates = servers.filter((server) => splitAddress(server).host === host);
+  const [only] = candidates;
+  if (candidates.length > 1) {
+    throw new AppError('E_UNKNOWN_SERVER', `${host} has several servers: ${candidates.join(', ')}`, {
+      hint: 'Add the port.',
+    });
+  }
+  if (only === undefined) {
+    throw new AppError('E_UNKNOWN_SERVER', `${host} is not a server of this group`, {
+      hint: `Its servers are ${servers.join(', ')}.`,
+    });
+  }
+  return only;
+}
+
+export function queryOf({ originalUrl }: Pick<Request, 'originalUrl'>): URLSearchParams {
+  return new URLSearchParams(originalUrl.split('?', 2)[1]);
+}
+
+/** Rejects unknown and repeated query parameters, so that a typo cannot yield a plausible response. */
+export function refuseOtherKeys(known: readonly string[]): RequestHandler {
+  return (request, _response, next) => {
+    const keys = [...queryOf(request).keys()];
+    const wrong = keys.find((key, place) => !known.includes(key) || keys.indexOf(key) !== place);
+    if (wrong === undefined) return next();
+    const problem = known.includes(wrong) ? 'is there twice' : 'is not known here';
+    throw new AppError('E_USAGE', `"${wrong.slice(0, 64)}" after the question mark ${problem}`, {
+      hint: known.length === 0 ? 'Leave it out.' : `Possible: ${known.join(', ')}.`,
+    });
+  };
+}
+
+const DEFAULT_LIMIT = 100;
+/** A longer response would block the event loop for too long. */
+const MAX_LIMIT = 1000;
+
+export function limitOf(request: Request): number {
+  const limit = queryOf(request).get('limit') ?? String(DEFAULT_LIMIT);
+  if (/^[1-9]\d{0,5}$/.test(limit)) return Math.min(Number(limit), MAX_LIMIT);
+  throw new AppError('E_USAGE', `limit is "${limit.slice(0, 64)}"`, { hint: 'Give a number, as in ?limit=100.' });
+}
+
+/** The query mirrors the body of the change. An empty query means a failover without data loss. */
+export function previewedChange(request: Request, snapshot: GroupSnapshot): PreviewedChange {
+  const { order, reset, planned, force, accept_loss_bytes: bytes = '0' } = Object.fromEntries(queryOf(request));
+  if (order !== undefined) return orderChange(parseBody(orderBody, { order: order.split(',') }), snapshot);
+  if (reset !== undefined) return { kind: 'reset' };
+  if (planned !== undefined) return failoverChange({ planned: true }, snapshot);
+  const body = force === undefined ? { accept_loss_bytes: /^\d+$/.test(bytes) ? Number(bytes) : bytes } : { force };
+  return failoverChange(parseBody(failoverBody, body), snapshot);
+}

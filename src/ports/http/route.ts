@@ -1,0 +1,120 @@
+// What a route consists of, and what its handler can use.
+
+import type { NextFunction, Request, RequestHandler, Response } from 'express';
+import { serverId, type GroupSnapshot } from '../../../sentinel/index.js';
+import type { Diagnosis } from '../../api/diagnosis.js';
+import type { GroupDocument } from '../../api/group.js';
+import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
+import { whyDocument } from '../../api/why.js';
+import { lastFailover } from '../../events/history/last-failover.js';
+import { missedFailover } from '../../events/history/missed-failover.js';
+import { timelineOf } from '../../events/history/timeline.js';
+import { SingleFlightCache } from '../../net/client-limits/single-flight-cache.js';
+import type { PageHandlers } from '../page/page-handlers.js';
+import type { Access } from './access.js';
+import { parseBody, type BodySchema } from './requests.js';
+
+interface Endpoint {
+  readonly path: string;
+  /** Markdown, for the route table in docs/reference/http.md. */
+  readonly summary: string;
+  /** The accepted query parameters. Below `/api/`, any other is rejected. */
+  readonly query?: readonly string[];
+}
+
+interface Read<Input> extends Endpoint {
+  readonly method: 'GET';
+  /**
+   * `public`: any request. `read`: the Host header must name this monitor. `admin`: the request must also be signed
+   * (or local, if there is no secret), and is audited.
+   */
+  readonly right: 'public' | 'read' | 'admin';
+  /** Returns the JSON response, or undefined if it has responded itself. Failures are thrown as AppError. */
+  handle(input: Input): unknown;
+}
+
+/** Every change requires a JSON body, which a web page of another origin cannot send. */
+interface Write<Input, Body> extends Endpoint {
+  readonly method: 'PUT' | 'POST';
+  readonly right: 'admin';
+  readonly body: BodySchema<Body>;
+  handle(input: Input, body: Body): unknown;
+}
+
+type Definition<Input, Body> = Read<Input> | Write<Input, Body>;
+
+export interface Route extends Endpoint, Pick<Definition<never, unknown>, 'method' | 'right'> {
+  readonly body?: BodySchema<unknown>;
+  readonly handle: (call: Call) => unknown;
+}
+
+/** Shared by all requests to one monitor. */
+export interface RouteContext {
+  readonly supervisor: Supervisor;
+  readonly diagnosis: Diagnosis;
+  readonly access: Access;
+  readonly page: PageHandlers;
+  readonly scrape: RequestHandler;
+  readonly caches: ReturnType<typeof createCaches>;
+  readonly documentOf: (snapshot: GroupSnapshot) => GroupDocument;
+  readonly nowUnixMs: () => number;
+}
+
+interface Call extends RouteContext {
+  readonly request: Request;
+  readonly response: Response;
+  readonly next: NextFunction;
+}
+
+export interface GroupCall extends Call {
+  readonly group: string;
+  readonly snapshot: GroupSnapshot;
+}
+
+export function route<Body>(definition: Definition<Call, Body>): Route {
+  return { ...definition, handle: (call) => invoke(definition, call) };
+}
+
+/** A route below `/api/v1/groups/:name`. An unknown group is rejected before the handler runs. */
+export function groupRoute<Body>(definition: Definition<GroupCall, Body>): Route {
+  return {
+    ...definition,
+    path: `/api/v1/groups/:name${definition.path}`,
+    handle: (call) => {
+      const snapshot = findSnapshot(call.supervisor, String(call.request.params['name']));
+      return invoke(definition, { ...call, group: snapshot.group, snapshot });
+    },
+  };
+}
+
+function invoke<Input extends Call, Body>(definition: Definition<Input, Body>, input: Input): unknown {
+  if (definition.method === 'GET') return definition.handle(input);
+  return definition.handle(input, parseBody(definition.body, input.request.body));
+}
+
+/** Results that are too expensive to compute for every request, by group. */
+export function createCaches(supervisor: Supervisor, nowMs: () => number) {
+  const cache = <T>(load: (key: string) => Promise<T>) => new SingleFlightCache({ load, nowMs });
+  const history = cache(async (group) => timelineOf(supervisor.events(group)));
+  return {
+    history,
+    addresses: cache(async (group) => (await supervisor.addresses(group)) ?? []),
+    lost: cache(async (group) => (await supervisor.lost(group)?.list()) ?? []),
+    why: cache(async (group) => {
+      const events = supervisor.events(group);
+      const change = (await history.get(group)).findLast(({ event }) => event === 'master-changed');
+      return whyDocument({
+        group,
+        monitor: supervisor.monitor,
+        history: [change, missedFailover(events)].filter((entry) => entry !== undefined && entry !== null),
+        forecast: supervisor.forecast(group),
+        last: lastFailover(events),
+      });
+    }),
+    /** The key is `GROUP NEW_MASTER`, followed by the former master in a switchover. */
+    cautions: cache((key) => {
+      const [group = '', to = '', from] = key.split(' ');
+      return supervisor.cautions(group, { to: serverId(to), from: from === undefined ? null : serverId(from) });
+    }),
+  };
+}
