@@ -5,16 +5,16 @@ import { parseArgs } from 'node:util';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import { readConfig } from '../config/read.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
-import { agentSocket } from '../engines/postgres/agent-link/messages.js';
+import { agentSocket } from '../engines/postgres/agent-protocol.js';
 import { asUser, ownerOf, type Owner } from '../engines/postgres/host/owner.js';
 import { siteOf, type Site } from '../engines/postgres/host/site.js';
-import { isPostgresGroup } from '../engines/postgres/settings/keys.js';
+import { isPostgresGroup } from '../engines/postgres/keys.js';
 import { AppError, EXIT, errorMessage } from '../platform/errors.js';
 import { createLog } from '../platform/log.js';
 import { pause, systemTimers as timers } from '../platform/timers.js';
 import { Agent } from '../engines/postgres/agent/agent.js';
-import { isListenedAt, orderServer } from '../engines/postgres/agent/listen.js';
-import { prepareCommand } from '../engines/postgres/agent/own-command.js';
+import { isListenedAt, commandServer } from '../engines/postgres/agent/listen.js';
+import { prepareCommand } from '../engines/postgres/agent/launcher.js';
 import { writeLogin } from '../engines/postgres/agent/server/files.js';
 
 const HELP = `Usage: quorate-postgres --config FILE
@@ -61,18 +61,18 @@ function configFileIn(args: readonly string[]): string | null {
   throw new AppError('E_USAGE', 'no configuration is named', { hint });
 }
 
-interface Ward {
+interface ManagedServer {
   readonly group: GroupConfig;
   readonly site: Site;
   readonly owner: Owner;
 }
 
 async function serve(config: MonitorConfig): Promise<void> {
-  const wards = wardsOf(config);
-  const [first] = wards;
+  const managed = managedServersOf(config);
+  const [first] = managed;
   if (first === undefined)
     return void process.stdout.write('quorate-postgres: this host has no server of a group of PostgreSQL\n');
-  if (wards.some(({ owner }) => owner.uid !== first.owner.uid)) {
+  if (managed.some(({ owner }) => owner.uid !== first.owner.uid)) {
     throw new AppError('E_CONFIG', 'the data directories of PostgreSQL belong to different users', {
       hint: 'Give them to one user.',
     });
@@ -88,12 +88,12 @@ async function serve(config: MonitorConfig): Promise<void> {
   // The owner of the data may not be able to read the files of this program later.
   await import('pg');
   process.umask(0o077);
-  const sockets = wards.map(({ group }) => agentSocket({ directory, group: group.name }));
+  const sockets = managed.map(({ group }) => agentSocket({ directory, group: group.name }));
   for (const socket of sockets)
     if (await isListenedAt(socket)) throw new AppError('E_STATE_LOCKED', `another agent listens at ${socket}`);
   const agents: Agent[] = [];
   for (const [place, socket] of sockets.entries()) listen(socket, () => agents[place]);
-  const prepared = wards.map(({ group, site }) => ({
+  const prepared = managed.map(({ group, site }) => ({
     site,
     config: group,
     startCommand: prepareCommand(site.settings.start),
@@ -104,7 +104,7 @@ async function serve(config: MonitorConfig): Promise<void> {
     mkdirSync(options.site.workDir, { recursive: true });
     agents.push(new Agent({ ...options, log }));
   }
-  await Promise.all(wards.map(({ site }) => writeLogin(site)));
+  await Promise.all(managed.map(({ site }) => writeLogin(site)));
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => {
       for (const agent of agents) agent.close();
@@ -112,10 +112,10 @@ async function serve(config: MonitorConfig): Promise<void> {
       void close().then(() => process.exit(EXIT.ok));
     });
   }
-  log.info({ user: first.owner.name, servers: wards.map(({ site }) => site.server) }, 'started');
+  log.info({ user: first.owner.name, servers: managed.map(({ site }) => site.server) }, 'started');
 }
 
-function wardsOf({ address, groups }: MonitorConfig): readonly Ward[] {
+function managedServersOf({ address, groups }: MonitorConfig): readonly ManagedServer[] {
   return groups.flatMap((group) => {
     const server = group.servers.find((each) => splitAddress(each).host === address);
     if (!isPostgresGroup(group) || group.isWatched || server === undefined || group.engineKeys.postgres === undefined)
@@ -132,7 +132,7 @@ function listen(path: string, agent: () => Agent | undefined): void {
     throw new AppError('E_CONFIG', `${path} is too long for a socket`, {
       hint: 'Shorten monitor.data_dir or the name of the group.',
     });
-  const server = orderServer(agent);
+  const server = commandServer(agent);
   asUser(statSync(dirname(path)).uid, () => {
     rmSync(path, { force: true });
     server.listen(path);

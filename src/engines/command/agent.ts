@@ -13,7 +13,7 @@ import {
   positionSchema,
   type AgentStatement,
   type Check,
-  type Order,
+  type AgentCommand,
   type Sight,
 } from './messages.js';
 
@@ -42,7 +42,7 @@ export class CommandAgent {
   readonly #inOrder = createMutex();
   #sight: Sight = { kind: 'unclear', reason: 'its check has not run yet' };
   #done: AgentStatement['done'] = null;
-  #orderId = '';
+  #commandId = '';
   /** Cancels the program that runs, unless it is a fence. */
   #running = new AbortController();
   /** When the server last was a linked replica; null if that is not known. */
@@ -85,9 +85,9 @@ export class CommandAgent {
     const sentAtMs = timers.nowMs();
     try {
       const statement = { instance: this.#instance, sight: this.#sight, done: this.#done };
-      const { valid_ms, order } = agentAnswerSchema.parse(await connection.ask(statement));
+      const { valid_ms, command } = agentAnswerSchema.parse(await connection.ask(statement));
       this.#untilMs = Math.max(this.#untilMs, sentAtMs + valid_ms);
-      if (order !== null && order.id !== this.#orderId) void this.#obey(order);
+      if (command !== null && command.id !== this.#commandId) void this.#obey(command);
     } catch (error) {
       if (error instanceof Refusal) throw error;
       if (!signal.aborted) this.#say(`the monitor does not answer: ${String(error)}`);
@@ -95,14 +95,14 @@ export class CommandAgent {
     }
   }
 
-  async #obey(order: Order): Promise<void> {
-    this.#orderId = order.id;
-    if (order.kind === 'fence') this.#running.abort();
+  async #obey(command: AgentCommand): Promise<void> {
+    this.#commandId = command.id;
+    if (command.kind === 'fence') this.#running.abort();
     await this.#inOrder(async () => {
-      if (order.id !== this.#orderId) return;
-      const problem = await this.#carryOut(order);
+      if (command.id !== this.#commandId) return;
+      const problem = await this.#carryOut(command);
       await this.#look();
-      this.#done = { id: order.id, problem };
+      this.#done = { id: command.id, problem };
     });
   }
 
@@ -118,7 +118,7 @@ export class CommandAgent {
   }
 
   /** @returns why it has failed */
-  async #carryOut({ kind, master }: Omit<Order, 'id'>): Promise<string | null> {
+  async #carryOut({ kind, master }: Omit<AgentCommand, 'id'>): Promise<string | null> {
     const refusal = kind === 'follow' || master !== undefined ? this.#whyNotListed(master ?? '') : null;
     if (refusal !== null) return refusal;
     if (kind === 'unfence' && this.#options.timers.nowMs() >= this.#untilMs) return 'it has no lease';

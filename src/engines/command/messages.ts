@@ -38,7 +38,7 @@ const sightSchema = z.union([
 /** What the agent has found last. */
 export type Sight = z.output<typeof sightSchema>;
 
-/** A request of the agent. `done`: the last order that it has finished; `sight` is from after that. */
+/** A request of the agent. `done`: the last command that it has finished; `sight` is from after that. */
 export const agentStatementSchema = z.object({
   instance: wordSchema,
   sight: sightSchema,
@@ -47,14 +47,14 @@ export const agentStatementSchema = z.object({
 
 export type AgentStatement = z.output<typeof agentStatementSchema>;
 
-const orderSchema = z.object({
+const commandSchema = z.object({
   id: wordSchema,
   kind: z.enum(['promote', 'follow', 'fence', 'unfence']),
   master: z.optional(addressSchema),
 });
 
 /** A program that the agent is to run. */
-export type Order = z.output<typeof orderSchema>;
+export type AgentCommand = z.output<typeof commandSchema>;
 
 /** The answer of the monitor. `valid_ms`: how long the server may take writes, from the time of the request. */
-export const agentAnswerSchema = z.object({ valid_ms: z.number(), order: z.nullable(orderSchema) });
+export const agentAnswerSchema = z.object({ valid_ms: z.number(), command: z.nullable(commandSchema) });

@@ -5,13 +5,13 @@ import type { GroupNote, LeaseNote } from '../contract/engine.js';
 import { doneAt, type Actions, type MemberPlace, type OwnMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
 import type { MemberState } from '../member/member-state.js';
-import { agentStatementSchema, type AgentStatement, type Order, type Sight } from './messages.js';
+import { agentStatementSchema, type AgentStatement, type AgentCommand, type Sight } from './messages.js';
 
-/** While an order is carried out the agent is asked this often for its result, in ms. */
+/** While a command is carried out the agent is asked this often for its result, in ms. */
 const BUSY_PERIOD_MS = 5;
 
 interface Job {
-  readonly order: Order;
+  readonly command: AgentCommand;
   /** How many actions wait for it. If none does, it is not sent any more. */
   waiting: number;
   end: AgentStatement | null;
@@ -26,9 +26,9 @@ export class ScriptedServer implements OwnMember {
   #isMaster = false;
   /** Whether a check has worked since the start of this monitor. */
   #hasSeen = false;
-  /** The latest order, until it is done. */
+  /** The latest command, until it is done. */
   #job: Job | null = null;
-  /** Grows with each fence, so that an order that waits for its turn can give up. */
+  /** Grows with each fence, so that a command that waits for its turn can give up. */
   #fences = 0;
   #hold: { readonly cancel: Cancel; readonly wasOpen: boolean } | null = null;
 
@@ -66,7 +66,7 @@ export class ScriptedServer implements OwnMember {
       shape: agentStatementSchema,
       admit: () => (timers.after(0, onChange), null),
       onStatement: (statement) => {
-        if (this.#job !== null && statement.done?.id === this.#job.order.id)
+        if (this.#job !== null && statement.done?.id === this.#job.command.id)
           [this.#job.end, this.#job] = [statement, null];
         if (this.#wanted() !== null) timers.after(BUSY_PERIOD_MS, () => this.#socket.tell());
       },
@@ -75,7 +75,7 @@ export class ScriptedServer implements OwnMember {
         // Before the first table nobody can have replaced the server.
         valid_ms:
           this.#lease?.hasGroupState === false ? place.leaseMs : Math.max(0, (this.#lease?.untilMs ?? 0) - askedAtMs),
-        order: this.#wanted(),
+        command: this.#wanted(),
       }),
     });
   }
@@ -138,11 +138,12 @@ export class ScriptedServer implements OwnMember {
     return hold?.wasOpen === true;
   }
 
-  /** Only a fence overtakes another order. An equal one that is under way is not given again: it would never end. */
-  async #run(wanted: Omit<Order, 'id'>, timeoutMs: number): Promise<ActionResult> {
+  /** Only a fence overtakes another command. An equal one that is under way is not given again: it would never end. */
+  async #run(wanted: Omit<AgentCommand, 'id'>, timeoutMs: number): Promise<ActionResult> {
     const { timers } = this.#place;
     const [untilMs, fences] = [timers.nowMs() + timeoutMs, (this.#fences += Number(wanted.kind === 'fence'))];
-    const isEqual = (): boolean => this.#job?.order.kind === wanted.kind && this.#job.order.master === wanted.master;
+    const isEqual = (): boolean =>
+      this.#job?.command.kind === wanted.kind && this.#job.command.master === wanted.master;
     const hasTurn = await this.#socket.until(
       () => wanted.kind === 'fence' || isEqual() || this.#wanted() === null,
       timeoutMs,
@@ -150,7 +151,7 @@ export class ScriptedServer implements OwnMember {
     if (!hasTurn || (wanted.kind === 'unfence' && fences !== this.#fences))
       return this.#failed(`is too busy to ${wanted.kind}`);
     const job = (this.#job = (isEqual() ? this.#job : null) ?? {
-      order: { ...wanted, id: randomUUID() },
+      command: { ...wanted, id: randomUUID() },
       waiting: 0,
       end: null,
     });
@@ -162,13 +163,13 @@ export class ScriptedServer implements OwnMember {
       return this.#failed(
         this.#socket.statement === null ? this.#noAgent() : `has not finished ${wanted.kind} in time`,
       );
-    const problem = job.end.done?.problem ?? whyNotDone(job.order, job.end.sight);
+    const problem = job.end.done?.problem ?? whyNotDone(job.command, job.end.sight);
     if (problem !== null) return this.#failed(`cannot ${wanted.kind}: ${problem}`);
     return { ...doneAt(this.#seen()?.offset ?? null), text: `its program ${wanted.kind} has succeeded` };
   }
 
-  #wanted(): Order | null {
-    return this.#job !== null && this.#job.waiting > 0 ? this.#job.order : null;
+  #wanted(): AgentCommand | null {
+    return this.#job !== null && this.#job.waiting > 0 ? this.#job.command : null;
   }
 
   #seen(): Extract<Sight, { kind: 'seen' }> | null {
@@ -186,7 +187,7 @@ export class ScriptedServer implements OwnMember {
 }
 
 /** A program that has succeeded is believed only if `check` agrees. A server that is down can be fenced, too. */
-function whyNotDone({ kind, master }: Order, sight: Sight): string | null {
+function whyNotDone({ kind, master }: AgentCommand, sight: Sight): string | null {
   if (sight.kind !== 'seen') return kind === 'fence' ? null : sight.reason;
   const { check } = sight;
   const isDone = {

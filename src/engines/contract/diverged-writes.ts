@@ -1,7 +1,7 @@
 import type { Fork, Position, ServerId } from '../../../sentinel/index.js';
 
 /** What to copy from a server, and where the copy goes. */
-export interface CopyOrder {
+export interface CopyRequest {
   /** The master that the server will follow. */
   readonly master: ServerId;
   /** Where a position leaves the history of the new master; null when nobody can tell. */

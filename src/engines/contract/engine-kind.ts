@@ -55,7 +55,7 @@ export interface LedKind<Name extends string = string, Keys extends EngineKeys =
   /** How many times as often as the others the server on the own host is probed, where probes are costly. */
   readonly ownProbes?: number;
   /** Proves with a marker that writes reach each replica, and that replicas refuse them. Absent where it cannot. */
-  verify?(this: void, settings: EngineSettings<Keys>, order: VerifyOrder): Promise<readonly VerifyStep[]>;
+  verify?(this: void, settings: EngineSettings<Keys>, request: VerifyRequest): Promise<readonly VerifyStep[]>;
   /** Makes the engine of one group. Throws an AppError `E_CONFIG` when a certificate or key cannot be read. */
   open(settings: EngineSettings<Keys>, caller: Caller): Engine;
 }
@@ -106,7 +106,7 @@ export interface Tls {
 }
 
 /** The servers for `verify`. */
-export interface VerifyOrder {
+export interface VerifyRequest {
   readonly master: ServerId;
   readonly replicas: readonly ServerId[];
   readonly timers: Timers;

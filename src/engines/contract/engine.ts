@@ -1,5 +1,5 @@
 import type { ActionResult, Detachment, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
-import type { CopyOrder, CopyResult } from './diverged-writes.js';
+import type { CopyRequest, CopyResult } from './diverged-writes.js';
 
 /** What a group that is only watched needs of its engine. The rules for the methods are those of `Engine`. */
 export interface WatchedEngine {
@@ -125,9 +125,9 @@ export interface EngineServer extends WatchedServer {
   follow(master: ServerId, options: FollowOptions): Promise<ActionResult>;
   /**
    * Copies the server's data to this host, before the server follows a master that does not have all of them. No time
-   * limit while bytes arrive. Throws errors of the order's files. Absent where the engine itself keeps such data.
+   * limit while bytes arrive. Throws errors of the request's files. Absent where the engine itself keeps such data.
    */
-  copyDivergedWrites?(order: CopyOrder): Promise<CopyResult>;
+  copyDivergedWrites?(request: CopyRequest): Promise<CopyResult>;
   /**
    * Stops writes for at most `forMs`: they wait or fail, as the engine's kind says. The result has the position after
    * which no write comes.

@@ -15,10 +15,10 @@ import type {
   ResumeOptions,
   UnfenceOptions,
 } from '../contract/engine.js';
-import type { CopyOrder, CopyResult } from '../contract/diverged-writes.js';
+import type { CopyRequest, CopyResult } from '../contract/diverged-writes.js';
 import { faulty } from '../contract/faulty.js';
-import { AgentLink, askAgent, copyThroughAgent, type AgentPlace, type NoAnswer } from './agent-link/ask-agent.js';
-import type { Answer, Order } from './agent-link/messages.js';
+import { AgentLink, askAgent, copyThroughAgent, type AgentPlace, type NoAnswer } from './agent-client.js';
+import type { Answer, AgentCommand } from './agent-protocol.js';
 import type { ClientCheck } from './sql/client-check.js';
 import type { Prober } from './sql/prober.js';
 
@@ -116,8 +116,8 @@ export class OwnServer implements EngineServer {
     return this.#act({ kind: 'follow', master, mayDiscard, ...(isSuccessor && { isSuccessor }) }, timeoutMs);
   }
 
-  copyDivergedWrites(order: CopyOrder): Promise<CopyResult> {
-    return copyThroughAgent(this.#options.agent, order);
+  copyDivergedWrites(request: CopyRequest): Promise<CopyResult> {
+    return copyThroughAgent(this.#options.agent, request);
   }
 
   async hold(forMs: number, timeoutMs: number): Promise<ActionResult> {
@@ -178,8 +178,8 @@ export class OwnServer implements EngineServer {
     return master !== this.server && isFenced === true && details?.['flushed'] !== undefined && this.#fault === null;
   }
 
-  async #act(order: Order, timeoutMs: number): Promise<ActionResult> {
-    return this.#resultOf(await askAgent(this.#options.agent, order, timeoutMs));
+  async #act(command: AgentCommand, timeoutMs: number): Promise<ActionResult> {
+    return this.#resultOf(await askAgent(this.#options.agent, command, timeoutMs));
   }
 
   /** Confirms the role of a master as clients see it. */

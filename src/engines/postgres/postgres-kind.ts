@@ -1,6 +1,6 @@
 import type { LedKind } from '../contract/engine-kind.js';
 import { createPostgresEngine } from './engine.js';
-import { POSTGRES_KEYS, STANDBY_SILENCE_MS } from './settings/keys.js';
+import { POSTGRES_KEYS, STANDBY_SILENCE_MS } from './keys.js';
 
 /** The agent looks twice a second, a standby answers once a second, and the fence takes time, too. */
 const FENCE_MARGIN_MS = 2000;
@@ -21,5 +21,5 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   unfenceableMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,
   acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
   open: createPostgresEngine,
-  verify: async (settings, order) => (await import('./verify.js')).verify(settings, order),
+  verify: async (settings, request) => (await import('./verify.js')).verify(settings, request),
 };

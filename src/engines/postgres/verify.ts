@@ -3,7 +3,7 @@ import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../platform/errors.js';
 import { within, pause } from '../../platform/timers.js';
-import type { ServerAccess, VerifyOrder, VerifyStep } from '../contract/engine-kind.js';
+import type { ServerAccess, VerifyRequest, VerifyStep } from '../contract/engine-kind.js';
 import { using } from './host/local-session.js';
 import { firstValue, loginOf, openSession, type Session } from './sql/session.js';
 
@@ -14,7 +14,7 @@ const READ_ONLY = '25006';
 /** Creates a table on the master, looks for it on each standby, tries to create one there, and drops the first again. */
 export async function verify(
   access: ServerAccess,
-  { master, replicas, timers }: VerifyOrder,
+  { master, replicas, timers }: VerifyRequest,
 ): Promise<readonly VerifyStep[]> {
   const table = `quorate.verify_${randomBytes(6).toString('hex')}`;
   const step = async (

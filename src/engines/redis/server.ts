@@ -36,7 +36,7 @@ const SAVE_PART = 0.1;
 export function createRedisServer({ server, isAudited, limits, ...options }: RedisServerOptions): EngineServer {
   const access = { ...options, server, address: { ...splitAddress(server), localAddress: options.localAddress } };
   const session = createSession(access);
-  const withFindings = createAuditor({ server, timers: options.timers, audit: (order) => audit(access, order) });
+  const withFindings = createAuditor({ server, timers: options.timers, audit: (request) => audit(access, request) });
   const look = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
     const result = await session.run({ kind: 'question', timeoutMs, task, otherwise: (failure) => failure.result });
     return isAudited ? withFindings(result) : result;
@@ -79,7 +79,7 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
     },
     follow: (master, { keepsClients, timeoutMs }) =>
       act(timeoutMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth })),
-    copyDivergedWrites: (order) => copyDivergedWrites(meansOf({ session, order, options, server })),
+    copyDivergedWrites: (request) => copyDivergedWrites(meansOf({ session, request, options, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
     resume: ({ dismissesClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, dismissesClients)),

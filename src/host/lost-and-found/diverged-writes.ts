@@ -15,7 +15,7 @@ import type { LostStore } from './lost-store.js';
 import type { Manifest, ManifestPosition } from './manifest.js';
 
 /** A server whose data must be saved, and how. */
-export interface KeepOrder {
+export interface KeepRequest {
   readonly server: EngineServer;
   /** The master that the server will follow afterwards, and the position of that master. */
   readonly master: ServerId;
@@ -59,25 +59,25 @@ interface Attempt {
 export type Kept = ActionResult | Extract<CopyResult, { kind: 'large' }>;
 
 /** Copies the data that only this server has into a draft, and commits it. Disk errors are thrown. */
-export async function saveDivergedWrites(means: KeepMeans, order: KeepOrder, attempt: Attempt): Promise<Kept> {
+export async function saveDivergedWrites(means: KeepMeans, request: KeepRequest, attempt: Attempt): Promise<Kept> {
   const { id, draft } = attempt;
   const { group, log } = means;
-  const { server } = order.server;
-  const result = await copyInto(means, order, attempt);
+  const { server } = request.server;
+  const result = await copyInto(means, request, attempt);
   if (result.kind === 'large') return result;
   if (result.kind === 'failed') return { isDone: false, reason: result.reason };
   if (result.kind === 'nothing') {
     log.info({ group, server, why: result.why }, 'nothing to keep');
     return { isDone: true, position: result.position };
   }
-  const manifest = manifestOf(means, order, { id, draft, found: result.found });
+  const manifest = manifestOf(means, request, { id, draft, found: result.found });
   await draft.commit(manifest);
   return { isDone: true, position: result.found.position, text: `${lossText(manifest)}, kept as ${id}` };
 }
 
 async function copyInto(
   { store, group, log, watchWrite }: KeepMeans,
-  { server, master, reference, onProgress }: KeepOrder,
+  { server, master, reference, onProgress }: KeepRequest,
   { draft, extent, fencedAt }: Attempt,
 ): Promise<CopyResult> {
   const copied = await server.copyDivergedWrites?.({
@@ -103,7 +103,7 @@ async function copyInto(
 
 function manifestOf(
   { group, monitor, keepMs, nowUnixMs, growth }: KeepMeans,
-  { server: { server }, master, reference }: KeepOrder,
+  { server: { server }, master, reference }: KeepRequest,
   { id, draft, found }: { readonly id: string; readonly draft: DivergenceDraft; readonly found: CopiedWrites },
 ): Manifest {
   const now = nowUnixMs();

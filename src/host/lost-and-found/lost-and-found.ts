@@ -4,14 +4,14 @@ import type { Log } from '../../platform/log.js';
 import { createMutex } from '../../platform/mutex.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import { createGrowth } from './growth.js';
-import { saveDivergedWrites, type Extent, type KeepMeans, type KeepOrder, type Kept } from './diverged-writes.js';
+import { saveDivergedWrites, type Extent, type KeepMeans, type KeepRequest, type Kept } from './diverged-writes.js';
 import { NoRoom, type LostStore } from './lost-store.js';
 import type { Manifest } from './manifest.js';
 
 /** Saves data that the servers of one group would lose. */
 export interface LostAndFound {
   /** Has no timeout. Saves one server after the other. Never rejects. */
-  keep(order: KeepOrder): Promise<ActionResult>;
+  keep(request: KeepRequest): Promise<ActionResult>;
   /** Records the position of a server after a probe. */
   note(server: ServerId, position: Position): void;
   list(): Promise<readonly Manifest[]>;
@@ -67,19 +67,19 @@ class GroupLostAndFound implements LostAndFound {
     this.#means = { ...options, growth, watchWrite: (written) => this.#watchWrite(written) };
   }
 
-  async keep(order: KeepOrder): Promise<ActionResult> {
-    const isOwn = hostOf(order.server.server) === hostOf(this.#options.monitor);
+  async keep(request: KeepRequest): Promise<ActionResult> {
+    const isOwn = hostOf(request.server.server) === hostOf(this.#options.monitor);
     let mayCopyAll = isOwn;
     for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
-      const result = await this.#keepInTurn(() => this.#keep(order, { isOwn, mayCopyAll }));
+      const result = await this.#keepInTurn(() => this.#keep(request, { isOwn, mayCopyAll }));
       if (!('isUnderway' in result)) return result;
       mayCopyAll = waitedMs >= PATIENCE_MS && !result.isUnderway;
       await pause(this.#options.timers, LOOK_MS);
       if (this.#isClosed) return { isDone: false, reason: STOPPING };
-      const seen = await order.server.probe(order.fenceTimeoutMs);
+      const seen = await request.server.probe(request.fenceTimeoutMs);
       // The monitor there has saved the data and let the server follow. Another action would only interrupt the
       // replication.
-      if (seen.kind === 'answered' && seen.upstream?.master === order.master) {
+      if (seen.kind === 'answered' && seen.upstream?.master === request.master) {
         return { isDone: true, position: seen.position };
       }
     }
@@ -115,8 +115,8 @@ class GroupLostAndFound implements LostAndFound {
     }
   }
 
-  async #keep(order: KeepOrder, extent: Extent): Promise<Kept> {
-    const { server, isBlocked, fenceTimeoutMs } = order;
+  async #keep(request: KeepRequest, extent: Extent): Promise<Kept> {
+    const { server, isBlocked, fenceTimeoutMs } = request;
     const { store, group } = this.#options;
     if (server.copyDivergedWrites === undefined) return { isDone: true, position: null };
     const fenced = await server.fence({ timeoutMs: fenceTimeoutMs });
@@ -127,7 +127,7 @@ class GroupLostAndFound implements LostAndFound {
     if (known !== null) return { isDone: false, reason: known };
     const { id, draft } = await store.begin(group, server.server);
     try {
-      const kept = await saveDivergedWrites(this.#means, order, {
+      const kept = await saveDivergedWrites(this.#means, request, {
         id,
         draft,
         extent,

@@ -18,7 +18,7 @@ import { identifier } from '../../../src/engines/postgres/sql/session.js';
 import { historyName } from '../../../src/engines/postgres/sql/timeline.js';
 import { APP, GROUP_PASSWORD } from '../../../tools/local-hosts/postgres/postgres-host.js';
 import { connectLines } from '../../../src/engines/postgres/agent/lost-rows/table-rows.js';
-import { prepareCommand } from '../../../src/engines/postgres/agent/own-command.js';
+import { prepareCommand } from '../../../src/engines/postgres/agent/launcher.js';
 import { pause, systemTimers } from '../../../src/platform/timers.js';
 import { answered } from '../../kit/contract/engine-contract.js';
 import { makeCertificates, type Certificates } from '../../kit/certificates.js';
@@ -72,10 +72,10 @@ describe('the agent', () => {
     const otherPort = serverId(master.id.replace(/:\d+$/, ':6543'));
     const servers = [...group.hosts.map(({ id }) => id), otherPort];
     for (const host of [master, empty]) await host.tell({ servers, voters: [monitorId('192.0.2.7:26379')] });
-    for (const order of [{ kind: 'follow', mayDiscard: true }, { kind: 'copy' }] as const) {
+    for (const command of [{ kind: 'follow', mayDiscard: true }, { kind: 'copy' }] as const) {
       for (const host of [master, empty]) {
-        expect(JSON.stringify(await host.ask({ ...order, master: otherPort }))).to.match(/does not accept.*As root/);
-        expect(await host.ask({ ...order, master: host.id })).to.include({ reason: 'cannot follow itself' });
+        expect(JSON.stringify(await host.ask({ ...command, master: otherPort }))).to.match(/does not accept.*As root/);
+        expect(await host.ask({ ...command, master: host.id })).to.include({ reason: 'cannot follow itself' });
       }
     }
     const { concerns } = await master.reports('the members', (report) => report.concerns !== undefined);

@@ -10,12 +10,12 @@ import { openLocal, using } from '../host/local-session.js';
 import { systemIdsOf } from '../host/other-server.js';
 import { asUser, ownerOf } from '../host/owner.js';
 import { programOf, siteOf, type Site } from '../host/site.js';
-import type { PostgresGroup } from '../settings/keys.js';
+import type { PostgresGroup } from '../keys.js';
 import { planOf } from './plan.js';
 import { risksOf } from './risks.js';
 
 /** A server on this host. */
-export interface AdviceOrder {
+export interface AdviceRequest {
   readonly settings: PostgresGroup;
   readonly server: ServerId;
   readonly timeoutMs: number;
@@ -31,7 +31,7 @@ export async function adviseOn({
   server,
   timeoutMs,
   timers,
-}: AdviceOrder): Promise<readonly Advice[]> {
+}: AdviceRequest): Promise<readonly Advice[]> {
   const { postgres } = group.engineKeys;
   if (postgres === undefined) return [];
   try {

@@ -1,49 +1,49 @@
 import type { CoreConfig } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { GroupNote } from '../../contract/engine.js';
-import type { AgentStatus, Answer, Order, Problem, Request } from '../agent-link/messages.js';
+import type { AgentStatus, Answer, AgentCommand, Problem, Request } from '../agent-protocol.js';
 import { contentOf } from '../host/data-directory.js';
 import { unloggedTables } from '../host/databases.js';
 import { openLocal, using } from '../host/local-session.js';
 import { otherCluster } from '../host/strangers.js';
 import { createMutex } from '../../../platform/mutex.js';
 import { pause } from '../../../platform/timers.js';
-import { OtherCluster, copy, detach, follow, promote, type Call } from './orders.js';
+import { OtherCluster, copy, detach, follow, promote, type Call } from './commands.js';
 import { isAdopted } from './rejoin/copy-data.js';
 import { Rejoin } from './rejoin/rejoin.js';
-import { Gate } from './server/gate.js';
+import { HbaFence } from './server/hba-fence.js';
 import { Postmaster, type PostmasterOptions } from './server/postmaster.js';
 import { Sessions } from './server/sessions.js';
 import { Writes } from './server/writes.js';
 import { demandTrusted, trustedPart, unlistedConcern, type Listed } from './trust.js';
-import { loginAdvice } from './upkeep/adoption.js';
-import { Chores, PREPARING } from './upkeep/chores.js';
-import type { Parts } from './upkeep/parts.js';
-import { Watch } from './upkeep/watch.js';
+import { loginAdvice } from './maintenance/adoption.js';
+import { Reconciler, PREPARING } from './maintenance/reconciler.js';
+import type { AgentContext } from './context.js';
+import { Watchdog } from './maintenance/watchdog.js';
 
 export interface AgentOptions extends PostmasterOptions {
   readonly config: Pick<CoreConfig, 'servers' | 'voters' | 'minHealthyReplicas' | 'lease'>;
 }
 
-const WATCH_MS = 500;
-const CHORES_MS = 1000;
+const WATCHDOG_INTERVAL_MS = 500;
+const RECONCILE_INTERVAL_MS = 1000;
 /** While the server is being started or prepared, both look more often. */
 const EAGER_MS = 50;
 /** A postmaster that has closed its port is gone within this time, in ms. */
 const EXIT_MS = 20;
 
-/** Looks after the server of one group on this host, and does to it what its monitor orders. */
+/** Looks after the server of one group on this host, and does to it what its monitor asks for. */
 export class Agent {
-  readonly #parts: Parts;
-  readonly #watch: Watch;
-  readonly #chores: Chores;
+  readonly #context: AgentContext;
+  readonly #watchdog: Watchdog;
+  readonly #reconciler: Reconciler;
   readonly #inTurn = createMutex();
   readonly #listed: Listed;
   /** As the monitor has told it, and the part of that which is trusted. */
   #told: GroupNote;
   #group: GroupNote;
   #heardAtMs: number | null = null;
-  /** How many orders have changed whom the server follows. */
+  /** How many commands have changed whom the server follows. */
   #changes = 0;
   #fenceSentAtMs = 0;
   /** The master that has another database. */
@@ -59,50 +59,52 @@ export class Agent {
     this.#listed = config;
     const group = (): GroupNote => this.#group;
     const [postmaster, sessions] = [new Postmaster(options), new Sessions(site)];
-    const gate = new Gate({ site, sessions, members: () => [...group().servers, ...group().voters] });
-    const writes = new Writes({ site, log, postmaster, sessions, gate, servers: () => this.#told.servers });
-    const parts = {
+    const hbaFence = new HbaFence({ site, sessions, members: () => [...group().servers, ...group().voters] });
+    const writes = new Writes({ site, log, postmaster, sessions, hbaFence, servers: () => this.#told.servers });
+    const context = {
       site,
       log,
       postmaster,
       sessions,
-      gate,
+      hbaFence,
       writes,
       group,
       rejoin: new Rejoin({ site, log, postmaster }),
     };
-    const watch = new Watch({
-      ...parts,
+    const watchdog = new Watchdog({
+      ...context,
       isGroupKnown: () => this.#heardAtMs !== null,
       heardAtMs: () => this.#heardAtMs ?? startedAtMs,
-      isUnfit: () => this.#chores.readiness.isUnfit,
+      isUnfit: () => this.#reconciler.readiness.isUnfit,
       minStandbys: config.minHealthyReplicas,
     });
-    this.#parts = parts;
-    this.#watch = watch;
-    this.#chores = new Chores({
-      ...parts,
-      watch,
+    this.#context = context;
+    this.#watchdog = watchdog;
+    this.#reconciler = new Reconciler({
+      ...context,
+      watchdog,
       leaseMs: config.lease?.lengthMs ?? 0,
       changer: () => this.#changer(),
     });
-    void this.#repeat(WATCH_MS, () => watch.look());
+    void this.#repeat(WATCHDOG_INTERVAL_MS, () => watchdog.look());
     // Only the monitor knows the present members.
-    void this.#repeat(CHORES_MS, async () => (this.#heardAtMs === null ? undefined : this.#chores.run()));
+    void this.#repeat(RECONCILE_INTERVAL_MS, async () =>
+      this.#heardAtMs === null ? undefined : this.#reconciler.run(),
+    );
   }
 
   /** Never rejects. @returns the last answer */
-  async handle({ order, sentAtMs }: Request, call: Call): Promise<Answer> {
+  async handle({ command, sentAtMs }: Request, call: Call): Promise<Answer> {
     try {
       // Each action has a connection of its own, so one that was sent before a fence may be read after it.
-      if (order.kind === 'fence' || order.kind === 'stop')
+      if (command.kind === 'fence' || command.kind === 'stop')
         this.#fenceSentAtMs = Math.max(sentAtMs, this.#fenceSentAtMs);
-      else if (call.leftMs() <= 0 || (order.kind === 'unfence' && sentAtMs < this.#fenceSentAtMs))
-        throw new Error('got the order too late');
-      return (await this.#carryOut(order, call)) ?? { kind: 'done' };
+      else if (call.leftMs() <= 0 || (command.kind === 'unfence' && sentAtMs < this.#fenceSentAtMs))
+        throw new Error('got the command too late');
+      return (await this.#carryOut(command, call)) ?? { kind: 'done' };
     } catch (error) {
       if (error instanceof OtherCluster) this.#stranger = error.master;
-      this.#parts.log.warn({ order: order.kind, reason: errorMessage(error) }, 'an order has failed');
+      this.#context.log.warn({ command: command.kind, reason: errorMessage(error) }, 'a command has failed');
       return { kind: 'failed', reason: errorMessage(error).slice(0, 500) };
     }
   }
@@ -110,39 +112,39 @@ export class Agent {
   /** The server goes on as it is. */
   close(): void {
     this.#isClosed = true;
-    this.#parts.rejoin.close();
-    this.#parts.sessions.close();
+    this.#context.rejoin.close();
+    this.#context.sessions.close();
   }
 
-  async #carryOut(order: Order, call: Call): Promise<Answer | void> {
-    const { site, rejoin, postmaster } = this.#parts;
-    if (order.kind === 'status') return this.#hear(order.group);
-    if (order.kind === 'ended') return this.#proveEnd();
-    if ('master' in order) demandTrusted(order.master, site.server, this.#listed);
-    if (rejoin.lacksData() && order.kind === 'follow') return rejoin.follow(order.master);
+  async #carryOut(command: AgentCommand, call: Call): Promise<Answer | void> {
+    const { site, rejoin, postmaster } = this.#context;
+    if (command.kind === 'status') return this.#hear(command.group);
+    if (command.kind === 'ended') return this.#proveEnd();
+    if ('master' in command) demandTrusted(command.master, site.server, this.#listed);
+    if (rejoin.lacksData() && command.kind === 'follow') return rejoin.follow(command.master);
     // A server whose files were removed goes on, and its sessions still commit.
-    if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(order.kind)) return postmaster.kill();
-    if (rejoin.lacksData() && ['fence', 'dismiss', 'resume'].includes(order.kind)) return undefined;
+    if (contentOf(site) === 'nothing' && ['fence', 'stop'].includes(command.kind)) return postmaster.kill();
+    if (rejoin.lacksData() && ['fence', 'dismiss', 'resume'].includes(command.kind)) return undefined;
     if (rejoin.lacksData() || !isAdopted(site)) throw new Error('does not have the database of the group');
-    return this.#act(order, call);
+    return this.#act(command, call);
   }
 
-  async #act(order: Order, call: Call): Promise<Answer | void> {
-    const { site, postmaster, gate, writes } = this.#parts;
-    switch (order.kind) {
+  async #act(command: AgentCommand, call: Call): Promise<Answer | void> {
+    const { site, postmaster, hbaFence, writes } = this.#context;
+    switch (command.kind) {
       case 'fence':
         await writes.fence();
         if (postmaster.running() === null) return this.#status('none');
-        return void this.#watch.tell().catch(() => undefined);
+        return void this.#watchdog.tell().catch(() => undefined);
       case 'stop':
         writes.interrupt();
         return postmaster.kill();
       case 'dismiss':
-        return writes.fencedMs() === null ? gate.dismiss(() => 'true') : undefined;
+        return writes.fencedMs() === null ? hbaFence.dismiss(() => 'true') : undefined;
       case 'unfence':
-        return this.#unfence(call, order.highestTimeline);
+        return this.#unfence(call, command.highestTimeline);
       case 'hold':
-        return writes.hold(order.forMs, call.leftMs);
+        return writes.hold(command.forMs, call.leftMs);
       case 'unlogged': {
         const names = await using(openLocal(site), (session) => unloggedTables(site, session));
         return { kind: 'tables', names: names.slice(0, 100) };
@@ -150,21 +152,21 @@ export class Agent {
       case 'resume':
         return writes.resume();
       case 'promote':
-        return this.#change(() => promote(this.#parts, call));
+        return this.#change(() => promote(this.#context, call));
       case 'follow':
-        return this.#change(() => follow(this.#parts, order, call));
+        return this.#change(() => follow(this.#context, command, call));
       default:
-        return order.kind === 'copy' ? copy(this.#parts, order.master, call) : undefined;
+        return command.kind === 'copy' ? copy(this.#context, command.master, call) : undefined;
     }
   }
 
   async #unfence({ leftMs }: Call, highestTimeline = 0): Promise<void> {
-    await this.#parts.writes.unfence(leftMs, highestTimeline);
-    await this.#watch.tell();
+    await this.#context.writes.unfence(leftMs, highestTimeline);
+    await this.#watchdog.tell();
   }
 
   #hear(group: GroupNote | null): AgentStatus {
-    this.#heardAtMs = this.#parts.site.timers.nowMs();
+    this.#heardAtMs = this.#context.site.timers.nowMs();
     this.#told = group ?? this.#told;
     this.#group = trustedPart(this.#told, this.#listed);
     void this.#detach();
@@ -173,22 +175,22 @@ export class Agent {
 
   /** This is done again with each status, for as long as the failover lasts. */
   async #detach(): Promise<void> {
-    const { site, log, sessions, rejoin } = this.#parts;
+    const { site, log, sessions, rejoin } = this.#context;
     if (this.#group.detachment === undefined || this.#isDetaching || rejoin.lacksData() || !isAdopted(site)) return;
     this.#isDetaching = true;
     await this.#inTurn(async () => {
       const { detachment } = this.#group;
-      if (detachment === undefined || this.#watch.facts === null) return;
+      if (detachment === undefined || this.#watchdog.facts === null) return;
       const session = sessions.quick();
-      await detach(this.#parts, detachment.master);
-      await this.#watch.tellDetached(session, detachment.epoch);
+      await detach(this.#context, detachment.master);
+      await this.#watchdog.tellDetached(session, detachment.epoch);
     }).catch((error: unknown) => log.warn({ reason: errorMessage(error) }, 'the server cannot be detached'));
     this.#isDetaching = false;
   }
 
   /** After the postmaster was killed, its children go on, and still commit. */
   async #proveEnd(): Promise<AgentStatus> {
-    const { site, postmaster, rejoin } = this.#parts;
+    const { site, postmaster, rejoin } = this.#context;
     if (postmaster.isRestarting || rejoin.lacksData() || !isAdopted(site)) return this.#status('restarts');
     for (let waitedMs = 0; postmaster.running() !== null; waitedMs += 2) {
       if (waitedMs >= EXIT_MS) return this.#status('runs');
@@ -198,21 +200,21 @@ export class Agent {
   }
 
   #status(process: AgentStatus['process']): AgentStatus {
-    const unlisted = unlistedConcern(this.#told, this.#parts.site.server, this.#listed);
-    const concerns = [...this.#chores.concerns(), ...(unlisted === null ? [] : [unlisted])];
+    const unlisted = unlistedConcern(this.#told, this.#context.site.server, this.#listed);
+    const concerns = [...this.#reconciler.concerns(), ...(unlisted === null ? [] : [unlisted])];
     return { kind: 'status', process, problem: this.#problem(), concerns };
   }
 
   #problem(): Problem | null {
-    const { site, postmaster, rejoin } = this.#parts;
+    const { site, postmaster, rejoin } = this.#context;
     const notReady = (detail: string): Problem => ({ fault: 'not-ready', detail });
     if (rejoin.lacksData()) return rejoin.failure === null ? null : notReady(`it cannot be cloned: ${rejoin.failure}`);
-    if (!isAdopted(site)) return this.#chores.problem ?? notReady('its agent is looking at it');
+    if (!isAdopted(site)) return this.#reconciler.problem ?? notReady('its agent is looking at it');
     if (this.#stranger !== null && this.#stranger === this.#group.master) return otherCluster(site, this.#stranger);
     if (postmaster.failure !== null) return notReady(`it does not start: ${postmaster.failure}`);
-    return this.#watch.loginFailure === null
-      ? this.#chores.problem
-      : notReady(loginAdvice(site, this.#watch.loginFailure));
+    return this.#watchdog.loginFailure === null
+      ? this.#reconciler.problem
+      : notReady(loginAdvice(site, this.#watchdog.loginFailure));
   }
 
   #change(work: () => Promise<void>): Promise<void> {
@@ -226,7 +228,7 @@ export class Agent {
   }
 
   async #repeat(periodMs: number, work: () => Promise<void>): Promise<void> {
-    const { site, log, postmaster, rejoin } = this.#parts;
+    const { site, log, postmaster, rejoin } = this.#context;
     let told = '';
     while (!this.#isClosed) {
       const reason = await work().then(() => '', errorMessage);
@@ -235,7 +237,7 @@ export class Agent {
       told = reason;
       if (rejoin.lacksData()) this.#stranger = null;
       await pause(site.timers, EAGER_MS);
-      const isEager = postmaster.isStarting || this.#chores.problem === PREPARING;
+      const isEager = postmaster.isStarting || this.#reconciler.problem === PREPARING;
       if (!isEager) await pause(site.timers, periodMs - EAGER_MS);
     }
   }

@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { onEachLine } from '../../../platform/lines.js';
-import { hostNowMs, requestSchema, type Answer } from '../agent-link/messages.js';
+import { hostNowMs, requestSchema, type Answer } from '../agent-protocol.js';
 import type { Agent } from './agent.js';
 
 const MAX_CONNECTIONS = 200;
 
-/** A server that gives each order to the agent. The caller lets it listen. */
-export function orderServer(agent: () => Agent | undefined): Server {
+/** A server that gives each command to the agent. The caller lets it listen. */
+export function commandServer(agent: () => Agent | undefined): Server {
   const server = createServer((socket) => {
     const control = new AbortController();
     socket.once('close', () => control.abort());

@@ -1,5 +1,5 @@
 import type { ServerId } from '../../../../sentinel/index.js';
-import type { Problem } from '../agent-link/messages.js';
+import type { Problem } from '../agent-protocol.js';
 import type { Site } from './site.js';
 
 /** The problem of a database that is not a copy of the one on `other`. */

@@ -6,7 +6,7 @@ import { faulty } from '../../contract/faulty.js';
 import { tlsFault } from '../../contract/tls-fault.js';
 import { replayConcern } from './concerns.js';
 import { agentSays, followedBy, hasReadOwnWal, isStreaming, placeSince, readerOf, type Reader } from './facts.js';
-import { knock, noDataReport, type Knock } from './knock.js';
+import { probeStartup, noDataReport, type StartupProbe } from './startup-probe.js';
 import { reportOf } from './report.js';
 import { openSession, type Login, type Session } from './session.js';
 import type { WalPlace } from './timeline.js';
@@ -30,9 +30,9 @@ interface Link {
   place: WalPlace | null;
 }
 
-/** The shortest time between two knocks at a server that is well, in ms. Each costs it a process. */
-const KNOCK_MS = 1000;
-/** A standby on another host is knocked at so many times less often: the monitor beside it knocks, too. */
+/** The shortest time between two startup probes of a server that is well, in ms. Each costs it a process. */
+const STARTUP_PROBE_GAP_MS = 1000;
+/** A standby on another host is probed so many times less often: the monitor beside it probes it, too. */
 const FAR_STANDBY_FACTOR = 3;
 const OLDEST_VERSION = 130_000;
 /** A server that ends closes its connections before its port. So only the second or third try is refused. */
@@ -41,10 +41,10 @@ const TRIES = 3;
 /** Probes one server over the network. Here `refused` only says that its port refuses: its processes may still commit. */
 export class Prober {
   readonly #options: ProberOptions;
-  readonly #knocks = new Set<Knock>();
+  readonly #startupProbes = new Set<StartupProbe>();
   #isClosed = false;
   #link: Link | null = null;
-  #knockedAtMs = Number.NEGATIVE_INFINITY;
+  #startupProbedAtMs = Number.NEGATIVE_INFINITY;
   #linkedAtMs: number | null = null;
   #isStandby = false;
 
@@ -55,7 +55,7 @@ export class Prober {
   /** Never rejects. */
   probe(depth: 'pulse' | 'report', timeoutMs: number): Promise<ProbeResult> {
     const { timers } = this.#options;
-    const attempt = { isOver: false, timeoutMs, knocking: null };
+    const attempt = { isOver: false, timeoutMs, startupProbe: null };
     const onTimeout = (): ProbeResult => {
       this.#giveUp(attempt);
       return { kind: 'silent' };
@@ -65,7 +65,7 @@ export class Prober {
 
   close(): void {
     this.#isClosed = true;
-    for (const knocking of this.#knocks) knocking.giveUp();
+    for (const startupProbe of this.#startupProbes) startupProbe.giveUp();
     this.#drop();
   }
 
@@ -86,12 +86,12 @@ export class Prober {
   async #ask(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
     const { server, isFar, timers } = this.#options;
     if (this.#link?.session.isOpen() === false) this.#drop();
-    const gapMs = Math.max(KNOCK_MS, attempt.timeoutMs) * (isFar && this.#isStandby ? FAR_STANDBY_FACTOR : 1);
-    if (timers.nowMs() - this.#knockedAtMs >= gapMs) {
-      const said = await this.#knock(attempt);
+    const gapMs = Math.max(STARTUP_PROBE_GAP_MS, attempt.timeoutMs) * (isFar && this.#isStandby ? FAR_STANDBY_FACTOR : 1);
+    if (timers.nowMs() - this.#startupProbedAtMs >= gapMs) {
+      const said = await this.#probeStartup(attempt);
       if (said !== '')
         return noDataReport(server, said) ?? faulty('other-engine', 'it does not speak as PostgreSQL does');
-      this.#knockedAtMs = timers.nowMs();
+      this.#startupProbedAtMs = timers.nowMs();
     }
     const link = (this.#link ??= this.#connect());
     if (depth === 'report' || link.place === null) return this.#report(link);
@@ -99,11 +99,11 @@ export class Prober {
     return { kind: 'alive' };
   }
 
-  #knock(attempt: Attempt): Promise<string> {
-    const knocking = knock(splitAddress(this.#options.server));
-    attempt.knocking = knocking;
-    this.#knocks.add(knocking);
-    return knocking.said.finally(() => this.#knocks.delete(knocking));
+  #probeStartup(attempt: Attempt): Promise<string> {
+    const startupProbe = probeStartup(splitAddress(this.#options.server));
+    attempt.startupProbe = startupProbe;
+    this.#startupProbes.add(startupProbe);
+    return startupProbe.said.finally(() => this.#startupProbes.delete(startupProbe));
   }
 
   #connect(): Link {
@@ -139,21 +139,21 @@ export class Prober {
 
   #giveUp(attempt: Attempt): void {
     attempt.isOver = true;
-    attempt.knocking?.giveUp();
+    attempt.startupProbe?.giveUp();
     this.#drop();
   }
 
   #drop(): void {
     this.#link?.session.close();
     this.#link = null;
-    this.#knockedAtMs = Number.NEGATIVE_INFINITY;
+    this.#startupProbedAtMs = Number.NEGATIVE_INFINITY;
   }
 }
 
 interface Attempt {
   readonly timeoutMs: number;
   isOver: boolean;
-  knocking: Knock | null;
+  startupProbe: StartupProbe | null;
 }
 
 /** Null when the connection has ended: another try shows why. */

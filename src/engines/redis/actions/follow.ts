@@ -10,14 +10,14 @@ import type { RedisPeer } from '../session/session.js';
 import { transact, type Words } from '../connection/transaction.js';
 
 /** The master to follow, and the conditions. */
-export interface FollowOrder {
+export interface FollowRequest {
   readonly master: ServerId;
   readonly keepsClients: boolean;
   readonly auth: RedisAuth;
 }
 
 /** Makes a server a replica of `master`, and confirms it. */
-export async function follow(peer: RedisPeer, { master, keepsClients, auth }: FollowOrder): Promise<ActionResult> {
+export async function follow(peer: RedisPeer, { master, keepsClients, auth }: FollowRequest): Promise<ActionResult> {
   const before = await readReport(peer);
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
   if (isFollowing(before, master)) return { isDone: true, position: before.position };

@@ -10,7 +10,7 @@ import { transact, type Transaction, type Words } from '../connection/transactio
 import { fenceOver, isFence, limitsIn, READ_LIMITS, wordsToSet, type WriteLimits } from '../limits/write-limits.js';
 
 /** The state in which a promotion leaves a server. */
-export interface PromoteOrder extends Omit<PromoteOptions, 'timeoutMs'> {
+export interface PromoteRequest extends Omit<PromoteOptions, 'timeoutMs'> {
   /** The limits once it takes writes; null for a server that only stops replicating, and stays fenced. */
   readonly limits: WriteLimits | null;
   readonly saveLimits?: SaveLimits;
@@ -20,25 +20,25 @@ export interface PromoteOrder extends Omit<PromoteOptions, 'timeoutMs'> {
  * Makes a server a master, and confirms it. Clients of the replica stay connected and go on reading. Fence and role
  * change in one instant, so that no write gets in between.
  */
-export async function promote(peer: RedisPeer, order: PromoteOrder): Promise<ActionResult> {
+export async function promote(peer: RedisPeer, request: PromoteRequest): Promise<ActionResult> {
   const [before, told] = await Promise.all([readReport(peer), peer.link.call(...READ_LIMITS)]);
   if (before.kind === 'failure') return { isDone: false, reason: before.why };
-  if (before.role === 'master' && order.isReturn === true) return { isDone: true, position: before.position };
-  if (before.role === 'master') return settle(peer, before, order);
-  if (!order.opens && told.kind === 'error')
+  if (before.role === 'master' && request.isReturn === true) return { isDone: true, position: before.position };
+  if (before.role === 'master') return settle(peer, before, request);
+  if (!request.opens && told.kind === 'error')
     return { isDone: false, reason: refusalText('CONFIG GET', told), isForbidden: isForbidding(told) };
   const former = limitsIn(told);
-  if (former !== null && !isFence(former)) await order.saveLimits?.(former);
-  const refusal = await transact(peer.link, changeOf(peer, order, former));
+  if (former !== null && !isFence(former)) await request.saveLimits?.(former);
+  const refusal = await transact(peer.link, changeOf(peer, request, former));
   const after = await readReport(peer);
-  const result = confirm(after, order, refusal);
+  const result = confirm(after, request, refusal);
   return !result.isDone && isForbidding(refusal) ? { ...result, isForbidden: true } : result;
 }
 
 /** The server is a master already: only its limits may have to change. */
-async function settle(peer: RedisPeer, report: ServerReport, order: PromoteOrder): Promise<ActionResult> {
-  if (!order.opens) return fence(peer, order.saveLimits);
-  if (order.limits !== null && report.isFenced !== null) return unfence(peer, order.limits);
+async function settle(peer: RedisPeer, report: ServerReport, request: PromoteRequest): Promise<ActionResult> {
+  if (!request.opens) return fence(peer, request.saveLimits);
+  if (request.limits !== null && report.isFenced !== null) return unfence(peer, request.limits);
   return { isDone: true, position: report.position };
 }
 
@@ -47,7 +47,7 @@ async function settle(peer: RedisPeer, report: ServerReport, order: PromoteOrder
  * moment. So the server starts fenced after its process has ended, and withholds copies. Without limits it is not
  * to be the master of the group, and goes on withholding them.
  */
-function changeOf({ fullSync }: RedisPeer, { opens, limits }: PromoteOrder, former: WriteLimits | null): Transaction {
+function changeOf({ fullSync }: RedisPeer, { opens, limits }: PromoteRequest, former: WriteLimits | null): Transaction {
   const becomeMaster: Words = ['REPLICAOF', 'NO', 'ONE'];
   const rewrite: Words = ['CONFIG', 'REWRITE'];
   const keepRole =
@@ -59,7 +59,7 @@ function changeOf({ fullSync }: RedisPeer, { opens, limits }: PromoteOrder, form
 
 function confirm(
   after: Awaited<ReturnType<typeof readReport>>,
-  { opens }: PromoteOrder,
+  { opens }: PromoteRequest,
   answer: ErrorReply | null,
 ): ActionResult {
   if (after.kind === 'failure' || after.role !== 'master') return { isDone: false, reason: whyNotPromoted(answer) };

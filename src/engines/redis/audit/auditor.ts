@@ -6,7 +6,7 @@ import type { Finding } from './finding.js';
 export interface AuditorOptions {
   readonly server: ServerId;
   readonly timers: Timers;
-  readonly audit: (order: { triesWrite: boolean }) => Promise<Audit>;
+  readonly audit: (request: { triesWrite: boolean }) => Promise<Audit>;
 }
 
 /** Time between two audits, and until a new finding is checked again, in ms. */

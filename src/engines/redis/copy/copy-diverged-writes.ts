@@ -1,5 +1,5 @@
 import type { ActionResult, Fork, Position } from '../../../../sentinel/index.js';
-import type { CopyOrder, CopyResult } from '../../contract/diverged-writes.js';
+import type { CopyRequest, CopyResult } from '../../contract/diverged-writes.js';
 import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { reportOf } from '../session/report.js';
 import {
@@ -13,7 +13,7 @@ import { createWriteCounter } from './write-counter.js';
 
 /** Everything that is needed to copy a server's data. */
 export interface CopyMeans extends ReplicationSocketOptions {
-  readonly order: CopyOrder;
+  readonly request: CopyRequest;
   /** Turns a replica that has lost its master into a fenced master: as a replica it sends its data to nobody. */
   readonly detach: () => Promise<ActionResult>;
   /** Runs the request for a full copy, for which a server that withholds copies makes an exception. */
@@ -52,11 +52,11 @@ export async function copyDivergedWrites(means: CopyMeans): Promise<CopyResult> 
 type Connect = () => Promise<ReplicationSocket>;
 
 async function copy(means: CopyMeans, connect: Connect): Promise<CopyResult> {
-  const { order } = means;
+  const { request } = means;
   const first = await connect();
   const info = parseInfo(await first.askText('INFO'));
   const position = positionIn(info);
-  const fork = position === null ? null : order.forkOf(position);
+  const fork = position === null ? null : request.forkOf(position);
   if (fork?.bytes === 0) return { kind: 'nothing', why: 'the master has all its data', position };
   if (isEmpty(info)) return { kind: 'nothing', why: 'it holds no keys', position };
   const isEnough = position !== null && fork !== null && hasStream(info, fork);
@@ -64,8 +64,8 @@ async function copy(means: CopyMeans, connect: Connect): Promise<CopyResult> {
   const writes = isEnough ? await copyStream(means, first, { ...fork, lineage: position.lineage }) : null;
   if (writes === 0) return { kind: 'nothing', why: 'nothing was written after the fork', position };
   if (writes !== null) return { kind: 'copied', found: { position, fork, writes, remarks: [] } };
-  if (!order.mayCopyAll) return { kind: 'large', isUnderway: isBeingCopied(info) };
-  const refusal = await order.admit(dataBytes(info));
+  if (!request.mayCopyAll) return { kind: 'large', isUnderway: isBeingCopied(info) };
+  const refusal = await request.admit(dataBytes(info));
   if (refusal !== null) return { kind: 'failed', reason: refusal };
   await copyData(means, await connect());
   const remark = await means.copyAppendOnly();
@@ -103,7 +103,7 @@ function isBeingCopied(info: InfoFields): boolean {
 }
 
 /** Asks for the stream from the fork on, or for everything. */
-async function request(means: CopyMeans, socket: ReplicationSocket, fork: Fork | null): Promise<void> {
+async function requestSync(means: CopyMeans, socket: ReplicationSocket, fork: Fork | null): Promise<void> {
   // A server that does not know these words sends its data with their length, which works as well.
   await socket.ask('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
   const words = fork === null ? ['PSYNC', '?', '-1'] : ['PSYNC', fork.lineage, String(fork.offset + 1)];
@@ -122,9 +122,9 @@ async function request(means: CopyMeans, socket: ReplicationSocket, fork: Fork |
 
 /** Copies the commands after the fork. Returns the number of writes; null when the stream is not understood. */
 async function copyStream(means: CopyMeans, socket: ReplicationSocket, fork: Fork): Promise<number | null> {
-  await request(means, socket, fork);
+  await requestSync(means, socket, fork);
   const counter = createWriteCounter();
-  const sink = await means.order.open('stream.resp');
+  const sink = await means.request.open('stream.resp');
   for (let left = fork.bytes; left > 0; ) {
     const bytes = await socket.read(left);
     counter.feed(bytes);
@@ -136,13 +136,13 @@ async function copyStream(means: CopyMeans, socket: ReplicationSocket, fork: For
 }
 
 async function copyData(means: CopyMeans, socket: ReplicationSocket): Promise<void> {
-  const { order, timers, askPercent } = means;
-  await request(means, socket, null);
+  const { request, timers, askPercent } = means;
+  await requestSync(means, socket, null);
   let toldAtMs = timers.nowMs();
-  const sink = await order.open('dump.rdb');
+  const sink = await request.open('dump.rdb');
   await transferRdb(socket, sink, async (done, total) => {
     if (timers.nowMs() - toldAtMs < TELL_MS) return;
     toldAtMs = timers.nowMs();
-    order.onProgress(total === null ? await askPercent() : Math.floor((100 * done) / total));
+    request.onProgress(total === null ? await askPercent() : Math.floor((100 * done) / total));
   });
 }

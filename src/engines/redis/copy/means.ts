@@ -1,6 +1,6 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import type { CopyOrder } from '../../contract/diverged-writes.js';
+import type { CopyRequest } from '../../contract/diverged-writes.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
@@ -11,7 +11,7 @@ import type { CopyMeans } from './copy-diverged-writes.js';
 
 interface Given {
   readonly session: Session;
-  readonly order: CopyOrder;
+  readonly request: CopyRequest;
   readonly server: ServerId;
   readonly options: Omit<SessionOptions, 'address'>;
 }
@@ -20,11 +20,11 @@ const QUESTION_MS = 2000;
 const DETACH_MS = 5000;
 
 /** The questions of a copy on the server's ordinary connection, while the data come on a separate one. */
-export function meansOf({ session, order, server, options: { auth, tls, timers } }: Given): CopyMeans {
+export function meansOf({ session, request, server, options: { auth, tls, timers } }: Given): CopyMeans {
   const ask = <T>(task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> =>
     session.run({ kind: 'question', timeoutMs: QUESTION_MS, task, otherwise: () => null });
   return {
-    order,
+    request,
     address: splitAddress(server),
     auth,
     tls,
@@ -36,16 +36,16 @@ export function meansOf({ session, order, server, options: { auth, tls, timers }
         task: (peer) => promote(peer, { opens: false, limits: null }),
         otherwise: ({ why }) => ({ isDone: false, reason: why }),
       }),
-    allowingCopy: async (request) => {
+    allowingCopy: async (start) => {
       const isException = await ask(makeException);
       try {
-        return await request();
+        return await start();
       } finally {
         if (isException === true) await ask(({ link }) => link.call(...WITHHOLD_COPIES));
       }
     },
     askPercent: () => ask(readSavedPercent),
-    copyAppendOnly: async () => copyAppendOnly({ server, appendonly: await ask(readAppendOnly), order, timers }),
+    copyAppendOnly: async () => copyAppendOnly({ server, appendonly: await ask(readAppendOnly), request, timers }),
   };
 }
 

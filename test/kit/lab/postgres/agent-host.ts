@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { serverId, type ServerId, type ServerReport } from '../../../../sentinel/index.js';
 import { readConfig } from '../../../../src/config/read.js';
 import type { EngineServer, GroupNote } from '../../../../src/engines/contract/engine.js';
-import { askAgent } from '../../../../src/engines/postgres/agent-link/ask-agent.js';
-import { agentSocket, type Order } from '../../../../src/engines/postgres/agent-link/messages.js';
+import { askAgent } from '../../../../src/engines/postgres/agent-client.js';
+import { agentSocket, type AgentCommand } from '../../../../src/engines/postgres/agent-protocol.js';
 import { listLog } from '../../list-log.js';
 import { using } from '../../../../src/engines/postgres/host/local-session.js';
 import { postgresKind } from '../../../../src/engines/postgres/postgres-kind.js';
-import { isPostgresGroup } from '../../../../src/engines/postgres/settings/keys.js';
+import { isPostgresGroup } from '../../../../src/engines/postgres/keys.js';
 import { openSession, type Session } from '../../../../src/engines/postgres/sql/session.js';
 import { writeQuorateConfig } from '../../../../tools/local-hosts/monitor-process.js';
 import {
@@ -45,7 +45,7 @@ export interface HostPlace {
   readonly addresses: readonly string[];
 }
 
-/** PostgreSQL and its agent at a loopback address. There is no monitor: the test gives the orders. */
+/** PostgreSQL and its agent at a loopback address. There is no monitor: the test gives the commands. */
 export class AgentHost implements ContractServer {
   readonly id: ServerId;
   readonly files: PostgresHost;
@@ -112,8 +112,8 @@ export class AgentHost implements ContractServer {
     await this.#agent?.ended();
   }
 
-  ask(order: Order, timeoutMs = 5000): ReturnType<typeof askAgent> {
-    return askAgent({ socket: agentSocket(this.#home()), timers }, order, timeoutMs);
+  ask(command: AgentCommand, timeoutMs = 5000): ReturnType<typeof askAgent> {
+    return askAgent({ socket: agentSocket(this.#home()), timers }, command, timeoutMs);
   }
 
   /** A server as the monitor on this host would see it. The caller closes it. */

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { followedBy, hasReadOwnWal, type Facts } from '../../../../src/engines/postgres/sql/facts.js';
-import { noDataNotice, noDataReport } from '../../../../src/engines/postgres/sql/knock.js';
+import { noDataNotice, noDataReport } from '../../../../src/engines/postgres/sql/startup-probe.js';
 import { reportOf } from '../../../../src/engines/postgres/sql/report.js';
 import { lineOf } from '../../../../src/engines/postgres/sql/timeline.js';
 import { P, factsOf, standbyOf } from './kit.js';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import type { EngineServer, FenceResult } from '../../../../src/engines/contract/engine.js';
-import type { CopyOrder, CopyResult } from '../../../../src/engines/contract/diverged-writes.js';
+import type { CopyRequest, CopyResult } from '../../../../src/engines/contract/diverged-writes.js';
 import { createLostStore } from '../../../../src/host/lost-and-found/lost-store.js';
 import { createLostAndFound, type LostAndFound } from '../../../../src/host/lost-and-found/lost-and-found.js';
 import type { Timers } from '../../../../src/platform/timers.js';
@@ -63,7 +63,7 @@ describe('saving the history of a server', () => {
       onProgress: () => undefined,
     });
 
-  async function writeDump(order: CopyOrder, bytes = 4): Promise<CopyResult> {
+  async function writeDump(order: CopyRequest, bytes = 4): Promise<CopyResult> {
     const sink = await order.open('dump.rdb');
     for (let left = bytes; left > 0; left -= 1024 * 1024) await sink.write(Buffer.alloc(Math.min(left, 1024 * 1024)));
     await sink.close();
@@ -130,7 +130,7 @@ describe('saving the history of a server', () => {
 
   it('tries again after a lack of space only if there is more space', async () => {
     let copies = 0;
-    const copy = (order: CopyOrder): Promise<CopyResult> => {
+    const copy = (order: CopyRequest): Promise<CopyResult> => {
       copies += 1;
       return writeDump(order, 20 * 1024 * 1024);
     };
@@ -149,7 +149,7 @@ describe('saving the history of a server', () => {
   it('copies one server at a time', async () => {
     const running: number[] = [];
     let count = 0;
-    const copy = async (order: CopyOrder): Promise<CopyResult> => {
+    const copy = async (order: CopyRequest): Promise<CopyResult> => {
       count += 1;
       running.push(count);
       await writeDump(order, 1024 * 1024);
@@ -224,7 +224,7 @@ describe('saving the history of a server', () => {
   });
 
   /** Another program fills the disk as soon as the copy has begun. */
-  function emptying(order: CopyOrder): CopyOrder['open'] {
+  function emptying(order: CopyRequest): CopyRequest['open'] {
     return async (name) => {
       const sink = await order.open(name);
       await sink.write(Buffer.alloc(10));
@@ -241,7 +241,7 @@ interface Surroundings {
   readonly probe?: EngineServer['probe'];
 }
 
-type Copy = (order: CopyOrder) => Promise<CopyResult>;
+type Copy = (order: CopyRequest) => Promise<CopyResult>;
 
 function serverOf(copyDivergedWrites: Copy, fenced: FenceResult): EngineServer {
   return { ...plainServer(fenced), copyDivergedWrites };

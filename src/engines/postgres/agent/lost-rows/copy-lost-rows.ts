@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { createGzip } from 'node:zlib';
 import type { Fork } from '../../../../../sentinel/index.js';
 import type { LostTable } from '../../../contract/diverged-writes.js';
-import type { Answer } from '../../agent-link/messages.js';
+import type { Answer } from '../../agent-protocol.js';
 import { openLocal, using } from '../../host/local-session.js';
 import type { Site } from '../../host/site.js';
 import { firstValue, type Session } from '../../sql/session.js';
@@ -12,7 +12,7 @@ import { readCommitted, type ChangedRelation, type Committed } from './read-wal.
 import { connectLines, csvLine, describeTable, insertLine, rowsOf, sequenceLines, type Table } from './table-rows.js';
 
 /** A standby with WAL that its master lacks, and where the copy goes. */
-export interface LostRowsOrder {
+export interface LostRowsRequest {
   readonly site: Site;
   readonly own: WalPlace;
   readonly fork: Fork;
@@ -27,8 +27,8 @@ const MAX_TABLES = 1000;
 const PIECE_BYTES = 256 * 1024;
 
 /** Sends the rows that were committed after the fork, and the WAL itself. @returns the last answer */
-export async function copyLostRows(order: LostRowsOrder): Promise<Answer> {
-  const { site, own, fork, signal, onPercent } = order;
+export async function copyLostRows(request: LostRowsRequest): Promise<Answer> {
+  const { site, own, fork, signal, onPercent } = request;
   const position = positionOf(own);
   const committed = fork.bytes === 0 ? null : await readCommitted(site, own, fork.offset, signal);
   if (committed === null || committed.commits === 0)
@@ -37,10 +37,10 @@ export async function copyLostRows(order: LostRowsOrder): Promise<Answer> {
   const databases = [...new Set(committed.relations.map(({ database }) => database))];
   for (const [place, database] of databases.entries()) {
     onPercent(10 + Math.floor((80 * place) / databases.length));
-    await copyDatabase(order, { committed, database, found });
+    await copyDatabase(request, { committed, database, found });
   }
   onPercent(90);
-  for (const file of committed.files) await sendWal(order, file);
+  for (const file of committed.files) await sendWal(request, file);
   if (!committed.isWhole)
     found.remarks.add('A transaction may have begun in WAL that is gone. Its earlier rows are missing.');
   return {
@@ -60,10 +60,10 @@ const GONE =
   'A changed table was later dropped or rewritten, for example by VACUUM FULL. Its rows may be only in the WAL.';
 
 async function copyDatabase(
-  order: LostRowsOrder,
+  request: LostRowsRequest,
   { committed, database: oid, found }: { committed: Committed; database: number; found: Found },
 ): Promise<void> {
-  const { site } = order;
+  const { site } = request;
   const names = await using(openLocal(site), (session) =>
     session.query(`select datname from pg_database where oid = ${oid} and datallowconn`),
   );
@@ -84,7 +84,7 @@ async function copyDatabase(
         found.remarks.add(`Only ${MAX_TABLES} tables are listed. The rows of the others are only in the WAL.`);
       else
         found.tables.push(
-          await copyTable(order, {
+          await copyTable(request, {
             session,
             database,
             table,
@@ -97,7 +97,7 @@ async function copyDatabase(
   });
 }
 
-interface TableOrder {
+interface TableRequest {
   readonly session: Session;
   readonly database: string;
   readonly table: Table;
@@ -108,35 +108,35 @@ interface TableOrder {
 }
 
 async function copyTable(
-  order: LostRowsOrder,
-  { session, database, table, relation, xids, number }: TableOrder,
+  request: LostRowsRequest,
+  { session, database, table, relation, xids, number }: TableRequest,
 ): Promise<LostTable> {
   const name = `${number}-${`${database}.${table.name}`.replace(/[^\w.]+/g, '_').slice(0, 100)}`;
   const [csv, sql] = [`${name}.csv`, `${name}.sql`];
-  await sendBytes(order, csv, Buffer.from(csvLine(table.columns)));
-  await sendBytes(order, sql, Buffer.from(connectLines(database)));
+  await sendBytes(request, csv, Buffer.from(csvLine(table.columns)));
+  await sendBytes(request, sql, Buffer.from(connectLines(database)));
   let rows = 0;
   for await (const piece of rowsOf(session, table, relation, xids)) {
     rows += piece.length;
-    await sendBytes(order, csv, Buffer.from(piece.map(csvLine).join('')));
-    await sendBytes(order, sql, Buffer.from(piece.map((values) => insertLine(table, values)).join('')));
+    await sendBytes(request, csv, Buffer.from(piece.map(csvLine).join('')));
+    await sendBytes(request, sql, Buffer.from(piece.map((values) => insertLine(table, values)).join('')));
   }
-  await sendBytes(order, sql, Buffer.from(sequenceLines(table)));
-  for (const file of [csv, sql]) await order.send({ kind: 'bytes', file, base64: '' });
+  await sendBytes(request, sql, Buffer.from(sequenceLines(table)));
+  for (const file of [csv, sql]) await request.send({ kind: 'bytes', file, base64: '' });
   return { database, table: table.name, rows, deleted: relation.deleted, csv, sql };
 }
 
-async function sendWal(order: LostRowsOrder, path: string): Promise<void> {
+async function sendWal(request: LostRowsRequest, path: string): Promise<void> {
   const file = `${basename(path)}.gz`;
   const packed = createGzip({ level: 1, chunkSize: PIECE_BYTES });
   createReadStream(path)
     .on('error', (error) => packed.destroy(error))
     .pipe(packed);
-  for await (const piece of packed as AsyncIterable<Buffer>) await sendBytes(order, file, piece);
-  await order.send({ kind: 'bytes', file, base64: '' });
+  for await (const piece of packed as AsyncIterable<Buffer>) await sendBytes(request, file, piece);
+  await request.send({ kind: 'bytes', file, base64: '' });
 }
 
-async function sendBytes({ send }: LostRowsOrder, file: string, bytes: Buffer): Promise<void> {
+async function sendBytes({ send }: LostRowsRequest, file: string, bytes: Buffer): Promise<void> {
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
     await send({ kind: 'bytes', file, base64: bytes.toString('base64', at, at + PIECE_BYTES) });
   }

@@ -1,7 +1,7 @@
 import { createServer, type Server } from 'node:net';
 import { splitAddress } from '../../../../platform/endpoint/host-port.js';
 import type { Site } from '../../host/site.js';
-import { noDataNotice, type Copy } from '../../sql/knock.js';
+import { noDataNotice, type Copy } from '../../sql/startup-probe.js';
 
 const MAX_CONNECTIONS = 100;
 const LINGER_MS = 1000;

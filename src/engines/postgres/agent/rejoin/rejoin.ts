@@ -4,7 +4,7 @@ import { contentOf } from '../../host/data-directory.js';
 import { askServer } from '../../host/other-server.js';
 import type { Site } from '../../host/site.js';
 import { readerOf } from '../../sql/facts.js';
-import type { Copy } from '../../sql/knock.js';
+import type { Copy } from '../../sql/startup-probe.js';
 import { firstValue } from '../../sql/session.js';
 import type { Log } from '../../../../platform/log.js';
 import { createMutex } from '../../../../platform/mutex.js';

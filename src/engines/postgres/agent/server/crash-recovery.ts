@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { startsAsStandby } from './files.js';
-import type { Gate } from './gate.js';
+import type { HbaFence } from './hba-fence.js';
 import { forgetOwnTimeline } from './own-wal.js';
 import type { Postmaster } from './postmaster.js';
 import { placeOptions, runProgram } from './run-program.js';
@@ -13,12 +13,16 @@ import { placeOptions, runProgram } from './run-program.js';
  * without clients. That writes a checkpoint, after which the server needs a rewind: so it is done only where needed.
  * Resolves when the server is down.
  */
-export function endCrashedTransactions(parts: { site: Site; postmaster: Postmaster; gate: Gate }): Promise<void> {
-  const { site, postmaster, gate } = parts;
+export function endCrashedTransactions(context: {
+  site: Site;
+  postmaster: Postmaster;
+  hbaFence: HbaFence;
+}): Promise<void> {
+  const { site, postmaster, hbaFence } = context;
   const whileDown = async (): Promise<void> => {
     // Without `standby.signal` a start by somebody else would make a primary.
-    await gate.findWhileDown();
-    await gate.closeOnDisk();
+    await hbaFence.findWhileDown();
+    await hbaFence.closeOnDisk();
     try {
       rmSync(standbySignal(site), { force: true });
       await runProgram(site, ['postgres', '--single', ...placeOptions(site), 'postgres']);

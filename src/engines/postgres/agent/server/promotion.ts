@@ -9,7 +9,7 @@ import { firstValue } from '../../sql/session.js';
 import { pause } from '../../../../platform/timers.js';
 import { noteOwnTimeline } from './own-wal.js';
 import { flush, historyFile, removeSegments, reserveTimelines } from './files.js';
-import type { Gate } from './gate.js';
+import type { HbaFence } from './hba-fence.js';
 import { signal } from './processes.js';
 import type { Sessions } from './sessions.js';
 import { removeUnloggedContent } from './unlogged.js';
@@ -18,7 +18,7 @@ import { removeUnloggedContent } from './unlogged.js';
 export interface Promotion {
   readonly site: Site;
   readonly sessions: Sessions;
-  readonly gate: Gate;
+  readonly hbaFence: HbaFence;
   readonly running: PidFile;
   /** What the server has said a moment ago. */
   readonly facts: Facts;
@@ -37,10 +37,10 @@ const END_READERS = `select (select count(pg_terminate_backend(pid)) from pg_sta
 
 /**
  * Makes a primary of a standby that follows nobody. PostgreSQL removes `standby.signal` then. Until the caller has put it
- * back, a start would make an open primary: so the gate is closed on disk before.
+ * back, a start would make an open primary: so the HBA fence is closed on disk before.
  */
 export async function promoteStandby(promotion: Promotion): Promise<void> {
-  const { site, sessions, gate, running, servers, highestTimeline, demandWanted } = promotion;
+  const { site, sessions, hbaFence, running, servers, highestTimeline, demandWanted } = promotion;
   demandWholeReplay(promotion.facts);
   if (isPaused(promotion.facts)) await sessions.quick().query('select pg_wal_replay_resume()');
   // Only the promotion ends a delay. PostgreSQL then replays all that it has received.
@@ -53,7 +53,7 @@ export async function promoteStandby(promotion: Promotion): Promise<void> {
     const { next, skipped } = reserveTimelines(site, servers, highestTimeline);
     writeFileSync(markerOf(site), [running.identity, next, ...skipped].join(' '));
   }
-  await gate.closeOnDisk();
+  await hbaFence.closeOnDisk();
   demandWanted();
   await sessions.quick().query('select pg_promote(false)');
   for (let looks = 1; firstValue(await sessions.quick().query('select pg_is_in_recovery()')) === 't'; looks += 1) {

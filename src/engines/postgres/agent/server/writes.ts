@@ -8,7 +8,7 @@ import { firstValue, literal } from '../../sql/session.js';
 import { within, type Cancel } from '../../../../platform/timers.js';
 import type { Log } from '../../../../platform/log.js';
 import { asFoundMarker, linkTo, setOffline, startsAsStandby, wasStartedAsStandby } from './files.js';
-import type { Gate } from './gate.js';
+import type { HbaFence } from './hba-fence.js';
 import { pausePoolers, resumePoolers } from './poolers.js';
 import type { Postmaster } from './postmaster.js';
 import { checkpoint, promoteStandby, wasPromoted } from './promotion.js';
@@ -19,11 +19,11 @@ export interface WritesOptions {
   readonly log: Log;
   readonly postmaster: Postmaster;
   readonly sessions: Sessions;
-  readonly gate: Gate;
+  readonly hbaFence: HbaFence;
   readonly servers: () => readonly ServerId[];
 }
 
-/** How long the monitor still waits for an order, in ms; 0 when it has given up. */
+/** How long the monitor still waits for a command, in ms; 0 when it has given up. */
 export type LeftMs = () => number;
 
 /** A transaction that has not written gets this long in a switchover, in ms. Then it counts as a reader, and is ended. */
@@ -72,10 +72,10 @@ export class Writes {
       : null;
   }
 
-  /** Whether the gate is closed although nothing is under way that will open it or prove it closed. */
+  /** Whether the HBA fence is closed although nothing is under way that will open it or prove it closed. */
   isLeftClosed(): boolean {
     return (
-      this.#options.gate.isClosed &&
+      this.#options.hbaFence.isClosed &&
       this.#cancelHold === null &&
       this.#openingsUnderway === 0 &&
       this.fencedMs() === null
@@ -89,17 +89,17 @@ export class Writes {
 
   /** What the monitors are told. A hold is no fence: they would end it. */
   words(): readonly AgentWord[] {
-    const { gate, site } = this.#options;
+    const { hbaFence, site } = this.#options;
     if (this.fencedMs() !== null) return ['closed'];
     if (this.#openingsUnderway > 0 && site.timers.nowMs() - (this.#openingSinceMs ?? 0) > SLOW_OPENING_MS)
       return ['opening'];
-    if (gate.isClosed && this.#cancelHold === null) return [];
+    if (hbaFence.isClosed && this.#cancelHold === null) return [];
     return existsSync(asFoundMarker(site)) ? ['open', 'never-opened'] : ['open'];
   }
 
   /** Resolves when no write can be acknowledged any more. */
   async fence(): Promise<void> {
-    const { site, log, postmaster, sessions, gate } = this.#options;
+    const { site, log, postmaster, sessions, hbaFence } = this.#options;
     const openings = this.#openings;
     if (this.#cancelHold !== null && this.#drained !== null)
       this.#fenced = { identity: this.#drained, sinceMs: site.timers.nowMs() };
@@ -112,15 +112,15 @@ export class Writes {
     // A recovery can take minutes, and the server admits no session until then.
     const isRecovering = running.status === 'standby' || (running.status === 'starting' && wasStartedAsStandby(site));
     if (this.fencedMs() !== null || (isRecovering && !wasPromoted(site, running))) return;
-    await gate.find();
+    await hbaFence.find();
     if (!this.isPrimary(await sessions.facts())) return;
     const demandWanted = (): string => {
       if (openings !== this.#openings) throw new Error('was opened meanwhile');
       return 'true';
     };
-    const hasWorkers = await gate.hasWorkers();
+    const hasWorkers = await hbaFence.hasWorkers();
     demandWanted();
-    await gate.close(demandWanted);
+    await hbaFence.close(demandWanted);
     demandWanted();
     if (hasWorkers) return this.demote(null, { isUrgent: true });
     this.#fenced = { identity: running.identity, sinceMs: site.timers.nowMs() };
@@ -131,23 +131,23 @@ export class Writes {
    * the next look. So the commits of a fenced primary are also made to wait.
    */
   async verify(facts: Facts): Promise<void> {
-    const { site, log, sessions, gate } = this.#options;
+    const { site, log, sessions, hbaFence } = this.#options;
     const openings = this.#openings;
     const isWanted = (): boolean => openings === this.#openings && this.#isShut();
     if (!isWanted()) return;
     if (this.fencedMs() !== null && facts.sync_names === '') {
-      // On a full disk this fails, and the gate is all that there is.
+      // On a full disk this fails, and the HBA fence is all that there is.
       this.#sealing = this.#sealing
         .then(() => (isWanted() ? sessions.set({ synchronous_standby_names: NO_STANDBY }) : undefined))
         .catch(() => undefined);
     }
-    if ((await gate.isTight()) || !isWanted()) return;
+    if ((await hbaFence.isTight()) || !isWanted()) return;
     log.warn({ server: site.server }, 'the fence was undone, so it is made again');
     const ending = (): string => {
       if (!isWanted()) throw new Error('was opened meanwhile');
       return 'true';
     };
-    await gate.close(ending).catch((error: unknown) => {
+    await hbaFence.close(ending).catch((error: unknown) => {
       if (!isWanted()) return undefined;
       log.warn(
         { reason: errorMessage(error) },
@@ -189,9 +189,9 @@ export class Writes {
 
   /** Lets the transactions of a primary end, and admits no client for `forMs`. */
   async hold(forMs: number, leftMs: LeftMs): Promise<void> {
-    const { site, gate, sessions } = this.#options;
+    const { site, hbaFence, sessions } = this.#options;
     const demandWanted = this.#demanding(leftMs);
-    await gate.find();
+    await hbaFence.find();
     if ((await sessions.facts()).is_standby || this.fencedMs() !== null) return;
     // After this the shutdown has little to write. No client notices if it takes too long.
     const onTimeout = (): Promise<void> =>
@@ -221,7 +221,7 @@ export class Writes {
     if (this.#cancelHold === null) return;
     this.#cancelHold();
     this.#cancelHold = null;
-    await this.#options.gate.open();
+    await this.#options.hbaFence.open();
     void resumePoolers(this.#options, { awaitsAddresses: true });
   }
 
@@ -240,8 +240,8 @@ export class Writes {
   }
 
   async #open(demandWanted: () => PidFile, highestTimeline: number): Promise<void> {
-    const { site, log, gate, sessions, servers } = this.#options;
-    await gate.find();
+    const { site, log, hbaFence, sessions, servers } = this.#options;
+    await hbaFence.find();
     await this.#sealing;
     const facts = await sessions.facts();
     const running = demandWanted();
@@ -250,11 +250,20 @@ export class Writes {
     demandWanted();
     this.#fenced = null;
     if (facts.is_standby)
-      await promoteStandby({ site, sessions, gate, running, facts, servers: servers(), highestTimeline, demandWanted });
+      await promoteStandby({
+        site,
+        sessions,
+        hbaFence,
+        running,
+        facts,
+        servers: servers(),
+        highestTimeline,
+        demandWanted,
+      });
     await startsAsStandby(site);
     demandWanted();
-    if (!gate.isClosed) return;
-    await gate.open();
+    if (!hbaFence.isClosed) return;
+    await hbaFence.open();
     void resumePoolers(this.#options, { awaitsAddresses: true });
     if (!wasPromoted(site, running)) return;
     // The clients that have waited come first.
@@ -265,7 +274,7 @@ export class Writes {
   }
 
   async #drain(leftMs: LeftMs): Promise<void> {
-    const { gate, sessions } = this.#options;
+    const { hbaFence, sessions } = this.#options;
     const late = new Error('late');
     const ending = (waitedMs: number): string => {
       if (this.#cancelHold === null) throw new Error('is not held any more');
@@ -273,7 +282,7 @@ export class Writes {
       return waitedMs < READER_MS ? 'xact_start is null' : 'backend_xid is null';
     };
     ending(0);
-    await gate.close(ending).catch(async (error: unknown) => {
+    await hbaFence.close(ending).catch(async (error: unknown) => {
       if (error !== late) throw error;
       const oldest = `select 'process ' || pid || ' of user ' || usename from pg_stat_activity where backend_xid is not null order by xact_start limit 1`;
       throw new Error(
@@ -282,7 +291,7 @@ export class Writes {
     });
   }
 
-  /** A function that throws once the order is not wanted any more. Until then it gives the run of the server. */
+  /** A function that throws once the command is not wanted any more. Until then it gives the run of the server. */
   #demanding(leftMs: LeftMs): () => PidFile {
     const { postmaster } = this.#options;
     const fences = this.#fences;

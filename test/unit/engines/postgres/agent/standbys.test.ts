@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { StandbyWatch, syncNamesNow } from '../../../../../src/engines/postgres/agent/upkeep/standbys.js';
+import { StandbyTracker, syncNamesNow } from '../../../../../src/engines/postgres/agent/maintenance/standbys.js';
 import { P, factsOf, sampleSite, settingsOf, standbyOf } from '../kit.js';
 
 const servers = [P(3), P(1), P(2)];
@@ -48,7 +48,7 @@ describe('synchronous_standby_names', () => {
 
 describe('the watch over standbys', () => {
   it('counts a standby by its latest reply, not by its connection', () => {
-    const watch = new StandbyWatch(0);
+    const watch = new StandbyTracker(0);
     const note = (nowMs: number, ...replies: readonly string[]): void => {
       const standbys = replies.map((time, place) => standbyOf(P(2 + place), { reply_time: time }));
       watch.note(factsOf({ standbys }), nowMs);

@@ -9,7 +9,7 @@ import { historyFile, timelinesIn } from '../server/files.js';
 import { MASTERS_LIMITS } from '../server/launch.js';
 import { endReaders } from '../server/promotion.js';
 import { readControl } from '../server/run-program.js';
-import type { Parts } from './parts.js';
+import type { AgentContext } from '../context.js';
 import { advanceSlots } from './slots.js';
 
 /** A standby that is told to follow the master of the table. */
@@ -18,13 +18,16 @@ export interface Following {
   readonly facts: Facts;
   /** Whether it has not replayed anything for some seconds. */
   readonly isStalled: boolean;
-  /** Runs a change, unless the monitor has given an order meanwhile. */
+  /** Runs a change, unless the monitor has given a command meanwhile. */
   readonly change: (work: () => Promise<void> | void) => Promise<void>;
 }
 
 /** Finds out why a standby does not get on, and repairs that. */
-export async function repairReplication(parts: Parts, { master, facts, isStalled, change }: Following): Promise<void> {
-  const { site, log, postmaster, sessions, rejoin } = parts;
+export async function repairReplication(
+  context: AgentContext,
+  { master, facts, isStalled, change }: Following,
+): Promise<void> {
+  const { site, log, postmaster, sessions, rejoin } = context;
   const comparison = await compareWith(site, master);
   const { fork, masterFacts } = comparison;
   if (fork === null) return;
@@ -34,24 +37,24 @@ export async function repairReplication(parts: Parts, { master, facts, isStalled
     return change(() => sessions.set({ primary_conninfo: '' }));
   }
   if (!isStreaming(facts) && isReplaying(facts)) await endReaders(sessions);
-  await advanceSlots(parts, facts, masterFacts);
+  await advanceSlots(context, facts, masterFacts);
   if (!isStalled || followedBy(masterFacts) !== null) return;
-  const reason = (await lacksSettings(parts, facts))
+  const reason = (await lacksSettings(context, facts))
     ? 'the master has higher limits'
-    : !isStreaming(facts) && (await knowsOtherTimeline(parts, master, comparison))
+    : !isStreaming(facts) && (await knowsOtherTimeline(context, master, comparison))
       ? 'it knows a timeline that the master does not'
       : null;
   if (reason !== null) {
     log.warn({ master, reason }, 'this standby is restarted');
     return change(() => postmaster.restart());
   }
-  if (isStreaming(facts) || masterFacts.is_standby || (await hasWalFor(parts, master, comparison))) return;
+  if (isStreaming(facts) || masterFacts.is_standby || (await hasWalFor(context, master, comparison))) return;
   log.warn({ master }, 'the master no longer has the WAL that this standby needs, so it is cloned');
   await change(() => rejoin.begin(master, 'cloning', null));
 }
 
 /** A standby stops its replay when the master raises one of these settings above its own. */
-async function lacksSettings({ site, sessions }: Parts, facts: Facts): Promise<boolean> {
+async function lacksSettings({ site, sessions }: AgentContext, facts: Facts): Promise<boolean> {
   if (!isPaused(facts)) return false;
   const control = await readControl(site);
   const lacks = Object.entries(MASTERS_LIMITS).map(
@@ -61,7 +64,7 @@ async function lacksSettings({ site, sessions }: Parts, facts: Facts): Promise<b
 }
 
 /** It has the history of a later timeline from a master that is gone, and never fetches that number again. */
-async function knowsOtherTimeline({ site }: Parts, master: ServerId, { own }: Comparison): Promise<boolean> {
+async function knowsOtherTimeline({ site }: AgentContext, master: ServerId, { own }: Comparison): Promise<boolean> {
   const later = timelinesIn(site).withHistory.filter((timeline) => timeline > own.line[0].number);
   return askServer(site, master, async (session) => {
     for (const timeline of later) {
@@ -72,7 +75,7 @@ async function knowsOtherTimeline({ site }: Parts, master: ServerId, { own }: Co
   });
 }
 
-function hasWalFor({ site }: Parts, master: ServerId, { own }: Comparison): Promise<boolean> {
+function hasWalFor({ site }: AgentContext, master: ServerId, { own }: Comparison): Promise<boolean> {
   return askServer(site, master, async (session) => {
     const segmentBytes = Number(
       firstValue(await session.query("select setting from pg_settings where name = 'wal_segment_size'")),

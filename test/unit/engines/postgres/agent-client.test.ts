@@ -4,7 +4,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { AgentLink } from '../../../../src/engines/postgres/agent-link/ask-agent.js';
+import { AgentLink } from '../../../../src/engines/postgres/agent-client.js';
 import { onEachLine } from '../../../../src/platform/lines.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 
@@ -36,12 +36,12 @@ describe('a kept connection to the agent', () => {
     rmSync(dir, { recursive: true });
   });
 
-  it('serves one order after the other', async () => {
+  it('serves one command after the other', async () => {
     for (let n = 0; n < 3; n++) expect(await link.ask(ORDER, 5000)).to.deep.equal({ kind: 'done' });
     expect(sockets).to.have.length(1);
   });
 
-  it('does not take a late answer for that of the next order', async () => {
+  it('does not take a late answer for that of the next command', async () => {
     onOrder = () => undefined;
     expect(await link.ask(ORDER, 50)).to.include({ kind: 'late' });
     onOrder = (socket) => socket.write(socket === sockets[0] ? DONE : '{"kind":"failed","reason":"new"}\n');

@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net';
-import { errorCode, errorMessage } from '../../../platform/errors.js';
-import type { Cancel, Timers } from '../../../platform/timers.js';
-import type { CopyOrder, CopyResult, CopySink } from '../../contract/diverged-writes.js';
-import { linesOf, onEachLine } from '../../../platform/lines.js';
-import { answerSchema, hostNowMs, type Answer, type Order } from './messages.js';
+import { errorCode, errorMessage } from '../../platform/errors.js';
+import type { Cancel, Timers } from '../../platform/timers.js';
+import type { CopyRequest, CopyResult, CopySink } from '../contract/diverged-writes.js';
+import { linesOf, onEachLine } from '../../platform/lines.js';
+import { answerSchema, hostNowMs, type Answer, type AgentCommand } from './agent-protocol.js';
 
 /** Where the agent is. */
 export interface AgentPlace {
@@ -17,13 +17,13 @@ export interface NoAnswer {
   readonly reason: string;
 }
 
-/** Sends one order on a connection of its own. The agent gives up an order whose connection ends. Never rejects. */
-export function askAgent(agent: AgentPlace, order: Order, timeoutMs: number): Promise<Answer | NoAnswer> {
+/** Sends one command on a connection of its own. The agent gives up a command whose connection ends. Never rejects. */
+export function askAgent(agent: AgentPlace, command: AgentCommand, timeoutMs: number): Promise<Answer | NoAnswer> {
   const link = new AgentLink(agent);
-  return link.ask(order, timeoutMs).finally(() => link.close());
+  return link.ask(command, timeoutMs).finally(() => link.close());
 }
 
-/** A connection to the agent that is kept for the next order, and opened again when it has ended. */
+/** A connection to the agent that is kept for the next command, and opened again when it has ended. */
 export class AgentLink {
   readonly #agent: AgentPlace;
   #socket: Socket | null = null;
@@ -34,11 +34,11 @@ export class AgentLink {
     this.#agent = agent;
   }
 
-  /** One order at a time. After the first one, an order may be sent twice. Never rejects. */
-  async ask(order: Order, timeoutMs: number): Promise<Answer | NoAnswer> {
-    const kept = this.#socket?.writable === true ? await this.#askOn(this.#socket, order, timeoutMs) : GONE;
+  /** One command at a time. After the first one, a command may be sent twice. Never rejects. */
+  async ask(command: AgentCommand, timeoutMs: number): Promise<Answer | NoAnswer> {
+    const kept = this.#socket?.writable === true ? await this.#askOn(this.#socket, command, timeoutMs) : GONE;
     // The end of a kept connection may be noticed late. Only a new one shows that no agent runs.
-    return kept.kind === 'absent' && !this.#isClosed ? this.#askOn(this.#connect(), order, timeoutMs) : kept;
+    return kept.kind === 'absent' && !this.#isClosed ? this.#askOn(this.#connect(), command, timeoutMs) : kept;
   }
 
   close(): void {
@@ -46,8 +46,8 @@ export class AgentLink {
     this.#socket?.destroy();
   }
 
-  #askOn(socket: Socket, order: Order, timeoutMs: number): Promise<Answer | NoAnswer> {
-    send(socket, order, timeoutMs);
+  #askOn(socket: Socket, command: AgentCommand, timeoutMs: number): Promise<Answer | NoAnswer> {
+    send(socket, command, timeoutMs);
     const cancel = limit(this.#agent, socket, timeoutMs);
     return new Promise<Answer | NoAnswer>((resolve) => void (this.#onAnswer = resolve)).finally(cancel);
   }
@@ -64,9 +64,9 @@ const GONE: NoAnswer = { kind: 'absent', reason: 'lost its agent quorate-postgre
 
 class Late extends Error {}
 
-function send(socket: Socket, order: Order, timeoutMs: number): void {
+function send(socket: Socket, command: AgentCommand, timeoutMs: number): void {
   const sentAtMs = hostNowMs();
-  socket.write(`${JSON.stringify({ order, sentAtMs, untilMs: sentAtMs + timeoutMs })}\n`);
+  socket.write(`${JSON.stringify({ command, sentAtMs, untilMs: sentAtMs + timeoutMs })}\n`);
 }
 
 function limit({ timers }: AgentPlace, socket: Socket, timeoutMs: number): Cancel {
@@ -87,10 +87,14 @@ function noAnswer(error: unknown): NoAnswer {
   return { kind: 'absent', reason };
 }
 
-/** For an order with many answers. The limit is for each of them. */
-async function* answersTo(agent: AgentPlace, order: Order, timeoutMs: number): AsyncGenerator<Answer | NoAnswer> {
+/** For a command with many answers. The limit is for each of them. */
+async function* answersTo(
+  agent: AgentPlace,
+  command: AgentCommand,
+  timeoutMs: number,
+): AsyncGenerator<Answer | NoAnswer> {
   const socket = connect(agent.socket);
-  send(socket, order, timeoutMs);
+  send(socket, command, timeoutMs);
   let cancel = limit(agent, socket, timeoutMs);
   try {
     for await (const line of linesOf(socket)) {
@@ -109,13 +113,13 @@ async function* answersTo(agent: AgentPlace, order: Order, timeoutMs: number): A
 /** The agent reports its progress every few seconds, also while it reads. */
 const COPY_SILENCE_MS = 30_000;
 
-/** Lets the agent find what only its server has, and writes that into the files of the order. */
-export async function copyThroughAgent(agent: AgentPlace, order: CopyOrder): Promise<CopyResult> {
+/** Lets the agent find what only its server has, and writes that into the files of the request. */
+export async function copyThroughAgent(agent: AgentPlace, request: CopyRequest): Promise<CopyResult> {
   const sinks = new Map<string, CopySink>();
-  for await (const answer of answersTo(agent, { kind: 'copy', master: order.master }, COPY_SILENCE_MS)) {
-    if (answer.kind === 'progress') order.onProgress(answer.percent);
+  for await (const answer of answersTo(agent, { kind: 'copy', master: request.master }, COPY_SILENCE_MS)) {
+    if (answer.kind === 'progress') request.onProgress(answer.percent);
     else if (answer.kind === 'bytes') {
-      const sink = sinks.get(answer.file) ?? (await order.open(answer.file));
+      const sink = sinks.get(answer.file) ?? (await request.open(answer.file));
       sinks.set(answer.file, sink);
       await (answer.base64 === '' ? sink.close() : sink.write(Buffer.from(answer.base64, 'base64')));
     } else if (answer.kind === 'copied' || answer.kind === 'nothing') return answer;

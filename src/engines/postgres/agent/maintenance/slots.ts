@@ -3,16 +3,16 @@ import { SLOT_PREFIX, SLOT_WAL_FACTOR, slotOf } from '../../host/site.js';
 import type { Facts } from '../../sql/facts.js';
 import { listOf } from '../../sql/session.js';
 import { offsetOf } from '../../sql/timeline.js';
-import type { Parts } from './parts.js';
+import type { AgentContext } from '../context.js';
 
 /** Every server has a slot for each other one. So a new master still has the WAL that the slowest standby needs. */
-export async function keepSlots(parts: Parts, facts: Facts): Promise<void> {
-  const { site, sessions, group } = parts;
+export async function keepSlots(context: AgentContext, facts: Facts): Promise<void> {
+  const { site, sessions, group } = context;
   const wanted = group()
     .servers.filter((server) => server !== site.server)
     .map(slotOf);
   const own = facts.slots.filter(({ name }) => name.startsWith(SLOT_PREFIX));
-  const overgrown = await overgrownSlots(parts, facts);
+  const overgrown = await overgrownSlots(context, facts);
   const useless = own.filter(
     ({ name, active, status }) => !active && (status === 'lost' || !wanted.includes(name) || overgrown.includes(name)),
   );
@@ -23,7 +23,7 @@ export async function keepSlots(parts: Parts, facts: Facts): Promise<void> {
 }
 
 /** `max_slot_wal_keep_size` would limit the slots of other programs, too. So beside those the agent keeps the limit itself. */
-async function overgrownSlots({ log, sessions }: Parts, facts: Facts): Promise<readonly string[]> {
+async function overgrownSlots({ log, sessions }: AgentContext, facts: Facts): Promise<readonly string[]> {
   if (facts.slots.every(({ name }) => name.startsWith(SLOT_PREFIX))) return [];
   const slots = await listOf(
     sessions.slow(),
@@ -35,7 +35,7 @@ async function overgrownSlots({ log, sessions }: Parts, facts: Facts): Promise<r
 }
 
 /** Moves the slots of a standby to where those of its master are. */
-export async function advanceSlots({ sessions }: Parts, facts: Facts, master: Facts): Promise<void> {
+export async function advanceSlots({ sessions }: AgentContext, facts: Facts, master: Facts): Promise<void> {
   const idle = `from pg_replication_slots where starts_with(slot_name, '${SLOT_PREFIX}') and not active`;
   // A slot from the time as a master may still hold back the cleaning of rows. It is made again.
   await sessions.slow().query(`select pg_drop_replication_slot(slot_name) ${idle} and xmin is not null`);

@@ -1,27 +1,27 @@
 import { existsSync, rmSync } from 'node:fs';
 import { errorMessage } from '../../../../platform/errors.js';
-import type { Problem } from '../../agent-link/messages.js';
+import type { Problem } from '../../agent-protocol.js';
 import { contentOf, standbySignal, systemIdOf } from '../../host/data-directory.js';
 import { systemIdsOf } from '../../host/other-server.js';
 import type { Site } from '../../host/site.js';
 import { notEmpty, otherCluster } from '../../host/strangers.js';
 import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
 import { asFoundMarker, replaceFile } from '../server/files.js';
-import type { Parts } from './parts.js';
+import type { AgentContext } from '../context.js';
 
 /**
  * Takes the database for that of the group if another server has the same one, or if it is the first of the group.
  * @returns why not; null when it is adopted
  */
-export async function adopt(parts: Parts): Promise<Problem | null> {
-  const { site, log, group, postmaster } = parts;
+export async function adopt(context: AgentContext): Promise<Problem | null> {
+  const { site, log, group, postmaster } = context;
   if (contentOf(site) !== 'database') return notEmpty(site);
   const systemId = systemIdOf(site);
   const others = await systemIdsOf(site, group().servers);
   const [other] = others.keys();
   const isKnown = [...others.values()].includes(systemId);
   if (!isKnown && other !== undefined) return otherCluster(site, other);
-  const detail = isKnown ? null : await whyNotFirst(parts);
+  const detail = isKnown ? null : await whyNotFirst(context);
   if (detail !== null) return { fault: 'not-ready', detail };
   rmSync(unusableMarker(site), { force: true });
   if (postmaster.running() === null || existsSync(standbySignal(site))) rmSync(asFoundMarker(site), { force: true });
@@ -31,7 +31,7 @@ export async function adopt(parts: Parts): Promise<Problem | null> {
   return null;
 }
 
-async function whyNotFirst({ site, postmaster, sessions, group }: Parts): Promise<string | null> {
+async function whyNotFirst({ site, postmaster, sessions, group }: AgentContext): Promise<string | null> {
   const orClone = `stop it and empty ${site.dataDir}: then it is cloned`;
   if (postmaster.running() === null)
     return `it does not run. If it has the data of the group, start it. Otherwise empty ${site.dataDir}: then it is cloned`;

@@ -10,27 +10,27 @@ import { linkTo, setOffline, timelinesIn } from '../server/files.js';
 import { endsOnOwnTimeline, isInOwnWal } from '../server/own-wal.js';
 import { SERVER_PROGRAMS, isInState, processesIn, signal, titleOf } from '../server/processes.js';
 import { readControl, readSetting } from '../server/run-program.js';
-import type { Parts } from './parts.js';
+import type { AgentContext } from '../context.js';
 
 /** A replay that has slept for this long waits for more WAL, in ms. With a `restore_command` it may wait for that. */
 const STUCK_MS = { usual: 1500, restoring: 15_000 };
 /** After each recovery that has not helped the wait is twice as long, up to this, in ms. */
 const MAX_STUCK_MS = 60_000;
 
-/** Helps a standby that admits no session before it gets more WAL. No order can do that, because all need a session. */
+/** Helps a standby that admits no session before it gets more WAL. No command can do that, because all need a session. */
 export class StuckStart {
-  readonly #parts: Parts;
+  readonly #context: AgentContext;
   /** Since when the replay has slept at every look; null if it has not. */
   #sinceMs: number | null = null;
   /** How many recoveries were tried since the server last admitted sessions. */
   #recoveries = 0;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(context: AgentContext) {
+    this.#context = context;
   }
 
   async look(running: PidFile): Promise<void> {
-    const { site, log, group } = this.#parts;
+    const { site, log, group } = this.#context;
     const nowMs = site.timers.nowMs();
     if (running.status === 'ready') this.#recoveries = 0;
     this.#sinceMs = this.#isWaiting(running) ? (this.#sinceMs ?? nowMs) : null;
@@ -49,24 +49,24 @@ export class StuckStart {
     if (!this.#isStillWaiting(running)) return;
     log.warn({ server: site.server }, 'the server waits for transactions that a crash has ended');
     this.#recoveries += 1;
-    await endCrashedTransactions(this.#parts);
+    await endCrashedTransactions(this.#context);
   }
 
   #isWaiting({ status }: PidFile): boolean {
-    const { site, postmaster } = this.#parts;
+    const { site, postmaster } = this.#context;
     if (postmaster.isStopped || !['starting', 'standby'].includes(status)) return false;
     const pids = processesIn(site.dataDir, SERVER_PROGRAMS);
     return pids.some((pid) => /^postgres: (?:\S+: )?startup/.test(titleOf(pid)) && isInState(pid, 'sleeping'));
   }
 
   #isStillWaiting({ identity }: PidFile): boolean {
-    const running = this.#parts.postmaster.running();
+    const running = this.#context.postmaster.running();
     return running?.identity === identity && this.#isWaiting(running);
   }
 
   /** Its former master may be gone for good. PostgreSQL does not follow a master that lacks some of its WAL. */
   async #followMaster(running: PidFile): Promise<void> {
-    const { site, log, group } = this.#parts;
+    const { site, log, group } = this.#context;
     const { master } = group();
     if (master === null || master === site.server || !this.#isStillWaiting(running)) return;
     log.warn({ master }, 'this standby waits for WAL of a former master, so it follows the present one');

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { MAX_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
-import { readAddress } from '../../../platform/endpoint/host-port.js';
-import type { Home } from '../../contract/engine-kind.js';
+import { MAX_MEMBERS, epoch, monitorId, serverId } from '../../../sentinel/index.js';
+import { readAddress } from '../../platform/endpoint/host-port.js';
+import type { Home } from '../contract/engine-kind.js';
 
 /** Where the agent of a group listens. Only the monitor and root may enter this directory. */
 export function agentSocket({ directory, group }: Pick<Home, 'directory' | 'group'>): string {
@@ -25,7 +25,7 @@ const group = z.object({
   detachment: z.optional(z.object({ master: server, epoch: z.pipe(z.int().check(z.gte(0)), z.transform(epoch)) })),
 });
 
-const orderSchema = z.discriminatedUnion('kind', [
+const commandSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('status'), group: z.nullable(group) }),
   z.object({ kind: z.enum(['ended', 'promote', 'fence', 'dismiss', 'resume', 'stop']) }),
   z.object({ kind: z.literal('unfence'), highestTimeline: z.optional(z.uint32()) }),
@@ -41,10 +41,10 @@ const orderSchema = z.discriminatedUnion('kind', [
 ]);
 
 /** What a monitor wants of its agent. `ended`: the port refuses; see to it that no process of the server is left. */
-export type Order = z.output<typeof orderSchema>;
+export type AgentCommand = z.output<typeof commandSchema>;
 
 /** The one line that a monitor sends on a connection. The times are those of `hostNowMs`. */
-export const requestSchema = z.object({ order: orderSchema, sentAtMs: z.number(), untilMs: z.number() });
+export const requestSchema = z.object({ command: commandSchema, sentAtMs: z.number(), untilMs: z.number() });
 
 export type Request = z.output<typeof requestSchema>;
 

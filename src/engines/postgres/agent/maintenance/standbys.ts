@@ -2,10 +2,10 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Facts } from '../../sql/facts.js';
 import { NO_STANDBY } from '../server/writes.js';
-import type { Parts } from './parts.js';
+import type { AgentContext } from '../context.js';
 
 /** Remembers when each standby last answered the primary. A connection stays for a while after the other end has gone. */
-export class StandbyWatch {
+export class StandbyTracker {
   readonly #heard = new Map<string, { readonly replyTime: string | null; readonly atMs: number }>();
   #primarySinceMs: number;
 
@@ -28,7 +28,7 @@ export class StandbyWatch {
 }
 
 /** The value of `synchronous_standby_names` that the configuration asks for. */
-export function syncNamesOf({ site, group }: Pick<Parts, 'site' | 'group'>): string {
+export function syncNamesOf({ site, group }: Pick<AgentContext, 'site' | 'group'>): string {
   const { servers, leaving } = group();
   const others = servers.filter((server) => server !== site.server && server !== leaving).toSorted();
   const { acknowledgements } = site.settings;
@@ -38,9 +38,9 @@ export function syncNamesOf({ site, group }: Pick<Parts, 'site' | 'group'>): str
 }
 
 /** Records whether the server has waited for standbys since the configuration asks for that, and returns it. */
-export function noteWaiting(parts: Pick<Parts, 'site' | 'group'>, facts: Facts): boolean {
-  const marker = join(parts.site.workDir, 'synchronous');
-  const [isWanted, isNoted] = [syncNamesOf(parts) !== '', existsSync(marker)];
+export function noteWaiting(context: Pick<AgentContext, 'site' | 'group'>, facts: Facts): boolean {
+  const marker = join(context.site.workDir, 'synchronous');
+  const [isWanted, isNoted] = [syncNamesOf(context) !== '', existsSync(marker)];
   if (!isWanted && isNoted) rmSync(marker);
   if (isWanted && !isNoted && facts.sync_names.startsWith('ANY ')) writeFileSync(marker, '');
   return isWanted && isNoted;
@@ -52,17 +52,17 @@ export function noteWaiting(parts: Pick<Parts, 'site' | 'group'>, facts: Facts):
  * setting before, so an empty one was reset by somebody else.
  */
 export function syncNamesNow(
-  parts: Pick<Parts, 'site' | 'group'>,
+  context: Pick<AgentContext, 'site' | 'group'>,
   facts: Facts,
   { isLongAlone, hasWaited }: { isLongAlone: boolean; hasWaited: boolean },
 ): string {
-  const { acknowledgements, when_alone: whenAlone } = parts.site.settings;
+  const { acknowledgements, when_alone: whenAlone } = context.site.settings;
   // On a primary only its opening ends that.
-  if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(parts) : NO_STANDBY;
+  if (facts.sync_names === NO_STANDBY) return facts.is_standby ? syncNamesOf(context) : NO_STANDBY;
   if (acknowledgements === 0) return /^ANY \d+ \(".+:\d+"\)$/.test(facts.sync_names) ? '' : facts.sync_names;
-  if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(parts);
-  const members: readonly string[] = parts.group().servers;
+  if (facts.is_standby || (hasWaited && whenAlone === 'wait')) return syncNamesOf(context);
+  const members: readonly string[] = context.group().servers;
   const streaming = facts.standbys.filter(({ name, state }) => state === 'streaming' && members.includes(name));
   if (facts.sync_names === '' && (isLongAlone || streaming.length < acknowledgements)) return '';
-  return isLongAlone && whenAlone === 'continue' ? '' : syncNamesOf(parts);
+  return isLongAlone && whenAlone === 'continue' ? '' : syncNamesOf(context);
 }

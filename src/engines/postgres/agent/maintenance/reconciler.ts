@@ -1,27 +1,27 @@
 import type { Concern } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
-import type { Problem } from '../../agent-link/messages.js';
+import type { Problem } from '../../agent-protocol.js';
 import { askServer } from '../../host/other-server.js';
 import { missingRole } from '../../host/role.js';
 import { leftRecoveryTargets, missingSettings } from '../../host/wanted-settings.js';
-import { STANDBY_SILENCE_MS } from '../../settings/keys.js';
+import { STANDBY_SILENCE_MS } from '../../keys.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { setOffline } from '../server/files.js';
 import { noteOwnTimeline } from '../server/own-wal.js';
 import { adopt } from './adoption.js';
-import { hostsOf, type Parts } from './parts.js';
+import { hostsOf, type AgentContext } from '../context.js';
 import { readinessOf, type Readiness } from './readiness.js';
 import { repairReplication, type Following } from './replication.js';
 import { keepSlots } from './slots.js';
 import { noteWaiting, syncNamesNow } from './standbys.js';
-import type { Watch } from './watch.js';
+import type { Watchdog } from './watchdog.js';
 
-export interface ChoresOptions extends Parts {
-  readonly watch: Watch;
+export interface ReconcilerOptions extends AgentContext {
+  readonly watchdog: Watchdog;
   readonly leaseMs: number;
-  /** Makes a function that runs a change, unless the monitor has given an order since this call. */
+  /** Makes a function that runs a change, unless the monitor has given a command since this call. */
   readonly changer: () => Following['change'];
 }
 
@@ -35,11 +35,11 @@ const STALLED_MS = 3000;
 const FRESH_MS = 60_000;
 
 /** What the agent does once a second: it prepares the server for the group, and keeps it so. */
-export class Chores {
+export class Reconciler {
   /** Why the server is not part of the group yet; null when it is. */
   problem: Problem | null = null;
   readiness: Readiness = { isUnfit: false, concerns: [] };
-  readonly #options: ChoresOptions;
+  readonly #options: ReconcilerOptions;
   #verified = { started: '', atMs: 0 };
   /** The values in force of the settings that wait for a restart. */
   readonly #former = new Map<string, string>();
@@ -52,7 +52,7 @@ export class Chores {
   readonly #written = new Set<string>();
   readonly #restartedFor = new Set<string>();
 
-  constructor(options: ChoresOptions) {
+  constructor(options: ReconcilerOptions) {
     this.#options = options;
   }
 
@@ -64,19 +64,19 @@ export class Chores {
   }
 
   async run(): Promise<void> {
-    const { site, postmaster, sessions, rejoin, watch, changer } = this.#options;
+    const { site, postmaster, sessions, rejoin, watchdog, changer } = this.#options;
     if (rejoin.lacksData()) return void (this.problem = null);
     if (!isAdopted(site)) {
       this.problem = (await adopt(this.#options)) ?? PREPARING;
       return;
     }
     if (postmaster.failure !== null) await this.#undoSettings();
-    if (watch.facts === null || postmaster.isRestarting || postmaster.running() === null) return;
+    if (watchdog.facts === null || postmaster.isRestarting || postmaster.running() === null) return;
     const change = changer();
     const facts = await sessions.facts();
     await this.#verify(facts);
     const own = facts.is_standby ? null : facts.wal_end;
-    // The first fails on a full disk, the second until the settings are right. The other chores go on then.
+    // The first fails on a full disk, the second until the settings are right. The other tasks go on then.
     const noteFailure = own === null ? null : await noteOwnTimeline(site, own.timeline).then(() => null, errorMessage);
     const failure = (await keepSlots(this.#options, facts).then(() => null, errorMessage)) ?? noteFailure;
     await this.#prepare(facts, change);
@@ -176,11 +176,11 @@ export class Chores {
   }
 
   async #keepSync(facts: Facts, change: Following['change']): Promise<void> {
-    const { site, log, sessions, watch, writes, group, leaseMs } = this.#options;
+    const { site, log, sessions, watchdog, writes, group, leaseMs } = this.#options;
     const aloneMs =
-      site.timers.nowMs() - watch.standbys.lastEnoughAtMs(group().servers, site.settings.acknowledgements);
+      site.timers.nowMs() - watchdog.standbys.lastEnoughAtMs(group().servers, site.settings.acknowledgements);
     // Without its monitor a master cannot know whether its standbys were detached for a failover.
-    const isLongAlone = aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs) && !watch.isMonitorSilent();
+    const isLongAlone = aloneMs > Math.max(STANDBY_SILENCE_MS, 2 * leaseMs) && !watchdog.isMonitorSilent();
     const names = syncNamesNow(this.#options, facts, { isLongAlone, hasWaited: noteWaiting(this.#options, facts) });
     if (names === facts.sync_names || (names === '' && writes.fencedMs() !== null)) return;
     await change(() => sessions.set({ synchronous_standby_names: names }));

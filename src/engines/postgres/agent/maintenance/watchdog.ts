@@ -1,16 +1,16 @@
 import { errorCode, errorMessage } from '../../../../platform/errors.js';
 import { isDiskFull } from '../../host/data-directory.js';
-import { STANDBY_SILENCE_MS } from '../../settings/keys.js';
+import { STANDBY_SILENCE_MS } from '../../keys.js';
 import { agentName, followedBy, hasReadOwnWal, type AgentWord, type Facts } from '../../sql/facts.js';
 import { literal, type Session } from '../../sql/session.js';
 import { within } from '../../../../platform/timers.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { hasWalAfter } from '../server/own-wal.js';
-import type { Parts } from './parts.js';
-import { StandbyWatch } from './standbys.js';
+import type { AgentContext } from '../context.js';
+import { StandbyTracker } from './standbys.js';
 import { StuckStart } from './stuck-start.js';
 
-export interface WatchOptions extends Parts {
+export interface WatchdogOptions extends AgentContext {
   /** When the monitor last spoke. */
   readonly heardAtMs: () => number;
   /** Whether the monitor has told the present members. */
@@ -29,13 +29,13 @@ const ANSWER_MS = 400;
 const FENCED_MS = 10_000;
 
 /** What the agent does twice a second. It asks no other host, and waits for nothing long. */
-export class Watch {
-  readonly standbys: StandbyWatch;
+export class Watchdog {
+  readonly standbys: StandbyTracker;
   /** The latest answer of the server; null while it does not run. */
   facts: Facts | null = null;
   /** Why the agent cannot log in; null when it can. */
   loginFailure: string | null = null;
-  readonly #options: WatchOptions;
+  readonly #options: WatchdogOptions;
   readonly #told = new WeakMap<Session, string>();
   readonly #stuckStart: StuckStart;
   #isAsking = false;
@@ -44,9 +44,9 @@ export class Watch {
   /** The session with the run of the server that was detached, and the epoch of that failover. */
   #detached: { readonly session: Session; readonly epoch: number } | null = null;
 
-  constructor(options: WatchOptions) {
+  constructor(options: WatchdogOptions) {
     this.#options = options;
-    this.standbys = new StandbyWatch(options.site.timers.nowMs());
+    this.standbys = new StandbyTracker(options.site.timers.nowMs());
     this.#stuckStart = new StuckStart(options);
   }
 
@@ -95,18 +95,18 @@ export class Watch {
   }
 
   async #ask(): Promise<void> {
-    const { site, postmaster, sessions, gate, writes } = this.#options;
+    const { site, postmaster, sessions, hbaFence, writes } = this.#options;
     this.#isAsking = true;
     try {
-      await gate.find();
+      await hbaFence.find();
       const facts = await sessions.facts();
       this.facts = facts;
       this.loginFailure = null;
       this.standbys.note(facts, site.timers.nowMs());
       postmaster.noteAnswer();
       await writes.verify(facts);
-      if (this.#options.isGroupKnown()) await gate.repair();
-      await this.#tendGate(facts);
+      if (this.#options.isGroupKnown()) await hbaFence.repair();
+      await this.#checkHbaFence(facts);
       await this.#noteReplay(facts);
       await this.tell();
     } catch (error) {
@@ -125,10 +125,10 @@ export class Watch {
     if (!(await hasWalAfter(site, facts.replayed).catch(() => true))) this.#replayed = session;
   }
 
-  async #tendGate(facts: Facts): Promise<void> {
-    const { site, postmaster, gate, writes, group } = this.#options;
+  async #checkHbaFence(facts: Facts): Promise<void> {
+    const { site, postmaster, hbaFence, writes, group } = this.#options;
     if (postmaster.isRestarting) return;
-    if (!writes.isPrimary(facts)) return gate.isClosed ? gate.open() : undefined;
+    if (!writes.isPrimary(facts)) return hbaFence.isClosed ? hbaFence.open() : undefined;
     if (writes.isLeftClosed() || writes.isLeftSealed(facts)) await writes.fence();
     const fencedMs = writes.fencedMs();
     const isReplaced = (group().master ?? site.server) !== site.server;

@@ -1,5 +1,5 @@
 import type { ServerId } from '../../../../sentinel/index.js';
-import type { Answer, Order } from '../agent-link/messages.js';
+import type { Answer, AgentCommand } from '../agent-protocol.js';
 import { DETACHED, followedBy, hasReadOwnWal, isPaused, isReplaying, senderOf, type Facts } from '../sql/facts.js';
 import { firstValue } from '../sql/session.js';
 import { within, pause } from '../../../platform/timers.js';
@@ -10,10 +10,10 @@ import { conninfoTo, linkTo } from './server/files.js';
 import { endsOnOwnTimeline } from './server/own-wal.js';
 import { demandWholeReplay, endReaders, endReceiver } from './server/promotion.js';
 import type { LeftMs } from './server/writes.js';
-import type { Parts } from './upkeep/parts.js';
-import { syncNamesOf } from './upkeep/standbys.js';
+import type { AgentContext } from './context.js';
+import { syncNamesOf } from './maintenance/standbys.js';
 
-/** One order of the monitor, while it is carried out. */
+/** One command of the monitor, while it is carried out. */
 export interface Call {
   readonly leftMs: LeftMs;
   /** Aborts when the monitor has closed the connection. */
@@ -32,14 +32,14 @@ export class OtherCluster extends Error {
 }
 
 /** Makes a standby follow nobody. It does not fork, and takes no write, before it is opened. */
-export async function promote(parts: Parts, call: Call): Promise<void> {
-  const { site, sessions } = parts;
-  const facts = await awaitFacts(parts, call);
+export async function promote(context: AgentContext, call: Call): Promise<void> {
+  const { site, sessions } = context;
+  const facts = await awaitFacts(context, call);
   if (!facts.is_standby) return;
   demandWholeReplay(facts);
-  const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(parts) };
+  const sync = site.settings.acknowledgements === 0 ? {} : { synchronous_standby_names: syncNamesOf(context) };
   await sessions.set({ ...sync, primary_conninfo: '' });
-  await endReceiver(parts, call.leftMs() / 2);
+  await endReceiver(context, call.leftMs() / 2);
   // So the replay goes on while the monitors write the table. The opening tries this again.
   if (isReplaying(facts)) void endReaders(sessions).catch(() => undefined);
 }
@@ -48,25 +48,25 @@ export async function promote(parts: Parts, call: Call): Promise<void> {
 const RECEIVER_MS = 1000;
 
 /** Resolves when the server acknowledges nothing more to the lost master. Only `follow` and `promote` end that. */
-export async function detach(parts: Parts, lost: ServerId): Promise<void> {
-  const { site, sessions } = parts;
+export async function detach(context: AgentContext, lost: ServerId): Promise<void> {
+  const { site, sessions } = context;
   const facts = await sessions.facts();
   const isFollowing = followedBy(facts) === lost;
   if (isFollowing) await sessions.set({ primary_conninfo: `${conninfoTo(site, lost)} ${DETACHED}` });
   // While the replay is held up, the receiver stays with its former master, whatever the setting says.
-  if (isFollowing || senderOf(facts) === lost) await endReceiver(parts, RECEIVER_MS);
+  if (isFollowing || senderOf(facts) === lost) await endReceiver(context, RECEIVER_MS);
 }
 
 /** Makes the server a standby of `master`. WAL that the master lacks is undone only with `mayDiscard`. */
 export async function follow(
-  parts: Parts,
-  { master, mayDiscard, isSuccessor = false }: Omit<Extract<Order, { kind: 'follow' }>, 'kind'>,
+  context: AgentContext,
+  { master, mayDiscard, isSuccessor = false }: Omit<Extract<AgentCommand, { kind: 'follow' }>, 'kind'>,
   call: Call,
 ): Promise<void> {
-  const { site, sessions, writes, rejoin, group } = parts;
+  const { site, sessions, writes, rejoin, group } = context;
   if (rejoin.lacksData()) return rejoin.follow(master);
   if (master === group().detachment?.master) throw new Error(`is a witness of the failover that replaces ${master}`);
-  const facts = await awaitFacts(parts, call);
+  const facts = await awaitFacts(context, call);
   if (writes.isPrimary(facts)) {
     await writes.fence();
     // It takes no write any more. If the shutdown takes too long, the successor goes on without it, and a rewind follows.
@@ -79,7 +79,7 @@ export async function follow(
   }
   const followed = followedBy(facts);
   if (mayDiscard || followed === null || !group().servers.includes(followed)) {
-    const { own, master: theirs, fork } = await compareOrRefuse(parts, master);
+    const { own, master: theirs, fork } = await compareOrRefuse(context, master);
     const timeline = own.line[0].number;
     if (fork.bytes > 0 && !mayDiscard) throw new Error(`has WAL that ${master} lacks`);
     if (fork.bytes > 0)
@@ -96,8 +96,8 @@ export async function follow(
 const PROGRESS_MS = 2000;
 
 /** Sends what only this server has. It must be a standby, so that nothing changes meanwhile. */
-export async function copy(parts: Parts, master: ServerId, { signal, send }: Call): Promise<Answer> {
-  const { site, sessions, gate } = parts;
+export async function copy(context: AgentContext, master: ServerId, { signal, send }: Call): Promise<Answer> {
+  const { site, sessions, hbaFence } = context;
   let percent = 0;
   const tell = (): void => {
     cancel = site.timers.after(PROGRESS_MS, tell);
@@ -105,19 +105,19 @@ export async function copy(parts: Parts, master: ServerId, { signal, send }: Cal
   };
   let cancel = site.timers.after(PROGRESS_MS, tell);
   try {
-    if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
-    await awaitReplay(parts, signal);
+    if (context.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby yet');
+    await awaitReplay(context, signal);
     const isLocked = endsOnOwnTimeline(site) && firstValue(await sessions.slow().query(HAS_LOCKS)) === 't';
     // A server that is only behind must not add to its WAL.
-    if (isLocked && (await compareOrRefuse(parts, master)).fork.bytes > 0) {
-      await endCrashedTransactions(parts);
-      await awaitReplay(parts, signal);
+    if (isLocked && (await compareOrRefuse(context, master)).fork.bytes > 0) {
+      await endCrashedTransactions(context);
+      await awaitReplay(context, signal);
     }
-    if (parts.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby any more');
+    if (context.writes.isPrimary(await sessions.facts())) throw new Error('is not a standby any more');
     // A former primary is still closed, also for the sessions that read its rows.
-    await gate.find();
-    if (gate.isClosed) await gate.open();
-    const { own, fork, isUndecided } = await compareOrRefuse(parts, master);
+    await hbaFence.find();
+    if (hbaFence.isClosed) await hbaFence.open();
+    const { own, fork, isUndecided } = await compareOrRefuse(context, master);
     if (isUndecided) throw new Error(`is ahead of ${master}, which has not been opened yet`);
     return await copyLostRows({ site, own, fork, signal, send, onPercent: (value) => void (percent = value) });
   } finally {
@@ -129,7 +129,7 @@ export async function copy(parts: Parts, master: ServerId, { signal, send }: Cal
 const HAS_LOCKS = "select exists (select from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock')";
 
 /** Commits that are replayed after the copy would be rewound without being kept. */
-async function awaitReplay({ site, postmaster, sessions }: Parts, signal: AbortSignal): Promise<void> {
+async function awaitReplay({ site, postmaster, sessions }: AgentContext, signal: AbortSignal): Promise<void> {
   const isDone = (facts: Facts): boolean => hasReadOwnWal(facts) && !isReplaying(facts);
   while (postmaster.isRestarting || !isDone(await sessions.facts())) {
     signal.throwIfAborted();
@@ -138,7 +138,7 @@ async function awaitReplay({ site, postmaster, sessions }: Parts, signal: AbortS
 }
 
 async function compareOrRefuse(
-  { site }: Parts,
+  { site }: AgentContext,
   master: ServerId,
 ): Promise<Comparison & { readonly fork: NonNullable<Comparison['fork']> }> {
   const comparison = await compareWith(site, master);
@@ -147,7 +147,7 @@ async function compareOrRefuse(
 }
 
 /** Waits for a server that the agent is restarting. */
-async function awaitFacts({ site, postmaster, sessions }: Parts, { leftMs }: Call): Promise<Facts> {
+async function awaitFacts({ site, postmaster, sessions }: AgentContext, { leftMs }: Call): Promise<Facts> {
   const wasRestarting = postmaster.isRestarting;
   while (postmaster.isRestarting && leftMs() > 0) await pause(site.timers, 10);
   for (;;) {

@@ -1,19 +1,19 @@
-import type { GroupNote } from '../../../contract/engine.js';
-import type { Site } from '../../host/site.js';
-import type { Log } from '../../../../platform/log.js';
-import type { Rejoin } from '../rejoin/rejoin.js';
-import type { Gate } from '../server/gate.js';
-import type { Postmaster } from '../server/postmaster.js';
-import type { Sessions } from '../server/sessions.js';
-import type { Writes } from '../server/writes.js';
+import type { GroupNote } from '../../contract/engine.js';
+import type { Site } from '../host/site.js';
+import type { Log } from '../../../platform/log.js';
+import type { Rejoin } from './rejoin/rejoin.js';
+import type { HbaFence } from './server/hba-fence.js';
+import type { Postmaster } from './server/postmaster.js';
+import type { Sessions } from './server/sessions.js';
+import type { Writes } from './server/writes.js';
 
 /** Everything with which the agent works on its server. */
-export interface Parts {
+export interface AgentContext {
   readonly site: Site;
   readonly log: Log;
   readonly postmaster: Postmaster;
   readonly sessions: Sessions;
-  readonly gate: Gate;
+  readonly hbaFence: HbaFence;
   readonly writes: Writes;
   readonly rejoin: Rejoin;
   /** As the monitor has told it last, without members that root has not listed; before that, as in the configuration. */

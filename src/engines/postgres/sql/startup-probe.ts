@@ -9,7 +9,7 @@ import {
 import { readAddress, type Address } from '../../../platform/endpoint/host-port.js';
 
 /** A connection that is ended at once. */
-export interface Knock {
+export interface StartupProbe {
   /** What the other side has said. */
   readonly said: Promise<string>;
   /** Makes `said` reject. */
@@ -20,7 +20,7 @@ export interface Knock {
  * A postmaster that works closes such a connection without a word, and logs nothing. This finds a postmaster that hangs,
  * and a port that is closed, while old sessions still answer.
  */
-export function knock(address: Address): Knock {
+export function probeStartup(address: Address): StartupProbe {
   const socket = connect(address, () => socket.end());
   const said = new Promise<string>((resolve, reject) => {
     let text = '';
@@ -31,7 +31,7 @@ export function knock(address: Address): Knock {
     socket.on('error', reject);
     socket.on('close', () => resolve(text));
   });
-  return { said, giveUp: () => void socket.destroy(new Error('the knock was given up')) };
+  return { said, giveUp: () => void socket.destroy(new Error('the startup probe was aborted')) };
 }
 
 /** A copy that is under way. */

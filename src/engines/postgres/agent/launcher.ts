@@ -1,8 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-
-/** Runs its arguments for each line that it reads, and answers with their exit code. */
-const SCRIPT = 'while read -r _; do setsid -w "$@" </dev/null >&2; echo $?; done';
+import { fileURLToPath } from 'node:url';
+import { packageFile } from '../../../platform/files/package-file.js';
 
 /**
  * Prepares to run the operator's command that starts or stops the server; null if there is none. A shell waits for that with
@@ -14,7 +13,7 @@ export function prepareCommand(
 ): (() => Promise<void>) | null {
   if (command.length === 0) return null;
   const limit = timeoutSeconds === null ? [] : ['timeout', '--signal=KILL', String(timeoutSeconds)];
-  const shell = spawn('/bin/sh', ['-c', SCRIPT, 'quorate-postgres', ...limit, ...command], {
+  const shell = spawn('/bin/sh', [fileURLToPath(packageFile('bin/quorate-launcher')), ...limit, ...command], {
     cwd: '/',
     stdio: ['pipe', 'pipe', 'inherit'],
   });

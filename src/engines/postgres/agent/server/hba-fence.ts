@@ -11,7 +11,7 @@ import { SERVER_PROGRAMS, processesIn, signal, titleOf, worksIn } from './proces
 import { readSetting } from './run-program.js';
 import type { Sessions } from './sessions.js';
 
-export interface GateOptions {
+export interface HbaFenceOptions {
   readonly site: Site;
   readonly sessions: Sessions;
   /** The servers and monitors of the group. */
@@ -29,12 +29,12 @@ const processesSchema = z.array(z.object({ pid: z.number(), is_client: z.boolean
  * Keeps clients out through `pg_hba.conf`. That is the only fence which no client can get around, and which ends without
  * a restart.
  */
-export class Gate {
-  readonly #options: GateOptions;
+export class HbaFence {
+  readonly #options: HbaFenceOptions;
   #file: string | null = null;
   #isClosed = false;
 
-  constructor(options: GateOptions) {
+  constructor(options: HbaFenceOptions) {
     this.#options = options;
   }
 
@@ -99,14 +99,14 @@ export class Gate {
     return firstValue(await sessions.quick().query(query)) === 'f';
   }
 
-  /** Whether background workers may write, such as those of a subscription. They come again, and pass no gate. */
+  /** Whether background workers may write, such as those of a subscription. They come again, and pass no HBA fence. */
   async hasWorkers(): Promise<boolean> {
     const query = `select exists (select from pg_subscription where subenabled) or exists (select from pg_stat_get_activity(null)
       where datid is not null and backend_type not in ('client backend', 'autovacuum worker', 'parallel worker', 'walsender'))`;
     return firstValue(await this.#options.sessions.quick().query(query)) === 't';
   }
 
-  /** Ends the sessions that exist now. If the gate is open, later ones stay. */
+  /** Ends the sessions that exist now. If the HBA fence is open, later ones stay. */
   async dismiss(ending: Ending): Promise<void> {
     const { dataDir, timers } = this.#options.site;
     const beganAtMs = timers.nowMs();
