@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
 import { isLoopback, splitAddress } from '../platform/endpoint/host-port.js';
-import { createHooksMover } from '../host/virtual-address/hooks-mover.js';
+import { HooksMover } from '../host/virtual-address/hooks-mover.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../host/virtual-address/mover.js';
-import { createQuorateMover } from '../host/virtual-address/own/quorate-mover.js';
+import { QuorateMover } from '../host/virtual-address/own/quorate-mover.js';
 import { createRunCommand } from '../platform/processes/run-command.js';
 import type { GroupConfig, MonitorConfig } from '../config/config.js';
 import type { Engine, WatchedEngine } from '../engines/contract/engine.js';
@@ -14,7 +14,7 @@ import type { FenceAttempt } from '../host/fence/method.js';
 import { prepareWatchdogs, Watchdog, type WatchdogOptions } from '../host/fence/watchdog.js';
 import type { Log } from '../platform/log.js';
 import { createLostStore, type LostStore } from '../host/lost-and-found/lost-store.js';
-import { createLostAndFound, type LostAndFound } from '../host/lost-and-found/lost-and-found.js';
+import { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { createCoprocessPool, type CoprocessPool } from '../platform/processes/coprocess.js';
 import type { Timers } from '../platform/timers.js';
 import type { Caller, Identity, Relay } from '../engines/contract/engine-kind.js';
@@ -136,7 +136,7 @@ function lostAndFoundOf(options: GroupPartsOptions, group: GroupConfig, store: L
   const { config, log, nowUnixMs, timers } = options;
   if (group.lease === null) return null;
   const { keepMs } = config.lostAndFound;
-  return createLostAndFound({
+  return new LostAndFound({
     store,
     group: group.name,
     monitor: config.monitor,
@@ -153,7 +153,7 @@ async function moverOf(options: GroupPartsOptions, group: GroupConfig): Promise<
   if (addresses.length === 0) return null;
   const onFinding = (finding: VirtualAddressFinding): void => onVirtualAddress(name, finding);
   if (addressMode === 'hooks' && hooks !== null) {
-    return createHooksMover({ addresses, hooks, run: createRunCommand({ timers }), timers, onFinding });
+    return new HooksMover({ addresses, hooks, run: createRunCommand({ timers }), timers, onFinding });
   }
   if (addressMode === 'keepalived') {
     // Loaded where it is needed: most monitors have no keepalived beside them.
@@ -163,7 +163,7 @@ async function moverOf(options: GroupPartsOptions, group: GroupConfig): Promise<
   const hosts = [...new Set([...servers, ...voters].map((id) => splitAddress(id).host))];
   const onDoubt = (text: string | null): void => onVirtualAddressDoubt(name, text);
   const overridesStrangers = group.virtualAddressConflict === 'override';
-  return createQuorateMover({ addresses, hosts, overridesStrangers, timers, log, onFinding, onDoubt });
+  return new QuorateMover({ addresses, hosts, overridesStrangers, timers, log, onFinding, onDoubt });
 }
 
 interface FenceMeans {

@@ -137,7 +137,7 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
   const { credentials, daemon, timers } = options;
   const { createDiagnosis } = await import('../api/diagnosis.js');
   const { createSystemHost } = await import('../host/preflight/system-host.js');
-  const { findKeepalived } = await import('../host/virtual-address/keepalived/find-keepalived.js');
+  const { findKeepalived } = await import('../host/virtual-address/keepalived/keepalived-process.js');
   const host = createSystemHost({ timers, findKeepalived });
   return createDiagnosis({
     ...options,

@@ -1,4 +1,4 @@
-import { using } from '../../src/engines/postgres/host/local-session.js';
+import { using } from '../../src/engines/postgres/host/connect.js';
 import { firstValue, openSession } from '../../src/engines/postgres/sql/session.js';
 import { startCluster, type Cluster, type ClusterPlan } from '../local-hosts/cluster.js';
 import { PORTS } from '../local-hosts/free-ports.js';

@@ -5,7 +5,7 @@ import { withDefault } from '../../platform/values/key.js';
 import type { Kind } from '../../platform/values/reading.js';
 import { wholeNumber } from '../../platform/values/word.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
-import { faulty } from '../contract/faulty.js';
+import { faulty } from '../contract/faults.js';
 import { prepareTls } from './prepare-tls.js';
 import { createWebClient, type WebAnswer } from './web-client.js';
 

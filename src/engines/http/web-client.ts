@@ -1,3 +1,5 @@
+// HTTP requests to a watched server, and what a failed connection says about it.
+
 import { Agent as PlainAgent, request as requestPlain, type IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
 import type { ProbeResult } from '../../../sentinel/index.js';
@@ -5,10 +7,10 @@ import type { Address } from '../../platform/endpoint/host-port.js';
 import { errorCode, toError } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Auth } from '../contract/engine-kind.js';
-import { faulty } from '../contract/faulty.js';
-import { tlsFault } from '../contract/tls-fault.js';
+import { faulty, tlsFault } from '../contract/faults.js';
 import type { PreparedTls } from './prepare-tls.js';
 import { readText } from './read-text.js';
+import { connect } from 'node:net';
 
 /** A probe that has brought no report. */
 export type NoReport = Exclude<ProbeResult, { readonly kind: 'answered' | 'alive' }>;
@@ -83,4 +85,18 @@ function failureOf(error: Error): NoReport {
   if (ofTls !== null) return ofTls;
   const isSilence = code === '' || code === 'ECONNRESET' || 'syscall' in error;
   return isSilence ? { kind: 'silent' } : faulty('other-engine', `it cannot be asked by HTTP (${code})`);
+}
+
+/** Whether something listens at the address. The connection is closed at once. */
+export function portState(address: Address, timeoutMs: number, timers: Timers): Promise<'open' | 'refused' | 'silent'> {
+  return new Promise((resolve) => {
+    const end = (state: 'open' | 'refused' | 'silent'): void => {
+      cancel();
+      socket.destroy();
+      resolve(state);
+    };
+    const socket = connect(address, () => end('open'));
+    const cancel = timers.after(timeoutMs, () => end('silent'));
+    socket.on('error', (error) => end('code' in error && error.code === 'ECONNREFUSED' ? 'refused' : 'silent'));
+  });
 }

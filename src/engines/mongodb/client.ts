@@ -3,11 +3,9 @@ import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { within } from '../../platform/timers.js';
 import type { Auth, Caller } from '../contract/engine-kind.js';
-import { faulty } from '../contract/faulty.js';
-import { tlsFault } from '../contract/tls-fault.js';
-import { portState } from '../http/port-state.js';
+import { faulty, tlsFault } from '../contract/faults.js';
+import { portState, type NoReport } from '../http/web-client.js';
 import type { PreparedTls } from '../http/prepare-tls.js';
-import type { NoReport } from '../http/web-client.js';
 import type { MongodbSettings } from './keys.js';
 
 /** How the members of a group are reached. */

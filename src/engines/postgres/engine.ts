@@ -2,8 +2,8 @@ import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/inde
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Engine, EngineServer, GroupNote } from '../contract/engine.js';
 import type { Caller } from '../contract/engine-kind.js';
-import { agentSocket } from './agent-protocol.js';
-import type { PostgresGroup } from './keys.js';
+import { agentSocket } from './agent-link/protocol.js';
+import type { PostgresGroup } from './host/keys.js';
 import { OwnServer } from './own-server.js';
 import { ClientCheck } from './sql/client-check.js';
 import { Prober } from './sql/prober.js';

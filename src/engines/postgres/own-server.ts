@@ -16,9 +16,9 @@ import type {
   UnfenceOptions,
 } from '../contract/engine.js';
 import type { CopyRequest, CopyResult } from '../contract/diverged-writes.js';
-import { faulty } from '../contract/faulty.js';
-import { AgentLink, askAgent, copyThroughAgent, type AgentPlace, type NoAnswer } from './agent-client.js';
-import type { Answer, AgentCommand } from './agent-protocol.js';
+import { faulty } from '../contract/faults.js';
+import { AgentLink, askAgent, copyThroughAgent, type AgentPlace, type NoAnswer } from './agent-link/client.js';
+import type { Answer, AgentCommand } from './agent-link/protocol.js';
 import type { ClientCheck } from './sql/client-check.js';
 import type { Prober } from './sql/prober.js';
 

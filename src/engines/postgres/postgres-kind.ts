@@ -1,6 +1,6 @@
 import type { LedKind } from '../contract/engine-kind.js';
 import { createPostgresEngine } from './engine.js';
-import { POSTGRES_KEYS, STANDBY_SILENCE_MS } from './keys.js';
+import { POSTGRES_KEYS, STANDBY_SILENCE_MS } from './host/keys.js';
 
 /** The agent looks twice a second, a standby answers once a second, and the fence takes time, too. */
 const FENCE_MARGIN_MS = 2000;

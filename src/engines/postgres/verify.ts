@@ -4,7 +4,7 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../platform/errors.js';
 import { within, pause } from '../../platform/timers.js';
 import type { ServerAccess, VerifyRequest, VerifyStep } from '../contract/engine-kind.js';
-import { using } from './host/local-session.js';
+import { using } from './host/connect.js';
 import { firstValue, loginOf, openSession, type Session } from './sql/session.js';
 
 /** How long one step may take, in ms. */

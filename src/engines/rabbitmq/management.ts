@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import { parseJson } from '../../platform/json.js';
-import { faulty } from '../contract/faulty.js';
+import { faulty } from '../contract/faults.js';
 import type { NoReport, WebClient } from '../http/web-client.js';
 
 const { catch: orElse } = z;

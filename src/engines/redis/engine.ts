@@ -1,7 +1,7 @@
 import { AppError } from '../../platform/errors.js';
 import type { Engine } from '../contract/engine.js';
 import type { Profiles } from './audit/fit.js';
-import type { RedisAuth } from './connection/auth.js';
+import type { RedisAuth } from './connection/greeting.js';
 import { createRedisServer } from './server.js';
 import { MasterLimits, type MasterLimitsOptions } from './limits/master-limits.js';
 import { prepareTls, type RedisTls } from './connection/socket.js';

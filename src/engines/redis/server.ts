@@ -2,14 +2,10 @@ import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/inde
 import type { Advice, EngineServer, FenceResult } from '../contract/engine.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { adviceFor, adviseOn } from './advice.js';
-import { dismiss } from './actions/clients.js';
-import { endScript } from './actions/end-script.js';
-import { audit, type AuditOptions } from './audit/audit.js';
+import { dismiss, endScript, fence, unfence } from './actions/fence.js';
+import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
-import { createAuditor } from './audit/auditor.js';
-import { copyDivergedWrites } from './copy/copy-diverged-writes.js';
-import { meansOf } from './copy/means.js';
-import { fence, unfence } from './actions/fence.js';
+import { copyDivergedWrites, meansOf } from './copy/copy-diverged-writes.js';
 import { follow } from './actions/follow.js';
 import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';

@@ -16,15 +16,6 @@ export interface ActionRequest {
   readonly patience: (() => Promise<void>) | null;
 }
 
-/** Carries out the actions for one server one at a time. Of the waiting requests, the latest wins. */
-export interface ActionQueue {
-  ask(request: ActionRequest): Promise<ActionResult>;
-  /** Whether no action is under way, for callers that can wait. */
-  isIdle(): boolean;
-  /** Drops the waiting request, and resolves when the running one has ended. */
-  close(): Promise<void>;
-}
-
 interface Entry {
   readonly request: ActionRequest;
   readonly result: Promise<ActionResult>;
@@ -32,57 +23,66 @@ interface Entry {
   isWanted: boolean;
 }
 
-/** Remembers at most one request that is under way and one that waits. */
-export function createActionQueue(): ActionQueue {
-  let running: Entry | null = null;
-  let waiting: Entry | null = null;
-  let isClosed = false;
+/**
+ * Carries out the actions for one server one at a time. Of the waiting requests, the latest wins. Remembers at most one
+ * request that is under way and one that waits.
+ */
+export class ActionQueue {
+  #running: Entry | null = null;
+  #waiting: Entry | null = null;
+  #isClosed = false;
 
-  const run = (entry: Entry): void => {
-    running = entry;
-    if (waiting === entry) waiting = null;
+  ask(request: ActionRequest): Promise<ActionResult> {
+    if (this.#isClosed) return Promise.resolve({ isDone: false, reason: 'this monitor stops' });
+    if (this.#waiting?.request.name === request.name) return this.#waiting.result;
+    this.#dropWaiting('a later request took its place');
+    if (this.#running?.isWanted === true && this.#running.request.name === request.name) return this.#running.result;
+    const entry = entryOf(request);
+    if (this.#running === null) this.#run(entry);
+    else this.#enqueue(entry, this.#running);
+    return entry.result;
+  }
+
+  /** Whether no action is under way, for callers that can wait. */
+  isIdle(): boolean {
+    return this.#running === null;
+  }
+
+  /** Drops the waiting request, and resolves when the running one has ended. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#dropWaiting('this monitor stops');
+    await this.#running?.result;
+  }
+
+  #run(entry: Entry): void {
+    this.#running = entry;
+    if (this.#waiting === entry) this.#waiting = null;
     const end = (result: ActionResult): void => {
       entry.settle(result);
-      if (running !== entry) return;
-      running = null;
-      if (waiting !== null) run(waiting);
+      if (this.#running !== entry) return;
+      this.#running = null;
+      if (this.#waiting !== null) this.#run(this.#waiting);
     };
     entry.request
       .begin(() => entry.isWanted)
       .then(end, (error: unknown) => {
         end({ isDone: false, reason: errorMessage(error) });
       });
-  };
-  const dropWaiting = (reason: string): void => {
-    waiting?.settle({ isDone: false, reason });
-    waiting = null;
-  };
-  const enqueue = (entry: Entry, before: Entry): void => {
-    waiting = entry;
+  }
+
+  #dropWaiting(reason: string): void {
+    this.#waiting?.settle({ isDone: false, reason });
+    this.#waiting = null;
+  }
+
+  #enqueue(entry: Entry, before: Entry): void {
+    this.#waiting = entry;
     if (before.request.yields) before.isWanted = false;
     void entry.request.patience?.().then(() => {
-      if (waiting === entry) run(entry);
+      if (this.#waiting === entry) this.#run(entry);
     });
-  };
-
-  return {
-    ask: (request) => {
-      if (isClosed) return Promise.resolve({ isDone: false, reason: 'this monitor stops' });
-      if (waiting?.request.name === request.name) return waiting.result;
-      dropWaiting('a later request took its place');
-      if (running?.isWanted === true && running.request.name === request.name) return running.result;
-      const entry = entryOf(request);
-      if (running === null) run(entry);
-      else enqueue(entry, running);
-      return entry.result;
-    },
-    isIdle: () => running === null,
-    close: async () => {
-      isClosed = true;
-      dropWaiting('this monitor stops');
-      await running?.result;
-    },
-  };
+  }
 }
 
 function entryOf(request: ActionRequest): Entry {

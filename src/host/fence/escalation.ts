@@ -1,11 +1,16 @@
-import type { ActionResult } from '../../../sentinel/index.js';
+// Tries the fencing methods in turn, from a changed setting to killing the process, until writes are refused.
+
+import type { ActionResult, ServerId } from '../../../sentinel/index.js';
 import type { EngineServer, FenceResult } from '../../engines/contract/engine.js';
 import { errorMessage } from '../../platform/errors.js';
 import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
 import type { PortBlock } from './port-block.js';
-import { done, failed, skipped, type FenceMethod, type FenceOutcome, type FenceAttempt } from './method.js';
-import type { ServerProcess } from './server-process.js';
+import { done, failed, skipped, outcomeOf, type FenceMethod, type FenceOutcome, type FenceAttempt } from './method.js';
+import { splitAddress } from '../../platform/endpoint/host-port.js';
+import type { LineCoprocess } from '../../platform/processes/coprocess.js';
+import { uptimeAfter } from '../../platform/processes/uptime.js';
+import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
 
 export interface EscalationOptions {
   readonly engineServer: EngineServer;
@@ -16,28 +21,13 @@ export interface EscalationOptions {
   readonly onFenceAttempt: (report: FenceAttempt) => void;
 }
 
-export interface ClimbOptions {
+export interface EscalationRequest {
   /** Limit for the first fencing method, and limit for all fencing methods together, in ms. */
   readonly askMs: number;
   readonly timeoutMs: number;
   /** For a replica: clients stay connected, and only the first fencing method is used. */
   readonly keepsClients: boolean;
   readonly saveTimeoutMs: number;
-}
-
-/** The ways to stop writes to one server, from a changed setting to the end of its process. */
-export interface Escalation {
-  /** Tries one fencing method after the other until writes are certainly refused. Ends within the limit. */
-  climb(options: ClimbOptions): Promise<ActionResult>;
-}
-
-/**
- * Every fencing method must end at a fixed part of the limit; time that it does not use goes to the next one. A server that
- * answers but cannot be fenced is blocked first and stopped later. A server that hangs is stopped first: it could wake
- * up and execute what clients have sent meanwhile.
- */
-export function createEscalation(options: EscalationOptions): Escalation {
-  return { climb: (climb) => climbAll(options, climb) };
 }
 
 interface Step {
@@ -61,17 +51,22 @@ const WAYS: Readonly<Record<'answers' | 'silent', readonly Step[]>> = {
   ],
 };
 
-async function climbAll(escalation: EscalationOptions, climb: ClimbOptions): Promise<ActionResult> {
-  const { timeoutMs, keepsClients } = climb;
+/**
+ * Every fencing method must end at a fixed part of the limit; time that it does not use goes to the next one. A server that
+ * answers but cannot be fenced is blocked first and stopped later. A server that hangs is stopped first: it could wake
+ * up and execute what clients have sent meanwhile.
+ */
+export async function escalate(escalation: EscalationOptions, request: EscalationRequest): Promise<ActionResult> {
+  const { timeoutMs, keepsClients } = request;
   const beganAtMs = escalation.timers.nowMs();
   const leftMs = (part: number): number => Math.max(1, beganAtMs + part * timeoutMs - escalation.timers.nowMs());
-  let refused = await refuse(escalation, climb, Math.min(climb.askMs, leftMs(1)));
+  let refused = await refuse(escalation, request, Math.min(request.askMs, leftMs(1)));
   const mayInterrupt = !refused.isDone && refused.server === 'answers' && !keepsClients;
   if (
     mayInterrupt &&
     (await escalation.engineServer.interrupt?.(leftMs(INTERRUPTION_PART)).catch(() => false)) === true
   ) {
-    refused = await refuse(escalation, climb, leftMs(SECOND_REFUSAL_PART));
+    refused = await refuse(escalation, request, leftMs(SECOND_REFUSAL_PART));
   }
   if (refused.isDone) {
     await take(escalation, 'disconnect', leftMs(DISMISSAL_PART), keepsClients);
@@ -91,13 +86,13 @@ async function climbAll(escalation: EscalationOptions, climb: ClimbOptions): Pro
 
 async function refuse(
   escalation: EscalationOptions,
-  { saveTimeoutMs }: ClimbOptions,
+  { saveTimeoutMs }: EscalationRequest,
   timeoutMs: number,
 ): Promise<FenceResult> {
   const { engineServer, timers } = escalation;
   const beganAtMs = timers.nowMs();
   const result = await engineServer.fence({ timeoutMs, saveTimeoutMs }).catch(brokenFence);
-  report(escalation, 'refuse', beganAtMs, outcomeOf(result));
+  report(escalation, 'refuse', beganAtMs, refusalOutcome(result));
   return result;
 }
 
@@ -110,7 +105,7 @@ function broken(error: unknown): FenceOutcome {
   return failed(`broke: ${errorMessage(error)}`);
 }
 
-function outcomeOf(result: FenceResult): FenceOutcome {
+function refusalOutcome(result: FenceResult): FenceOutcome {
   if (result.isDone) return done(result.doubt ?? 'writes are refused, as a write has proved or a replica does anyway');
   return result.server === 'gone' ? done(`nothing to fence: ${result.reason}`) : failed(result.reason);
 }
@@ -165,4 +160,32 @@ function report(escalation: EscalationOptions, method: FenceMethod, beganAtMs: n
   if (outcome.result === 'done' || outcome === KEPT) log.info(fields, 'fence');
   else log.warn(fields, 'fence');
   onFenceAttempt({ server, method, ...outcome, durationMs });
+}
+
+/** The process of one server, where it runs on this host. */
+export interface ServerProcess {
+  /** Remembers the PID that the server has just reported. */
+  learn(processId: number): void;
+  /**
+   * Kills the process and waits until it is gone. It must certainly be that server: the PID still belongs to the
+   * process that was learnt, and this process holds the socket that listens at the server's address on this host.
+   */
+  stop(timeoutMs: number): Promise<FenceOutcome>;
+}
+
+/** The program keeps the limit itself. Its answer may arrive this much later. */
+const ANSWER_MS = 20;
+
+/** Opens the program `quorate-process` for a server of this host, and remembers the PID from the latest connection. */
+export function createServerProcess(server: ServerId, open: (() => LineCoprocess) | null): ServerProcess {
+  const { host } = splitAddress(server);
+  const program = isOwnAddress(host, ownInterfaces()) ? (open?.() ?? null) : null;
+  let known = 0;
+  return {
+    learn: (processId) => void (known = processId > 1 ? processId : 0),
+    stop: async (timeoutMs) => {
+      if (program === null) return skipped('it is not on this host');
+      return outcomeOf(await program.ask(`stop ${server} ${known} ${uptimeAfter(timeoutMs)}`, timeoutMs + ANSWER_MS));
+    },
+  };
 }

@@ -7,14 +7,13 @@ import {
 } from '../../../sentinel/index.js';
 import type { Engine, EngineServer } from '../../engines/contract/engine.js';
 import type { LineCoprocess } from '../../platform/processes/coprocess.js';
-import { createEscalation, type Escalation } from './escalation.js';
+import { escalate, createServerProcess, type EscalationOptions } from './escalation.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { PortBlock } from './port-block.js';
 import type { FenceAttempt } from './method.js';
-import { createServerProcess } from './server-process.js';
 import type { Watchdog } from './watchdog.js';
-import { createActionQueue, type ActionQueue } from './action-queue.js';
+import { ActionQueue } from './action-queue.js';
 
 export interface FencerOptions {
   readonly engine: Engine;
@@ -105,7 +104,7 @@ export function createFencer(options: FencerOptions): Fencer {
 /** The means to act on one server. */
 interface ServerFence {
   readonly engineServer: EngineServer;
-  readonly escalation: Escalation;
+  readonly escalation: EscalationOptions;
   readonly queue: ActionQueue;
   /** When its block is set again, or looked for; null while it certainly has none. */
   renewAtMs: number | null;
@@ -116,8 +115,8 @@ function fenceFor(options: FencerOptions, engineServer: EngineServer): ServerFen
   const { server } = engineServer;
   const serverProcess = createServerProcess(server, engineServer.stop === undefined ? openProcesses : null);
   engineServer.onProcess?.((processId) => serverProcess.learn(processId));
-  const escalation = createEscalation({ engineServer, serverProcess, portBlock, timers, log, onFenceAttempt });
-  return { engineServer, escalation, queue: createActionQueue(), renewAtMs: null };
+  const escalation = { engineServer, serverProcess, portBlock, timers, log, onFenceAttempt };
+  return { engineServer, escalation, queue: new ActionQueue(), renewAtMs: null };
 }
 
 function unknown(server: ServerId): Promise<ActionResult> {
@@ -138,7 +137,7 @@ function requestFence(options: FencerOptions, { escalation, queue }: ServerFence
     name: keepsClients ? 'fence, keep clients' : 'fence',
     yields: false,
     begin: () =>
-      escalation.climb({ askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, saveTimeoutMs }),
+      escalate(escalation, { askMs, timeoutMs: Math.max(1, untilMs - timers.nowMs()), keepsClients, saveTimeoutMs }),
     patience: () => new Promise((resolve) => void timers.after(PATIENCE_PART * timeoutMs, resolve)),
   });
 }

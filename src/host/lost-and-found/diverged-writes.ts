@@ -9,9 +9,8 @@ import {
 import type { EngineServer } from '../../engines/contract/engine.js';
 import type { CopiedWrites, CopyResult } from '../../engines/contract/diverged-writes.js';
 import type { Log } from '../../platform/log.js';
-import type { DivergenceDraft } from './draft.js';
+import type { DivergenceDraft, LostStore } from './lost-store.js';
 import type { Growth } from './growth.js';
-import type { LostStore } from './lost-store.js';
 import type { Manifest, ManifestPosition } from './manifest.js';
 
 /** A server whose data must be saved, and how. */

@@ -7,13 +7,6 @@ export interface PastFork {
   readonly seconds: number;
 }
 
-/** Remembers when the histories of servers grew. A server does not know this, nor its position before a restart. */
-export interface Growth {
-  note(server: ServerId, position: Position): void;
-  /** Null if no probe saw the server grow past its fork from `reference`. */
-  pastFork(server: ServerId, reference: Position): PastFork | null;
-}
-
 /** Probes closer together than this count as one, in ms. */
 const STEP_MS = 500;
 /** Number of steps that are kept for each server: some minutes of growth. */
@@ -26,35 +19,44 @@ interface Step {
   toMs: number;
 }
 
-/** Keeps a limited number of steps for each server, also when its process restarts. */
-export function createGrowth(nowUnixMs: () => number): Growth {
-  const known = new Map<ServerId, Step[]>();
-  return {
-    note: (server, position) => {
-      const steps = known.get(server) ?? [];
-      known.set(server, steps);
-      const last = steps.at(-1);
-      const isSame = last?.position.lineage === position.lineage;
-      if (isSame && last.position.offset >= position.offset) return;
-      const now = nowUnixMs();
-      if (isSame && now - last.fromMs < STEP_MS) {
-        last.position = position;
-        last.toMs = now;
-        return;
-      }
-      steps.push({ fromMs: now, toMs: now, position });
-      if (steps.length > MAX_STEPS) steps.shift();
-    },
-    pastFork: (server, reference) => {
-      const behind = (known.get(server) ?? []).flatMap((step) => {
-        const fork = forkOf(reference, step.position);
-        return fork !== null && fork.bytes > 0 ? [{ step, ...fork }] : [];
-      });
-      const last = behind.at(-1);
-      // The server may have passed other forks before.
-      const first = behind.find(({ lineage }) => lineage === last?.lineage);
-      if (first === undefined || last === undefined) return null;
-      return { bytes: last.bytes, seconds: Math.max(0, Math.round((last.step.toMs - first.step.fromMs) / 1000)) };
-    },
-  };
+/**
+ * Remembers when the histories of servers grew. A server does not know this, nor its position before a restart. Keeps a
+ * limited number of steps for each server, also when its process restarts.
+ */
+export class Growth {
+  readonly #known = new Map<ServerId, Step[]>();
+  readonly #nowUnixMs: () => number;
+
+  constructor(nowUnixMs: () => number) {
+    this.#nowUnixMs = nowUnixMs;
+  }
+
+  note(server: ServerId, position: Position): void {
+    const steps = this.#known.get(server) ?? [];
+    this.#known.set(server, steps);
+    const last = steps.at(-1);
+    const isSame = last?.position.lineage === position.lineage;
+    if (isSame && last.position.offset >= position.offset) return;
+    const now = this.#nowUnixMs();
+    if (isSame && now - last.fromMs < STEP_MS) {
+      last.position = position;
+      last.toMs = now;
+      return;
+    }
+    steps.push({ fromMs: now, toMs: now, position });
+    if (steps.length > MAX_STEPS) steps.shift();
+  }
+
+  /** Null if no probe saw the server grow past its fork from `reference`. */
+  pastFork(server: ServerId, reference: Position): PastFork | null {
+    const behind = (this.#known.get(server) ?? []).flatMap((step) => {
+      const fork = forkOf(reference, step.position);
+      return fork !== null && fork.bytes > 0 ? [{ step, ...fork }] : [];
+    });
+    const last = behind.at(-1);
+    // The server may have passed other forks before.
+    const first = behind.find(({ lineage }) => lineage === last?.lineage);
+    if (first === undefined || last === undefined) return null;
+    return { bytes: last.bytes, seconds: Math.max(0, Math.round((last.step.toMs - first.step.fromMs) / 1000)) };
+  }
 }

@@ -3,22 +3,10 @@ import { errorCode, errorMessage } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import { createMutex } from '../../platform/mutex.js';
 import { pause, type Timers } from '../../platform/timers.js';
-import { createGrowth } from './growth.js';
+import { Growth } from './growth.js';
 import { saveDivergedWrites, type Extent, type KeepMeans, type KeepRequest, type Kept } from './diverged-writes.js';
 import { NoRoom, type LostStore } from './lost-store.js';
 import type { Manifest } from './manifest.js';
-
-/** Saves data that the servers of one group would lose. */
-export interface LostAndFound {
-  /** Has no timeout. Saves one server after the other. Never rejects. */
-  keep(request: KeepRequest): Promise<ActionResult>;
-  /** Records the position of a server after a probe. */
-  note(server: ServerId, position: Position): void;
-  list(): Promise<readonly Manifest[]>;
-  drop(id: string): Promise<boolean>;
-  /** Ends a running copy soon, unfinished. */
-  close(): void;
-}
 
 export interface LostAndFoundOptions {
   readonly store: LostStore;
@@ -45,12 +33,8 @@ const LOOK_MS = 1000;
 /** After a copy has failed for lack of room, the next one starts only with this much more room, in bytes. */
 const MORE_BYTES = 8 * 1024 * 1024;
 
-/** One copy at a time: two would count the same free space twice, and slow each other down. */
-export function createLostAndFound(options: LostAndFoundOptions): LostAndFound {
-  return new GroupLostAndFound(options);
-}
-
-class GroupLostAndFound implements LostAndFound {
+/** Saves the diverged writes of a group, one copy at a time: two would count the same free space twice. */
+export class LostAndFound {
   readonly #options: LostAndFoundOptions;
   readonly #means: KeepMeans;
   /** Room that was not enough for a server, in bytes. */
@@ -63,10 +47,11 @@ class GroupLostAndFound implements LostAndFound {
   constructor(options: LostAndFoundOptions) {
     this.#options = options;
     this.#sweptAtMs = options.nowUnixMs();
-    const growth = createGrowth(options.nowUnixMs);
+    const growth = new Growth(options.nowUnixMs);
     this.#means = { ...options, growth, watchWrite: (written) => this.#watchWrite(written) };
   }
 
+  /** Has no timeout. Saves one server after the other. Never rejects. */
   async keep(request: KeepRequest): Promise<ActionResult> {
     const isOwn = hostOf(request.server.server) === hostOf(this.#options.monitor);
     let mayCopyAll = isOwn;
@@ -85,6 +70,7 @@ class GroupLostAndFound implements LostAndFound {
     }
   }
 
+  /** Records the position of a server after a probe. */
   note(server: ServerId, position: Position): void {
     this.#means.growth.note(server, position);
     if (this.#options.nowUnixMs() - this.#sweptAtMs >= SWEEP_MS) void this.#sweep();
@@ -99,6 +85,7 @@ class GroupLostAndFound implements LostAndFound {
     return this.#options.store.drop(this.#options.group, id);
   }
 
+  /** Ends a running copy soon, unfinished. */
   close(): void {
     this.#isClosed = true;
   }

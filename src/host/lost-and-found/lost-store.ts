@@ -1,12 +1,14 @@
-import { mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
+// Stores diverged writes on disk, within the configured size and retention.
+
+import { mkdir, readdir, rename, rm, statfs, open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorCode } from '../../platform/errors.js';
 import type { Log } from '../../platform/log.js';
 import { DurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
-import { createDraft, type DivergenceDraft } from './draft.js';
-import { formatManifest, parseManifest, type Manifest } from './manifest.js';
-import { MAX_ENTRIES, planRoom } from './room.js';
+import { formatManifest, parseManifest, sizeOf, type Manifest, type ManifestFile } from './manifest.js';
+import { createHash } from 'node:crypto';
+import type { CopySink } from '../../engines/contract/diverged-writes.js';
 
 export interface LostStoreOptions {
   /** The monitor's own `lost-and-found`; made with the first history. */
@@ -172,4 +174,130 @@ async function freeBytesOf(directory: string): Promise<number> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const { bavail, bsize } = await statfs(directory);
   return bavail * bsize;
+}
+
+/** A history that is being written. It is invisible before `commit`, and complete after it. */
+export interface DivergenceDraft {
+  open(name: string): Promise<CopySink>;
+  /** Bytes written so far. */
+  bytes(): number;
+  /** The complete files, in the order of their completion. */
+  files(): readonly ManifestFile[];
+  commit(manifest: Manifest): Promise<void>;
+  discard(): Promise<void>;
+}
+
+export interface DivergenceDraftOptions {
+  /** Exists, and is empty. */
+  readonly directory: string;
+  /** The final path of the directory, in the same parent directory. */
+  readonly destination: string;
+  /** Called before each piece: throws when there is no room for this many more bytes. */
+  readonly demandRoom: (bytes: number) => Promise<void>;
+}
+
+/** Writes files with mode 600, and records their sizes and SHA-256 sums. */
+function createDraft({ directory, destination, demandRoom }: DivergenceDraftOptions): DivergenceDraft {
+  const files: ManifestFile[] = [];
+  const unclosed = new Set<FileHandle>();
+  let written = 0;
+  return {
+    files: () => files,
+    bytes: () => written,
+    open: async (name) => {
+      const hash = createHash('sha256');
+      const handle = await open(join(directory, name), 'wx', 0o600);
+      unclosed.add(handle);
+      let bytes = 0;
+      return {
+        write: async (piece) => {
+          await demandRoom(piece.length);
+          await handle.writeFile(piece);
+          hash.update(piece);
+          bytes += piece.length;
+          written += piece.length;
+        },
+        close: async () => {
+          await handle.sync();
+          unclosed.delete(handle);
+          await handle.close();
+          files.push({ name, bytes, sha256: hash.digest('hex') });
+        },
+      };
+    },
+    commit: async (manifest) => {
+      await nodeFileSystem.writeDurably(join(directory, 'manifest.json'), formatManifest(manifest));
+      await nodeFileSystem.syncDirectory(directory);
+      await rename(directory, destination);
+      await nodeFileSystem.syncDirectory(join(destination, '..'));
+    },
+    discard: async () => {
+      for (const handle of unclosed) await handle.close();
+      await rm(directory, { recursive: true, force: true });
+    },
+  };
+}
+
+/** The stored histories, and the room that is needed; all sizes in bytes. */
+export interface RoomQuestion {
+  readonly entries: readonly Manifest[];
+  readonly wanted: number;
+  /** Bytes of the current history that are on disk already. */
+  readonly written: number;
+  /** Free bytes on the disk of this directory. */
+  readonly free: number;
+  readonly directory: string;
+  readonly maxBytes: number;
+}
+
+/** The histories to remove, and the reason why even that is not enough; null when it is. */
+export interface RoomPlan {
+  readonly reason: string | null;
+  readonly removable: readonly Manifest[];
+}
+
+/** Room that stays free for the state file and the log, in bytes. */
+const RESERVE_BYTES = 32 * 1024 * 1024;
+/** How many histories are kept at most. */
+const MAX_ENTRIES = 1000;
+
+/** A history up to this size is saved even beyond `max_bytes`: so few bytes must not keep a server away. */
+const SMALL_BYTES = 8 * 1024 * 1024;
+
+const ADVICE = 'remove some that `ts lost list` shows with `ts lost drop`';
+
+/**
+ * Decides which copies are removed to make room. Only precautionary copies can go: nobody knows whether they hold lost
+ * data, and they must not keep a server away. Data known to be lost elsewhere are never removed. If removing would not
+ * make enough room, nothing is removed.
+ */
+export function planRoom(question: RoomQuestion): RoomPlan {
+  const candidates = question.entries
+    .filter(({ lost }) => lost.bytes === null)
+    .toSorted((a, b) => (a.taken_at < b.taken_at ? -1 : 1));
+  for (let count = 0; count <= candidates.length; count++) {
+    const removable = candidates.slice(0, count);
+    if (whyNoRoom(question, removable) === null) return { reason: null, removable };
+  }
+  return { reason: whyNoRoom(question, candidates), removable: [] };
+}
+
+function whyNoRoom(question: RoomQuestion, gone: readonly Manifest[]): string | null {
+  const { entries, wanted, written, free, directory, maxBytes } = question;
+  if (entries.length - gone.length >= MAX_ENTRIES) return `${MAX_ENTRIES} histories are kept already: ${ADVICE}`;
+  const freed = bytesOf(gone);
+  const held = bytesOf(entries) - freed;
+  if (written + wanted > SMALL_BYTES && held + written + wanted > maxBytes) {
+    return `${shown(held)} are kept already, and lost_and_found.max_bytes allows ${shown(maxBytes)}: raise it, or ${ADVICE}`;
+  }
+  if (free + freed - RESERVE_BYTES >= wanted) return null;
+  return `${shown(free)} are free below ${directory}, and ${shown(wanted + RESERVE_BYTES)} are needed: make room, or ${ADVICE}`;
+}
+
+function bytesOf(entries: readonly Manifest[]): number {
+  return entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
+}
+
+function shown(bytes: number): string {
+  return bytes < 10_000_000 ? `${Math.ceil(bytes / 1000)} KB` : `${Math.ceil(bytes / 1_000_000)} MB`;
 }

@@ -34,11 +34,7 @@ const DONE = { isDone: true } as const;
  * `claim` must take an address from any host that has it, as a cloud API does. For the same reason a release is awaited
  * no longer than the right to the addresses lasts.
  */
-export function createHooksMover(options: HooksMoverOptions): VirtualAddressMover {
-  return new HooksMover(options);
-}
-
-class HooksMover implements VirtualAddressMover {
+export class HooksMover implements VirtualAddressMover {
   readonly #options: HooksMoverOptions;
   /** Commands that change something run one after the other. */
   readonly #inOrder = createMutex();

@@ -4,10 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { createKernel, type Kernel } from '../../../src/host/virtual-address/netlink/kernel.js';
 import { announcementsOf, holderIn, introductionOf, probeOf } from '../../../src/host/virtual-address/own/listener.js';
-import {
-  openWireProgram,
-  type WireProgram as Program,
-} from '../../../src/host/virtual-address/netlink/wire-program.js';
+import { WireProgram, type WireProgram as Program } from '../../../src/host/virtual-address/netlink/wire-program.js';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
 import { listLog } from '../../kit/list-log.js';
@@ -57,7 +54,7 @@ describe('quorate-wire with a list of addresses that it may touch', function () 
       if (channel === 'F') heard.push(bytes);
       else kernel.receive(bytes);
     };
-    return openWireProgram({
+    return new WireProgram({
       interfaceName: 'wire',
       timers,
       log: listLog([]),

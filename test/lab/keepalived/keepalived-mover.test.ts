@@ -1,8 +1,7 @@
 import { expect } from 'chai';
-import { openHoldGuard } from '../../../src/host/virtual-address/keepalived/hold-guard.js';
-import { createKeepalivedMover } from '../../../src/host/virtual-address/keepalived/keepalived-mover.js';
+import { openHoldGuard, createTrackFile } from '../../../src/host/virtual-address/keepalived/track-file.js';
+import { KeepalivedMover } from '../../../src/host/virtual-address/keepalived/keepalived-mover.js';
 import type { VirtualAddressMover } from '../../../src/host/virtual-address/mover.js';
-import { createTrackFile } from '../../../src/host/virtual-address/keepalived/track-file.js';
 import { createLog } from '../../../src/platform/log.js';
 import { nodeFileSystem } from '../../../src/platform/files/file-system.js';
 import { systemTimers as timers } from '../../../src/platform/timers.js';
@@ -36,7 +35,7 @@ describe('virtual addresses that the real keepalived moves', function () {
   });
 
   function moverOn(name: string): VirtualAddressMover {
-    return createKeepalivedMover({
+    return new KeepalivedMover({
       addresses: [{ address: '10.98.0.100', prefix: 32, interfaceName: 'wire' }],
       trackFile: createTrackFile({ fs: nodeFileSystem, file: hosts.trackFile(name) }),
       guard: openHoldGuard({ trackFile: hosts.trackFile(name), timers, log: owned.log }),

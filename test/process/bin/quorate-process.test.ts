@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { serverId } from '../../../sentinel/index.js';
-import { copyAppendOnlyFile } from '../../../src/engines/redis/copy/append-only-file.js';
+import { copyAppendOnlyFile } from '../../../src/engines/redis/copy/append-only.js';
 import { openLineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { uptimeAfter } from '../../../src/platform/processes/uptime.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { serverId, type ServerId } from '../../../sentinel/index.js';
-import { createServerProcess } from '../../../src/host/fence/server-process.js';
+import { createServerProcess } from '../../../src/host/fence/escalation.js';
 import { openLineCoprocess, type LineCoprocess } from '../../../src/platform/processes/coprocess.js';
 import { launcherFor } from '../../../src/platform/processes/launcher.js';
 import { systemTimers } from '../../../src/platform/timers.js';

@@ -4,7 +4,7 @@ import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { asUser, userNamed, type Owner } from '../../../src/engines/postgres/host/owner.js';
-import { using } from '../../../src/engines/postgres/host/local-session.js';
+import { using } from '../../../src/engines/postgres/host/connect.js';
 import { openSession, type Row, type Session, type SessionOptions } from '../../../src/engines/postgres/sql/session.js';
 import { AppError } from '../../../src/platform/errors.js';
 import { SERVER_PROGRAMS, processesIn, signal } from '../../../src/engines/postgres/agent/server/processes.js';

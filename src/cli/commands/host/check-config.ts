@@ -116,7 +116,7 @@ async function checkHost(io: Io, config: MonitorConfig, file: string): Promise<H
 
 async function systemHost(io: Io) {
   const { createSystemHost } = await import('../../../host/preflight/system-host.js');
-  const { findKeepalived } = await import('../../../host/virtual-address/keepalived/find-keepalived.js');
+  const { findKeepalived } = await import('../../../host/virtual-address/keepalived/keepalived-process.js');
   const { systemTimers } = await import('../../../platform/timers.js');
   return createSystemHost({
     timers: io.timers ?? systemTimers,

@@ -1,6 +1,5 @@
-import type { KeepalivedFile } from '../../../host/virtual-address/keepalived/keepalived-files.js';
-import { findKeepalived } from '../../../host/virtual-address/keepalived/find-keepalived.js';
-import { movedGroups } from '../../../host/virtual-address/keepalived/moved-groups.js';
+import { movedGroups, type KeepalivedFile } from '../../../host/virtual-address/keepalived/keepalived-files.js';
+import { findKeepalived } from '../../../host/virtual-address/keepalived/keepalived-process.js';
 import { canonicalHost } from '../../../platform/endpoint/host-port.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { AppError, EXIT } from '../../../platform/errors.js';

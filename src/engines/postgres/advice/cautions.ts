@@ -1,9 +1,9 @@
 import type { ServerId } from '../../../../sentinel/index.js';
 import { errorMessage } from '../../../platform/errors.js';
 import type { Caution, MasterChange } from '../../contract/engine.js';
-import { askAgent, type AgentPlace } from '../agent-client.js';
+import { askAgent, type AgentPlace } from '../agent-link/client.js';
 import { FOREIGN_SLOTS } from '../host/hazards.js';
-import { askServer } from '../host/other-server.js';
+import { askServer } from '../host/connect.js';
 import { listOf, type Login } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';
 

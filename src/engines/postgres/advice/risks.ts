@@ -6,7 +6,7 @@ import type { Advice } from '../../contract/engine.js';
 import { readOrEmpty } from '../host/data-directory.js';
 import { listInDatabases, unloggedTables } from '../host/databases.js';
 import { hazardsOf } from '../host/hazards.js';
-import { askServer } from '../host/other-server.js';
+import { askServer } from '../host/connect.js';
 import type { Site } from '../host/site.js';
 import { firstValue, listOf, literal, type Session } from '../sql/session.js';
 import { differences, namesText, readSettings } from './differences.js';

@@ -1,5 +1,5 @@
 import type { ServerId } from '../../../../sentinel/index.js';
-import type { Answer, AgentCommand } from '../agent-protocol.js';
+import type { Answer, AgentCommand } from '../agent-link/protocol.js';
 import { DETACHED, followedBy, hasReadOwnWal, isPaused, isReplaying, senderOf, type Facts } from '../sql/facts.js';
 import { firstValue } from '../sql/session.js';
 import { within, pause } from '../../../platform/timers.js';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { onEachLine } from '../../../platform/lines.js';
-import { hostNowMs, requestSchema, type Answer } from '../agent-protocol.js';
+import { hostNowMs, requestSchema, type Answer } from '../agent-link/protocol.js';
 import type { Agent } from './agent.js';
 
 const MAX_CONNECTIONS = 200;

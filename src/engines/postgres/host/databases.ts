@@ -1,5 +1,5 @@
 import { listOf, type Session } from '../sql/session.js';
-import { openLocal, using } from './local-session.js';
+import { openLocal, using } from './connect.js';
 import type { Site } from './site.js';
 
 /** The different values that the query gives in the databases of the server. */

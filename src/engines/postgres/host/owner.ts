@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { AppError } from '../../../platform/errors.js';
-import type { PostgresSettings } from '../keys.js';
+import type { PostgresSettings } from './keys.js';
 import { workDirOf } from './site.js';
 
 /** A user of the system. */

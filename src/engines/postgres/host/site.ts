@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { ServerId } from '../../../../sentinel/index.js';
 import type { Timers } from '../../../platform/timers.js';
-import type { PostgresGroup, PostgresSettings } from '../keys.js';
+import type { PostgresGroup, PostgresSettings } from './keys.js';
 import { loginOf, type Login } from '../sql/session.js';
 
 /** The server of this host: where its files are, and what its configuration asks for. */

@@ -1,6 +1,6 @@
 import * as z from 'zod/mini';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import { NO_RECOVERY_TARGET } from '../sql/recovery-targets.js';
+import { NO_RECOVERY_TARGET } from '../sql/facts.js';
 import type { Session } from '../sql/session.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR, type Site } from './site.js';
 import { isBeingRestored } from './data-directory.js';

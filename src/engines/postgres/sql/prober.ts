@@ -2,12 +2,10 @@ import type { ProbeResult, ServerId } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { errorCode, errorMessage } from '../../../platform/errors.js';
 import { within, type Timers } from '../../../platform/timers.js';
-import { faulty } from '../../contract/faulty.js';
-import { tlsFault } from '../../contract/tls-fault.js';
-import { replayConcern } from './concerns.js';
+import { faulty, tlsFault } from '../../contract/faults.js';
+import { replayConcern, reportOf } from './report.js';
 import { agentSays, followedBy, hasReadOwnWal, isStreaming, placeSince, readerOf, type Reader } from './facts.js';
 import { probeStartup, noDataReport, type StartupProbe } from './startup-probe.js';
-import { reportOf } from './report.js';
 import { openSession, type Login, type Session } from './session.js';
 import type { WalPlace } from './timeline.js';
 
@@ -86,7 +84,8 @@ export class Prober {
   async #ask(depth: 'pulse' | 'report', attempt: Attempt): Promise<ProbeResult> {
     const { server, isFar, timers } = this.#options;
     if (this.#link?.session.isOpen() === false) this.#drop();
-    const gapMs = Math.max(STARTUP_PROBE_GAP_MS, attempt.timeoutMs) * (isFar && this.#isStandby ? FAR_STANDBY_FACTOR : 1);
+    const gapMs =
+      Math.max(STARTUP_PROBE_GAP_MS, attempt.timeoutMs) * (isFar && this.#isStandby ? FAR_STANDBY_FACTOR : 1);
     if (timers.nowMs() - this.#startupProbedAtMs >= gapMs) {
       const said = await this.#probeStartup(attempt);
       if (said !== '')

@@ -1,3 +1,5 @@
+// Turns the facts read from a PostgreSQL server into a report for the core.
+
 import {
   healthyReport,
   serverId,
@@ -5,10 +7,10 @@ import {
   type ServerId,
   type ServerReport,
   type Shortage,
+  type Concern,
 } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../platform/endpoint/host-port.js';
 import { sizeText } from '../../../platform/values/measure-text.js';
-import { replayConcern } from './concerns.js';
 import {
   agentSays,
   detachedInEpoch,
@@ -16,6 +18,7 @@ import {
   hasBacklog,
   isDetached,
   isStreaming,
+  isPaused,
   type AgentWord,
   type Facts,
 } from './facts.js';
@@ -110,4 +113,18 @@ function detailsOf({ facts, place }: Reading): Details {
 function lagSeconds(facts: Facts): number {
   const isLevel = isStreaming(facts) && offsetOf(facts.replayed ?? '0/0') >= offsetOf(facts.received ?? '0/0');
   return isLevel ? 0 : Math.max(0, Math.round((facts.replay_age ?? 0) * 1000) / 1000);
+}
+
+/** Why a standby does not replay all that it receives; null if it does. */
+export function replayConcern(server: ServerId, facts: Facts): (Concern & { word: string; text: string }) | null {
+  if (facts.recovery_target !== null) {
+    const text = `${server} has ${facts.recovery_target} set, so a promotion would drop the WAL after that target. Remove the setting from postgresql.conf and postgresql.auto.conf, and restart the server.`;
+    return { word: 'recovery target', text };
+  }
+  if (isPaused(facts)) {
+    const text = `${server} does not replay the WAL that it receives, and would not follow a new master. Run there: select pg_wal_replay_resume()`;
+    return { word: 'replay paused', text };
+  }
+  const text = `${server} has recovery_min_apply_delay set, and would follow a new master only after that delay. Set it to 0 and reload the server, or remove the server from the group.`;
+  return facts.has_apply_delay ? { word: 'replay delayed', text } : null;
 }

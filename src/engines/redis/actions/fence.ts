@@ -1,14 +1,19 @@
+// Fences and unfences a Redis server, disconnects its clients, and kills a script that blocks the fence.
+
 import { randomUUID } from 'node:crypto';
 import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
 import type { FenceResult } from '../../contract/engine.js';
 import type { Failure } from '../connection/failure.js';
-import { transact } from '../connection/transaction.js';
+import { transact, type Words } from '../connection/transaction.js';
 import { ALLOW_COPIES, WITHHOLD_COPIES } from '../session/full-sync.js';
 import type { SaveLimits } from '../limits/master-limits.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText, type RedisReply } from '../connection/reply.js';
-import type { RedisPeer } from '../session/session.js';
+import type { RedisPeer, SessionOptions } from '../session/session.js';
 import { fenceOver, isFence, limitsIn, READ_LIMITS, wordsToSet, type WriteLimits } from '../limits/write-limits.js';
+import { within } from '../../../platform/timers.js';
+import { loginWords } from '../connection/greeting.js';
+import { ignoreLoss, openRedisLink, type RedisLink } from '../connection/link.js';
 
 /** Makes a server refuse writes: sets limits that it cannot meet, reads them back, and on a master tries a write. */
 export async function fence(peer: RedisPeer, saveLimits?: SaveLimits): Promise<FenceResult> {
@@ -103,4 +108,47 @@ function verdict({ settings, report, attempt }: Findings): FenceResult {
 
 function notFenced(reason: string): FenceResult {
   return { isDone: false, reason, server: 'answers' };
+}
+
+/** Disconnects every client but the one that asks; replicas stay. */
+export const KILL_CLIENTS: readonly Words[] = [
+  ['CLIENT', 'KILL', 'TYPE', 'normal'],
+  ['CLIENT', 'KILL', 'TYPE', 'pubsub'],
+];
+
+/** Disconnects the clients of a server, including blocked ones. */
+export async function dismiss({ link }: RedisPeer): Promise<ActionResult> {
+  const replies = await Promise.all(KILL_CLIENTS.map((words) => link.call(...words)));
+  const refusal = replies.find((reply) => reply.kind === 'error');
+  if (refusal === undefined) return { isDone: true, position: null };
+  return { isDone: false, reason: `answered CLIENT KILL with "${refusal.text}"` };
+}
+
+/**
+ * Ends a script or function that keeps the server busy and has not written yet. True when the server serves again. It has
+ * a connection of its own, because a busy server does not answer the greeting of a session.
+ */
+export async function endScript(options: SessionOptions, timeoutMs: number): Promise<boolean> {
+  const { address, tls, timers } = options;
+  const link = openRedisLink({ address, tls, onEnd: () => undefined });
+  const work = kill(link, options).catch(ignoreLoss);
+  const isEnded = await within({ timers, timeoutMs, work, onTimeout: () => false });
+  link.drop();
+  return isEnded === true;
+}
+
+async function kill(link: RedisLink, { auth }: SessionOptions): Promise<boolean> {
+  if ((await link.connected) !== null) return false;
+  const login = loginWords(auth);
+  const [, ...replies] = await Promise.all([
+    login === null ? null : link.call('AUTH', ...login),
+    link.call('SCRIPT', 'KILL'),
+    link.call('FUNCTION', 'KILL'),
+  ]);
+  if (replies.every((reply) => reply.kind === 'error')) return false;
+  // The script ends a moment after the answer.
+  for (;;) {
+    const reply = await link.ping();
+    if (reply.kind === 'value' || reply.code !== 'BUSY') return true;
+  }
 }

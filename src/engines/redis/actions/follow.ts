@@ -1,7 +1,7 @@
 import type { ActionResult, ServerId, ServerReport } from '../../../../sentinel/index.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import type { RedisAuth } from '../connection/auth.js';
-import { KILL_CLIENTS } from './clients.js';
+import type { RedisAuth } from '../connection/greeting.js';
+import { KILL_CLIENTS } from './fence.js';
 import type { Failure } from '../connection/failure.js';
 import { WITHHOLD_COPIES } from '../session/full-sync.js';
 import { readReport } from '../session/probe.js';

@@ -1,5 +1,5 @@
 import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
-import { KILL_CLIENTS } from './clients.js';
+import { KILL_CLIENTS } from './fence.js';
 import type { Failure } from '../connection/failure.js';
 import { readReport } from '../session/probe.js';
 import { refusalText, type ErrorReply, type RedisReply } from '../connection/reply.js';

@@ -1,7 +1,7 @@
 // Whether a server fits the others of its group. Settings and users are not replicated, and a replica ignores those that
 // would show a difference. So the audits of a group tell each other what they have read.
 import type { ServerId } from '../../../../sentinel/index.js';
-import { loginWords } from '../connection/auth.js';
+import { loginWords } from '../connection/greeting.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';

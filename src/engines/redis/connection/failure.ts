@@ -1,7 +1,7 @@
 import type { Fault, ProbeResult, ServerReport } from '../../../../sentinel/index.js';
 import { isTlsError } from '../../../net/tls/tls-error.js';
 import { errorCode } from '../../../platform/errors.js';
-import { tlsFault } from '../../contract/tls-fault.js';
+import { tlsFault } from '../../contract/faults.js';
 import type { ErrorReply } from './reply.js';
 
 /** Why a server could not be used: for the core, and as the rest of a sentence that begins with its address. */

@@ -1,4 +1,5 @@
-import { loginWords, type RedisAuth } from './auth.js';
+// Authenticates a new connection and identifies the server.
+
 import { failureOfReply, faultyFailure, type Failure } from './failure.js';
 import { parseInfo, parseWhole, type InfoFields } from './info.js';
 import type { RedisLink } from './link.js';
@@ -66,4 +67,16 @@ function identify(fields: InfoFields, isAuthenticated: boolean): RedisIdentity |
 function isTooOld(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
   return (major * 1000 + minor) * 1000 + patch < 6_002_007;
+}
+
+/** An ACL user, or only a password for the default user, or neither. */
+export interface RedisAuth {
+  readonly user: string | null;
+  readonly password: string | null;
+}
+
+/** The words behind AUTH; null when there is nothing to log in with. */
+export function loginWords({ user, password }: RedisAuth): readonly string[] | null {
+  if (user !== null) return [user, password ?? ''];
+  return password === null ? null : [password];
 }

@@ -1,7 +1,8 @@
+// One connection to a Redis server.
+
 import type { Socket } from 'node:net';
-import { Redis } from 'ioredis';
+import { Redis, AbstractConnector } from 'ioredis';
 import type { Address } from '../../../platform/endpoint/host-port.js';
-import { connectorOver } from './connector.js';
 import { failureOfConnect, isCutOff, type Failure } from './failure.js';
 import { errorReplyOf, type RedisReply } from './reply.js';
 import { openSocket, type PreparedTls } from './socket.js';
@@ -136,4 +137,30 @@ function clientOver(socket: Socket, onGarbage: () => void): Redis {
   // Socket errors are handled at the socket first. What remains are bytes that the library could not parse.
   client.on('error', onGarbage);
   return client;
+}
+
+export interface ConnectorOptions {
+  readonly socket: Socket;
+  /** The client library wants the connection closed, because it could not parse the bytes. */
+  readonly onGivenUp: () => void;
+}
+
+/**
+ * Lets the client library use a socket that is connected already. Quorate itself opens and closes the socket: the
+ * library would hide the reason of a failure, and would wait before it destroys a dead connection.
+ */
+function connectorOver({ socket, onGivenUp }: ConnectorOptions): new () => AbstractConnector {
+  return class extends AbstractConnector {
+    constructor() {
+      super(0);
+    }
+
+    override connect(): Promise<Socket> {
+      return Promise.resolve(socket);
+    }
+
+    override disconnect(): void {
+      onGivenUp();
+    }
+  };
 }

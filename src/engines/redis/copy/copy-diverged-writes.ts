@@ -1,15 +1,23 @@
-import type { ActionResult, Fork, Position } from '../../../../sentinel/index.js';
+// Saves the diverged writes of a former master before it is resynchronised.
+
+import type { ActionResult, Fork, Position, ServerId } from '../../../../sentinel/index.js';
 import type { CopyRequest, CopyResult } from '../../contract/diverged-writes.js';
 import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
 import { reportOf } from '../session/report.js';
 import {
   CopyFailure,
   openReplicationSocket,
+  transferRdb,
   type ReplicationSocket,
   type ReplicationSocketOptions,
 } from './replication-socket.js';
-import { transferRdb } from './rdb-transfer.js';
-import { createWriteCounter } from './write-counter.js';
+import { WriteCounter } from './write-counter.js';
+import { splitAddress } from '../../../platform/endpoint/host-port.js';
+import { promote } from '../actions/promote.js';
+import { settingOf, textOf } from '../connection/reply.js';
+import { ALLOW_COPIES, isWithholding, WITHHOLD_COPIES } from '../session/full-sync.js';
+import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
+import { copyAppendOnly } from './append-only.js';
 
 /** Everything that is needed to copy a server's data. */
 export interface CopyMeans extends ReplicationSocketOptions {
@@ -123,7 +131,7 @@ async function requestSync(means: CopyMeans, socket: ReplicationSocket, fork: Fo
 /** Copies the commands after the fork. Returns the number of writes; null when the stream is not understood. */
 async function copyStream(means: CopyMeans, socket: ReplicationSocket, fork: Fork): Promise<number | null> {
   await requestSync(means, socket, fork);
-  const counter = createWriteCounter();
+  const counter = new WriteCounter();
   const sink = await means.request.open('stream.resp');
   for (let left = fork.bytes; left > 0; ) {
     const bytes = await socket.read(left);
@@ -145,4 +153,63 @@ async function copyData(means: CopyMeans, socket: ReplicationSocket): Promise<vo
     toldAtMs = timers.nowMs();
     request.onProgress(total === null ? await askPercent() : Math.floor((100 * done) / total));
   });
+}
+
+interface Given {
+  readonly session: Session;
+  readonly request: CopyRequest;
+  readonly server: ServerId;
+  readonly options: Omit<SessionOptions, 'address'>;
+}
+
+const QUESTION_MS = 2000;
+const DETACH_MS = 5000;
+
+/** The questions of a copy on the server's ordinary connection, while the data come on a separate one. */
+export function meansOf({ session, request, server, options: { auth, tls, timers } }: Given): CopyMeans {
+  const ask = <T>(task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> =>
+    session.run({ kind: 'question', timeoutMs: QUESTION_MS, task, otherwise: () => null });
+  return {
+    request,
+    address: splitAddress(server),
+    auth,
+    tls,
+    timers,
+    detach: () =>
+      session.run({
+        kind: 'action',
+        timeoutMs: DETACH_MS,
+        task: (peer) => promote(peer, { opens: false, limits: null }),
+        otherwise: ({ why }) => ({ isDone: false, reason: why }),
+      }),
+    allowingCopy: async (start) => {
+      const isException = await ask(makeException);
+      try {
+        return await start();
+      } finally {
+        if (isException === true) await ask(({ link }) => link.call(...WITHHOLD_COPIES));
+      }
+    },
+    askPercent: () => ask(readSavedPercent),
+    copyAppendOnly: async () => copyAppendOnly({ server, appendonly: await ask(readAppendOnly), request, timers }),
+  };
+}
+
+/** Replicas that wait would get the same copy, so they are disconnected first. */
+async function makeException({ link }: RedisPeer): Promise<boolean> {
+  if (!(await isWithholding(link))) return false;
+  await Promise.all([link.call('CLIENT', 'KILL', 'TYPE', 'replica'), link.call(...ALLOW_COPIES)]);
+  return true;
+}
+
+async function readAppendOnly({ link }: RedisPeer): Promise<string | null> {
+  return settingOf(await link.call('CONFIG', 'GET', 'appendonly'));
+}
+
+/** Only a save that is under way has these fields. */
+async function readSavedPercent({ link }: RedisPeer): Promise<number | null> {
+  const info = parseInfo(textOf(await link.call('INFO', 'persistence')));
+  const done = parseWhole(info.get('current_save_keys_processed'));
+  const total = parseWhole(info.get('current_save_keys_total'));
+  return done === null || total === null || total === 0 ? null : Math.min(100, Math.floor((100 * done) / total));
 }

@@ -66,32 +66,34 @@ export function stricter(own: WriteLimits | null, configured: WriteLimits): Writ
 
 /**
  * Reads the write limits of a master without a second round trip. If the last answer came from a master, limits and
- * role are asked for together.
+ * role are asked for together. If the server forbids CONFIG, it is not asked again on this connection.
  */
-export interface LimitsReader {
-  /** Must be called together with INFO, so that both go in one packet. */
-  foresee(): Promise<WriteLimits | null>;
-  /** The limits for the role in the INFO reply; null for a replica, or when the server does not tell. */
-  settle(role: 'master' | 'replica', foreseen: WriteLimits | null): Promise<WriteLimits | null>;
-}
+export class LimitsReader {
+  readonly #link: RedisLink;
+  #role: 'master' | 'replica' = 'master';
+  #isForbidden = false;
 
-/** If the server forbids CONFIG, it is not asked again on this connection. */
-export function createLimitsReader(link: RedisLink): LimitsReader {
-  let role: 'master' | 'replica' = 'master';
-  let isForbidden = false;
-  const read = async (): Promise<WriteLimits | null> => {
-    if (isForbidden) return null;
-    const reply = await link.call(...READ_LIMITS);
-    isForbidden = isForbidding(reply);
+  constructor(link: RedisLink) {
+    this.#link = link;
+  }
+
+  /** Must be called together with INFO, so that both go in one packet. */
+  async foresee(): Promise<WriteLimits | null> {
+    return this.#role === 'master' ? this.#read() : null;
+  }
+
+  /** The limits for the role in the INFO reply; null for a replica, or when the server does not tell. */
+  async settle(told: 'master' | 'replica', foreseen: WriteLimits | null): Promise<WriteLimits | null> {
+    const expected = this.#role;
+    this.#role = told;
+    if (told === 'replica') return null;
+    return expected === 'master' ? foreseen : this.#read();
+  }
+
+  async #read(): Promise<WriteLimits | null> {
+    if (this.#isForbidden) return null;
+    const reply = await this.#link.call(...READ_LIMITS);
+    this.#isForbidden = isForbidding(reply);
     return limitsIn(reply);
-  };
-  return {
-    foresee: async () => (role === 'master' ? read() : null),
-    settle: async (told, foreseen) => {
-      const expected = role;
-      role = told;
-      if (told === 'replica') return null;
-      return expected === 'master' ? foreseen : read();
-    },
-  };
+  }
 }

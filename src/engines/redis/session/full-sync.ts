@@ -5,17 +5,6 @@ import { settingOf } from '../connection/reply.js';
 import type { Words } from '../connection/transaction.js';
 import { isFence, limitsIn, READ_LIMITS } from '../limits/write-limits.js';
 
-/**
- * Keeps a server that may have come back with old data from giving its replicas a full copy, which would replace their
- * newer data (docs/internals/adr/0056-no-copy-before-acceptance.md). A promotion or an unfence allows copies again.
- */
-export interface FullSyncGuard {
-  /** Must be given the report of every probe. Sends commands only if the state of the server has changed. */
-  tend(link: RedisLink, report: ServerReport): Promise<void>;
-  /** True once for a process that was found as a fenced master: its file may not withhold copies yet. */
-  takeFirstOpening(): boolean;
-}
-
 const DELAY = 'repl-diskless-sync-delay';
 /** The maximum that Redis accepts, in seconds. */
 const FOR_EVER = 2_147_483_647;
@@ -25,28 +14,34 @@ export const WITHHOLD_COPIES: Words = ['CONFIG', 'SET', DELAY, String(FOR_EVER)]
 /** Replicas get a full copy at once. */
 export const ALLOW_COPIES: Words = ['CONFIG', 'SET', DELAY, '0'];
 
-/** For one server, through all its connections and processes. */
-export function createFullSyncGuard(): FullSyncGuard {
-  let process = { instance: '', isFirstOpeningDue: false };
-  let tended = '';
-  return {
-    tend: async (link, { instance, role, isFenced, upstream }) => {
-      const isFencedMaster = role === 'master' && isFenced === true;
-      if (process.instance !== instance) process = { instance, isFirstOpeningDue: isFencedMaster };
-      const state = [instance, isFenced, upstream?.master, upstream?.isLinked].join();
-      if (state === tended) return;
-      if (isFencedMaster) await withhold(link);
-      else if ((isFenced === false || upstream?.isLinked === true) && (await isWithholding(link))) {
-        await link.call(...ALLOW_COPIES);
-      }
-      tended = state;
-    },
-    takeFirstOpening: () => {
-      const { isFirstOpeningDue } = process;
-      process = { ...process, isFirstOpeningDue: false };
-      return isFirstOpeningDue;
-    },
-  };
+/**
+ * Keeps a server that may have come back with old data from giving its replicas a full copy, which would replace their
+ * newer data (docs/internals/adr/0056-no-copy-before-acceptance.md). A promotion or an unfence allows copies again. For
+ * one server, through all its connections and processes.
+ */
+export class FullSyncGuard {
+  #process = { instance: '', isFirstOpeningDue: false };
+  #tended = '';
+
+  /** Must be given the report of every probe. Sends commands only if the state of the server has changed. */
+  async tend(link: RedisLink, { instance, role, isFenced, upstream }: ServerReport): Promise<void> {
+    const isFencedMaster = role === 'master' && isFenced === true;
+    if (this.#process.instance !== instance) this.#process = { instance, isFirstOpeningDue: isFencedMaster };
+    const state = [instance, isFenced, upstream?.master, upstream?.isLinked].join();
+    if (state === this.#tended) return;
+    if (isFencedMaster) await withhold(link);
+    else if ((isFenced === false || upstream?.isLinked === true) && (await isWithholding(link))) {
+      await link.call(...ALLOW_COPIES);
+    }
+    this.#tended = state;
+  }
+
+  /** True once for a process that was found as a fenced master: its file may not withhold copies yet. */
+  takeFirstOpening(): boolean {
+    const { isFirstOpeningDue } = this.#process;
+    this.#process = { ...this.#process, isFirstOpeningDue: false };
+    return isFirstOpeningDue;
+  }
 }
 
 /** Whether the server gives no full copy until it is told to. */

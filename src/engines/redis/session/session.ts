@@ -1,13 +1,12 @@
 import { within, type Timers } from '../../../platform/timers.js';
 import type { Address } from '../../../platform/endpoint/host-port.js';
-import type { RedisAuth } from '../connection/auth.js';
+import { greet, type RedisAuth, type RedisIdentity } from '../connection/greeting.js';
 import { isTlsError } from '../../../net/tls/tls-error.js';
 import { failureOfConnect, faultyFailure, silence, type Failure } from '../connection/failure.js';
-import { greet, type RedisIdentity } from '../connection/greeting.js';
-import { createFullSyncGuard, type FullSyncGuard } from './full-sync.js';
+import { FullSyncGuard } from './full-sync.js';
 import { createLineage, type Lineage } from './lineage.js';
 import { LinkLost, openRedisLink, type RedisLink } from '../connection/link.js';
-import { createLimitsReader, type LimitsReader } from '../limits/write-limits.js';
+import { LimitsReader } from '../limits/write-limits.js';
 import { createPriorityReader } from './priority.js';
 import { createVitalsReader, type Vitals } from './vitals.js';
 import type { PreparedTls } from '../connection/socket.js';
@@ -100,7 +99,7 @@ export function createSession(options: SessionOptions): Session {
     listeners: new Set(),
     metListeners: new Set(),
     lineages: createLineage(),
-    fullSync: options.hasLeases === true ? createFullSyncGuard() : null,
+    fullSync: options.hasLeases === true ? new FullSyncGuard() : null,
   };
   return {
     run: (job) => runJob(state, options, job),
@@ -192,7 +191,7 @@ function connect(state: State, options: SessionOptions): Connection {
       for (const listener of state.metListeners) listener(identity);
       const readPriority = createPriorityReader(link, options.timers);
       const readVitals = createVitalsReader(link, options.timers);
-      const limitsReader = createLimitsReader(link);
+      const limitsReader = new LimitsReader(link);
       const latestProbe = { hasReported: false };
       const readers = { readPriority, readVitals, limitsReader };
       return {

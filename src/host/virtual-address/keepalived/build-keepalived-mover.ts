@@ -4,13 +4,12 @@ import { isOwnAddress, ownInterfaces } from '../../../platform/endpoint/own-addr
 import type { Log } from '../../../platform/log.js';
 import { nodeFileSystem } from '../../../platform/files/file-system.js';
 import type { Timers } from '../../../platform/timers.js';
-import { openHoldGuard } from './hold-guard.js';
+import { openHoldGuard, createTrackFile } from './track-file.js';
 import { keepalivedFiles } from './keepalived-files.js';
-import { createKeepalivedMover } from './keepalived-mover.js';
+import { KeepalivedMover } from './keepalived-mover.js';
 import { runningKeepalived } from './keepalived-process.js';
 import { createKeepalivedWatch } from './keepalived-watch.js';
 import type { VirtualAddressFinding, VirtualAddressMover } from '../mover.js';
-import { createTrackFile } from './track-file.js';
 
 interface BuildMoverOptions {
   readonly config: MonitorConfig;
@@ -36,7 +35,7 @@ export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig
     timers,
     onChange: (problem) => onVirtualAddressDoubt(name, problem),
   });
-  return createKeepalivedMover({
+  return new KeepalivedMover({
     addresses,
     trackFile: createTrackFile({ fs: nodeFileSystem, file: keepalived.trackFile }),
     guard: openHoldGuard({ trackFile: keepalived.trackFile, timers, log }),

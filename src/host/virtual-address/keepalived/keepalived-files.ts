@@ -1,9 +1,10 @@
+// Generates the keepalived configuration for the groups that use it.
+
 import { PlanError, renderFiles, type AddressPlan, type FilePlan } from 'keepalived-conf';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
-import type { KeepalivedFileConfig } from '../../../config/keepalived-config.js';
+import type { KeepalivedFileConfig, KeepalivedConfig } from '../../../config/keepalived-config.js';
 import { AppError } from '../../../platform/errors.js';
-import { movedGroups, type MovedGroup } from './moved-groups.js';
 import { virtualAddressText } from '../../../config/virtual-address.js';
 
 /** The complete keepalived.conf of one host. */
@@ -59,4 +60,16 @@ function hostsOf({ servers }: GroupConfig): readonly string[] {
 /** The address serves as name, because all hosts know it. keepalived accepts no colons in names. */
 function nameOf(address: string): string {
   return address.replaceAll(':', '-');
+}
+
+/** A group whose addresses keepalived moves. */
+export type MovedGroup = GroupConfig & { readonly keepalived: KeepalivedConfig };
+
+/** The groups of a configuration whose addresses keepalived moves. */
+export function movedGroups({ groups }: Pick<MonitorConfig, 'groups'>): readonly MovedGroup[] {
+  return groups.filter(isMoved);
+}
+
+function isMoved(group: GroupConfig): group is MovedGroup {
+  return group.addressMode === 'keepalived' && group.keepalived !== null && group.virtualAddresses.length > 0;
 }

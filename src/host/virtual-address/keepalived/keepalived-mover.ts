@@ -1,9 +1,8 @@
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
 import { within, pause, type Cancel, type Timers } from '../../../platform/timers.js';
-import type { HoldGuard } from './hold-guard.js';
+import type { HoldGuard, TrackFile } from './track-file.js';
 import type { KeepalivedWatch } from './keepalived-watch.js';
 import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from '../mover.js';
-import type { TrackFile } from './track-file.js';
 import { virtualAddressText, type VirtualAddress } from '../../../config/virtual-address.js';
 
 export interface KeepalivedMoverOptions {
@@ -34,11 +33,7 @@ const GUARD_LAG_MS = 40;
  * three missed adverts, and gives them up at once. The permission lasts only as long as the right to the addresses. If
  * this process cannot withdraw it, a guard does.
  */
-export function createKeepalivedMover(options: KeepalivedMoverOptions): VirtualAddressMover {
-  return new TrackFileMover(options);
-}
-
-class TrackFileMover implements VirtualAddressMover {
+export class KeepalivedMover implements VirtualAddressMover {
   readonly #options: KeepalivedMoverOptions;
   #heldSinceMs: number | null = null;
   #problem: string | null = null;

@@ -1,4 +1,7 @@
+// Finds the keepalived executable and its running process.
+
 import { nodeFileSystem } from '../../../platform/files/file-system.js';
+import { isExecutable } from '../../../platform/processes/executable.js';
 
 const MAX_BYTES = 64;
 
@@ -15,4 +18,9 @@ export async function runningKeepalived(pidFile: string): Promise<number | null>
 
 function textOf(file: string): Promise<string> {
   return nodeFileSystem.readText(file, MAX_BYTES).catch(() => '');
+}
+
+/** The path of the program; null when it is not installed. Users often lack these folders in PATH. */
+export function findKeepalived(): string | null {
+  return ['/usr/sbin/keepalived', '/usr/local/sbin/keepalived', '/sbin/keepalived'].find(isExecutable) ?? null;
 }

@@ -1,8 +1,9 @@
+// Runs `quorate-wire`, and frames the messages exchanged with it.
+
 import type { Log } from '../../../platform/log.js';
 import { Coprocess } from '../../../platform/processes/coprocess.js';
 import { launcherFor, type Launcher } from '../../../platform/processes/launcher.js';
 import type { Timers } from '../../../platform/timers.js';
-import { createWireDecoder, wireFrame, type WireChannel, type WireMessage } from './wire-frames.js';
 
 export interface WireProgramOptions {
   readonly interfaceName: string;
@@ -17,25 +18,10 @@ export interface WireProgramOptions {
  * Raw frames and netlink for one interface. Node has neither, so the program `quorate-wire` is kept running for them.
  * If it ends, the next message starts it again, but not at once.
  */
-export interface WireProgram {
-  /** False when the message could not be sent, because the program does not run. */
-  send(channel: WireChannel, bytes: Buffer): boolean;
-  /** False when the program has ended or could not be started: no earlier message can take effect any more. */
-  isRunning(): boolean;
-  /** Why frames or netlink are not available; null when no problem is known. */
-  problem(): string | null;
-  close(): Promise<void>;
-}
-
-/** Starts the program. */
-export function openWireProgram(options: WireProgramOptions): WireProgram {
-  return new HeldWire(options);
-}
-
-class HeldWire implements WireProgram {
+export class WireProgram {
   readonly #options: WireProgramOptions;
   readonly #program: Coprocess;
-  #decoder = createWireDecoder();
+  #decoder = new WireDecoder();
   #problem: string | null = null;
   #isClosed = false;
 
@@ -47,7 +33,7 @@ class HeldWire implements WireProgram {
       greeting: wireFrame('I', Buffer.from(interfaceName)),
       timers,
       onStart: () => {
-        this.#decoder = createWireDecoder();
+        this.#decoder = new WireDecoder();
         this.#problem = null;
       },
       onOutput: (piece) => this.#take(piece),
@@ -55,14 +41,17 @@ class HeldWire implements WireProgram {
     });
   }
 
+  /** False when the message could not be sent, because the program does not run. */
   send(channel: WireChannel, bytes: Buffer): boolean {
     return this.#program.send(wireFrame(channel, bytes));
   }
 
+  /** False when the program has ended or could not be started: no earlier message can take effect any more. */
   isRunning(): boolean {
     return this.#program.isRunning();
   }
 
+  /** Why frames or netlink are not available; null when no problem is known. */
   problem(): string | null {
     return this.#problem;
   }
@@ -92,5 +81,49 @@ class HeldWire implements WireProgram {
     this.#problem = `quorate-wire: ${reason}`;
     if (!this.#isClosed)
       this.#options.log.warn({ interface: this.#options.interfaceName, reason }, 'quorate-wire ended');
+  }
+}
+
+/** What a message between this process and the program `quorate-wire` is about. */
+export type WireChannel = 'I' | 'F' | 'R' | 'D' | 'G' | 'S';
+
+/**
+ * One message: the interface name (I), an Ethernet frame (F), netlink for addresses and routes (R), netlink to find and
+ * reset connections (D), an order for the guard (G), or a status word of the program (S).
+ */
+export interface WireMessage {
+  readonly channel: string;
+  readonly bytes: Buffer;
+}
+
+/** Larger than anything that the kernel hands over at once. */
+const MAX_BYTES = 262_144;
+
+/** A message as it goes over the pipe: length, channel, bytes. */
+export function wireFrame(channel: WireChannel, bytes: Buffer): Buffer {
+  const head = Buffer.alloc(5);
+  head.writeUInt32BE(1 + bytes.length);
+  head.write(channel, 4, 'latin1');
+  return Buffer.concat([head, bytes]);
+}
+
+/**
+ * Puts messages together from pieces of any size. Starts with an empty buffer.
+ */
+export class WireDecoder {
+  #rest: Buffer = Buffer.alloc(0);
+
+  /** The messages that are complete now; null when the bytes are no message. After that nothing more can be read. */
+  push(piece: Buffer): readonly WireMessage[] | null {
+    this.#rest = this.#rest.length === 0 ? piece : Buffer.concat([this.#rest, piece]);
+    const messages: WireMessage[] = [];
+    while (this.#rest.length >= 5) {
+      const length = this.#rest.readUInt32BE(0);
+      if (length < 1 || length > MAX_BYTES) return null;
+      if (this.#rest.length < 4 + length) break;
+      messages.push({ channel: this.#rest.toString('latin1', 4, 5), bytes: this.#rest.subarray(5, 4 + length) });
+      this.#rest = this.#rest.subarray(4 + length);
+    }
+    return messages;
   }
 }

@@ -1,13 +1,15 @@
+// Claims, renews and releases one virtual address on this host.
+
 import type { AddressChange, Copy, KernelAddress } from '../netlink/address-message.js';
-import { createAnnouncer, type Announcer } from './announcer.js';
+import { Announcer } from './announcer.js';
 import { obstacleOf, problemOf } from './address-problems.js';
-import { introduceToGateway } from './gateway.js';
-import { announcementsOf } from './listener.js';
-import { macText } from '../../../platform/endpoint/ip-bytes.js';
+import { announcementsOf, introductionOf } from './listener.js';
+import { macText, macBytes } from '../../../platform/endpoint/ip-bytes.js';
 import type { VirtualAddressReport } from '../mover.js';
 import type { AssignmentOptions } from './assignment-options.js';
 import { ConflictDetector } from './conflict-detector.js';
 import { virtualAddressText, type VirtualAddress } from '../../../config/virtual-address.js';
+import type { NetworkLink } from './network-interface.js';
 
 /** Why an address cannot be held; null when it is. */
 export type FailureReason = string | null;
@@ -37,7 +39,7 @@ export class AddressAssignment {
   constructor(options: AssignmentOptions) {
     this.#options = options;
     this.wanted = options.wanted;
-    this.#announcer = createAnnouncer({ timers: options.timers, announce: (shot) => this.#announce(shot) });
+    this.#announcer = new Announcer({ timers: options.timers, announce: (shot) => this.#announce(shot) });
     const isHeld = () => this.#held !== null;
     this.#detector = new ConflictDetector({ ...options, isHeld, onPeer: () => this.#announcer.start() });
     this.#stopWatching = options.link.watch((change) => this.#see(change));
@@ -275,4 +277,33 @@ export interface ClaimOptions {
 
 function isSame(a: Copy, b: Copy): boolean {
   return a.address === b.address && a.prefix === b.prefix && a.interfaceIndex === b.interfaceIndex;
+}
+
+export interface GatewayOptions {
+  readonly link: NetworkLink;
+  readonly address: string;
+  readonly interfaceIndex: number;
+  readonly mac: Buffer;
+  /** Checked again just before sending: only the holder may speak for an address. */
+  readonly isHeld: () => boolean;
+  readonly timeoutMs: number;
+}
+
+/**
+ * Addresses for documentation (RFC 5737, RFC 3849). No host has a special route to them, so the kernel answers with the
+ * default route.
+ */
+const FAR_AWAY = { ipv4: '192.0.2.1', ipv6: '2001:db8::1' } as const;
+
+/** Sends the default gateway a question from the virtual address: some learn only from frames to themselves. */
+async function introduceToGateway(options: GatewayOptions): Promise<void> {
+  const { link, address, interfaceIndex, mac, isHeld, timeoutMs } = options;
+  const farAway = address.includes(':') ? FAR_AWAY.ipv6 : FAR_AWAY.ipv4;
+  const way = await link.kernel.route(farAway, interfaceIndex, timeoutMs);
+  const gateway = way.isDone ? (way.value?.gateway ?? null) : null;
+  if (gateway === null) return;
+  const entries = await link.kernel.neighbours(timeoutMs);
+  const known = entries.isDone ? entries.value.find((each) => each.address === gateway) : undefined;
+  const gatewayMac = known === undefined ? null : macBytes(known.mac);
+  if (isHeld()) link.sendFrame(introductionOf({ address, mac, gateway, gatewayMac }));
 }

@@ -6,7 +6,7 @@ import { createKernel, type Kernel } from '../netlink/kernel.js';
 import { removeRequest, type AddressChange, type Copy } from '../netlink/address-message.js';
 import { macBytes } from '../../../platform/endpoint/ip-bytes.js';
 import { uptimeAfter } from '../../../platform/processes/uptime.js';
-import { openWireProgram } from '../netlink/wire-program.js';
+import { WireProgram } from '../netlink/wire-program.js';
 
 export interface NetworkLinkOptions {
   readonly interfaceName: string;
@@ -50,7 +50,7 @@ export interface NetworkLink {
 export function openNetworkLink({ interfaceName, timers, log }: NetworkLinkOptions): NetworkLink {
   const listeners = new Set<(frame: Buffer) => void>();
   const watchers = new Set<(change: AddressChange) => void>();
-  const wire = openWireProgram({
+  const wire = new WireProgram({
     interfaceName,
     timers,
     log,

@@ -36,11 +36,7 @@ const GRACE_MS = 40;
  * Moves addresses without keepalived or hooks. The kernel holds them for a limited time, and they are announced on the
  * link.
  */
-export function createQuorateMover(options: QuorateMoverOptions): VirtualAddressMover {
-  return new OwnMover(options);
-}
-
-class OwnMover implements VirtualAddressMover {
+export class QuorateMover implements VirtualAddressMover {
   readonly #options: QuorateMoverOptions;
   readonly #links: readonly NetworkLink[];
   readonly #assignments: readonly AddressAssignment[];

@@ -2,7 +2,7 @@ import { connect, createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { announcementsOf } from '../../../../src/host/virtual-address/own/listener.js';
 import { openNetworkLink } from '../../../../src/host/virtual-address/own/network-interface.js';
-import { createQuorateMover } from '../../../../src/host/virtual-address/own/quorate-mover.js';
+import { QuorateMover } from '../../../../src/host/virtual-address/own/quorate-mover.js';
 import { createLog } from '../../../../src/platform/log.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 import { FLOOD_LANES, type MoverPlan, type MoverQuestion } from './mover-client.js';
@@ -14,7 +14,7 @@ const findings: string[] = [];
 const connections: Socket[] = [];
 const ENOUGH_CONNECTIONS = 200;
 const MAX_CONNECTIONS = 5000;
-const mover = createQuorateMover({
+const mover = new QuorateMover({
   overridesStrangers: false,
   ...plan,
   timers,

@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import { serverId, type ServerId, type ServerReport } from '../../../../sentinel/index.js';
 import { readConfig } from '../../../../src/config/read.js';
 import type { EngineServer, GroupNote } from '../../../../src/engines/contract/engine.js';
-import { askAgent } from '../../../../src/engines/postgres/agent-client.js';
-import { agentSocket, type AgentCommand } from '../../../../src/engines/postgres/agent-protocol.js';
+import { askAgent } from '../../../../src/engines/postgres/agent-link/client.js';
+import { agentSocket, type AgentCommand } from '../../../../src/engines/postgres/agent-link/protocol.js';
 import { listLog } from '../../list-log.js';
-import { using } from '../../../../src/engines/postgres/host/local-session.js';
+import { using } from '../../../../src/engines/postgres/host/connect.js';
 import { postgresKind } from '../../../../src/engines/postgres/postgres-kind.js';
-import { isPostgresGroup } from '../../../../src/engines/postgres/keys.js';
+import { isPostgresGroup } from '../../../../src/engines/postgres/host/keys.js';
 import { openSession, type Session } from '../../../../src/engines/postgres/sql/session.js';
 import { writeQuorateConfig } from '../../../../tools/local-hosts/monitor-process.js';
 import {

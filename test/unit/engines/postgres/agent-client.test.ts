@@ -4,7 +4,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { AgentLink } from '../../../../src/engines/postgres/agent-client.js';
+import { AgentLink } from '../../../../src/engines/postgres/agent-link/client.js';
 import { onEachLine } from '../../../../src/platform/lines.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';
 

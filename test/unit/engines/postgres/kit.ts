@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { serverId, type ServerId } from '../../../../sentinel/index.js';
 import type { Site } from '../../../../src/engines/postgres/host/site.js';
-import { POSTGRES_KEYS, type PostgresSettings } from '../../../../src/engines/postgres/keys.js';
+import { POSTGRES_KEYS, type PostgresSettings } from '../../../../src/engines/postgres/host/keys.js';
 import type { Facts } from '../../../../src/engines/postgres/sql/facts.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { ActionResult } from '../../../../sentinel/index.js';
-import { createActionQueue, type ActionRequest } from '../../../../src/host/fence/action-queue.js';
+import { ActionQueue, type ActionRequest } from '../../../../src/host/fence/action-queue.js';
 
 const OK: ActionResult = { isDone: true, position: null };
 
@@ -8,13 +8,13 @@ describe('the actions in the queue of a server', () => {
   let begun: string[];
   let ends: Map<string, (result?: ActionResult) => void>;
   let isWantedOf: Map<string, () => boolean>;
-  let queue: ReturnType<typeof createActionQueue>;
+  let queue: ActionQueue;
 
   beforeEach(() => {
     begun = [];
     ends = new Map();
     isWantedOf = new Map();
-    queue = createActionQueue();
+    queue = new ActionQueue();
   });
 
   const ask = (name: string, patience: ActionRequest['patience'] = null): Promise<ActionResult> =>

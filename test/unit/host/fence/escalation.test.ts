@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { serverId, type ActionResult } from '../../../../sentinel/index.js';
 import type { EngineServer, FenceResult } from '../../../../src/engines/contract/engine.js';
-import { createEscalation } from '../../../../src/host/fence/escalation.js';
+import { escalate, type EscalationOptions } from '../../../../src/host/fence/escalation.js';
 import { done, failed, skipped, type FenceOutcome, type FenceAttempt } from '../../../../src/host/fence/method.js';
 import { systemTimers } from '../../../../src/platform/timers.js';
 import { listLog } from '../../../kit/list-log.js';
@@ -32,7 +32,7 @@ describe('the escalation', () => {
       fence: () => Promise.resolve(fence),
       dismiss: () => (dismiss === 'breaks' ? Promise.reject(new Error('defect')) : Promise.resolve(dismiss)),
     };
-    const escalation = createEscalation({
+    const escalation: EscalationOptions = {
       engineServer: engineServer as EngineServer,
       serverProcess: { learn: () => undefined, stop: () => outcome(stop) },
       portBlock: {
@@ -46,8 +46,8 @@ describe('the escalation', () => {
       timers: systemTimers,
       log: listLog(lines),
       onFenceAttempt: (report) => reports.push(report),
-    });
-    const result = await escalation.climb({
+    };
+    const result = await escalate(escalation, {
       askMs: 45,
       timeoutMs: 100,
       keepsClients,

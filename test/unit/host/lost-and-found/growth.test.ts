@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { createGrowth } from '../../../../src/host/lost-and-found/growth.js';
+import { Growth } from '../../../../src/host/lost-and-found/growth.js';
 import { S, at } from '../../../kit/worlds/lab.js';
 
 const PROMOTED = at(1500, 'new', { lineage: 'old', forkOffset: 1000 });
 
 function watch(looks: readonly (readonly [atMs: number, offset: number, lineage?: string])[]) {
   let now = 0;
-  const growth = createGrowth(() => now);
+  const growth = new Growth(() => now);
   for (const [atMs, offset, lineage = 'old'] of looks) {
     now = atMs;
     growth.note(S(5), at(offset, lineage));

@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import type { EngineServer, FenceResult } from '../../../../src/engines/contract/engine.js';
 import type { CopyRequest, CopyResult } from '../../../../src/engines/contract/diverged-writes.js';
 import { createLostStore } from '../../../../src/host/lost-and-found/lost-store.js';
-import { createLostAndFound, type LostAndFound } from '../../../../src/host/lost-and-found/lost-and-found.js';
+import { LostAndFound } from '../../../../src/host/lost-and-found/lost-and-found.js';
 import type { Timers } from '../../../../src/platform/timers.js';
 import { M, S, at, reportOf } from '../../../kit/worlds/lab.js';
 
@@ -45,8 +45,8 @@ describe('saving the history of a server', () => {
     const space = { maxBytes: 10 ** 9, freeBytes: async () => freeBytes };
     const store = createLostStore({ directory, nowUnixMs, nowMs: () => now, log, ...space });
     const options = { store, group: 'telemetry', keepMs: 3_600_000, timers, nowUnixMs, log };
-    lostAndFound = createLostAndFound({ ...options, monitor: M(5) });
-    elsewhere = createLostAndFound({ ...options, monitor: M(6) });
+    lostAndFound = new LostAndFound({ ...options, monitor: M(5) });
+    elsewhere = new LostAndFound({ ...options, monitor: M(6) });
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Manifest } from '../../../../src/host/lost-and-found/manifest.js';
-import { planRoom, type RoomQuestion } from '../../../../src/host/lost-and-found/room.js';
+import { planRoom, type RoomQuestion } from '../../../../src/host/lost-and-found/lost-store.js';
 
 const GB = 1_000_000_000;
 

@@ -1,7 +1,7 @@
 import { networkInterfaces } from 'node:os';
 import { expect } from 'chai';
 import { announcementsOf, probeOf } from '../../../../src/host/virtual-address/own/listener.js';
-import { inspectInterface } from '../../../../src/host/preflight/inspect-interface.js';
+import { inspectInterface } from '../../../../src/host/preflight/system-host.js';
 import { OWN_MAC, fakeLink, type FakeLink } from '../virtual-address/own/fake-link.js';
 
 const MAC = Buffer.from('020000000066', 'hex');

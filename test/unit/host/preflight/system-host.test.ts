@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { missingIn, readCapabilities } from '../../../../src/host/preflight/capabilities.js';
+import { missingIn, readCapabilities } from '../../../../src/host/preflight/host-view.js';
 import { createSystemHost } from '../../../../src/host/preflight/system-host.js';
 import { identify } from '../../../../src/platform/processes/process-identity.js';
 import { systemTimers as timers } from '../../../../src/platform/timers.js';

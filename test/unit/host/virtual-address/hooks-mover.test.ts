@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { createHooksMover } from '../../../../src/host/virtual-address/hooks-mover.js';
-import type { VirtualAddressFinding } from '../../../../src/host/virtual-address/mover.js';
+import { HooksMover } from '../../../../src/host/virtual-address/hooks-mover.js';
+import type { VirtualAddressFinding, VirtualAddressMover } from '../../../../src/host/virtual-address/mover.js';
 import type { RunCommand } from '../../../../src/platform/processes/run-command.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
@@ -26,7 +26,7 @@ function moverWith(answers: Record<string, Answer | Answer[]> = {}) {
     return new Promise((resolve) => signal?.addEventListener('abort', () => resolve('broken off')));
   };
   const onFinding = (finding: VirtualAddressFinding) => void findings.push(finding);
-  const mover = createHooksMover({ addresses: ADDRESSES, hooks: HOOKS, run, timers, onFinding });
+  const mover: VirtualAddressMover = new HooksMover({ addresses: ADDRESSES, hooks: HOOKS, run, timers, onFinding });
   const count = (name: string) => ran.filter((each) => each.startsWith(name)).length;
   return { timers, ran, count, answers, findings, mover };
 }

@@ -1,13 +1,15 @@
+// Decides whether an existing data directory may join the group.
+
 import { existsSync, rmSync } from 'node:fs';
 import { errorMessage } from '../../../../platform/errors.js';
-import type { Problem } from '../../agent-protocol.js';
+import type { Problem } from '../../agent-link/protocol.js';
 import { contentOf, standbySignal, systemIdOf } from '../../host/data-directory.js';
-import { systemIdsOf } from '../../host/other-server.js';
+import { systemIdsOf } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
-import { notEmpty, otherCluster } from '../../host/strangers.js';
 import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
 import { asFoundMarker, replaceFile } from '../server/files.js';
 import type { AgentContext } from '../context.js';
+import type { ServerId } from '../../../../../sentinel/index.js';
 
 /**
  * Takes the database for that of the group if another server has the same one, or if it is the first of the group.
@@ -47,4 +49,18 @@ async function whyNotFirst({ site, postmaster, sessions, group }: AgentContext):
 /** What to do when the agent cannot log in. */
 export function loginAdvice({ owner }: Site, reason: string): string {
   return `its agent cannot log in (${reason}). It needs a superuser ${owner}, and this first line in pg_hba.conf: local all ${owner} peer`;
+}
+
+/** The problem of a database that is not a copy of the one on `other`. */
+export function otherCluster({ dataDir }: Site, other: ServerId): Problem {
+  const detail = `its database is not a copy of that of ${other} (another system identifier). If you do not need it, stop the server and empty ${dataDir}: then it is cloned`;
+  return { fault: 'other-cluster', detail };
+}
+
+/** The problem of a data directory with files that are no database. */
+function notEmpty({ dataDir }: Site): Problem {
+  return {
+    fault: 'not-ready',
+    detail: `${dataDir} holds no database, but is not empty. Empty it: then the server is cloned`,
+  };
 }

@@ -1,10 +1,10 @@
 import type { Concern } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
-import type { Problem } from '../../agent-protocol.js';
-import { askServer } from '../../host/other-server.js';
+import type { Problem } from '../../agent-link/protocol.js';
+import { askServer } from '../../host/connect.js';
 import { missingRole } from '../../host/role.js';
 import { leftRecoveryTargets, missingSettings } from '../../host/wanted-settings.js';
-import { STANDBY_SILENCE_MS } from '../../keys.js';
+import { STANDBY_SILENCE_MS } from '../../host/keys.js';
 import { followedBy, isStreaming, type Facts } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
 import { isAdopted } from '../rejoin/copy-data.js';
@@ -13,8 +13,7 @@ import { noteOwnTimeline } from '../server/own-wal.js';
 import { adopt } from './adoption.js';
 import { hostsOf, type AgentContext } from '../context.js';
 import { readinessOf, type Readiness } from './readiness.js';
-import { repairReplication, type Following } from './replication.js';
-import { keepSlots } from './slots.js';
+import { repairReplication, keepSlots, type Following } from './replication.js';
 import { noteWaiting, syncNamesNow } from './standbys.js';
 import type { Watchdog } from './watchdog.js';
 

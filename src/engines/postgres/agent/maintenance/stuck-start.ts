@@ -1,6 +1,6 @@
 import type { ServerId } from '../../../../../sentinel/index.js';
 import type { PidFile } from '../../host/data-directory.js';
-import { askServer } from '../../host/other-server.js';
+import { askServer } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { followedBy, isDetached } from '../../sql/facts.js';
 import { lsnOf, offsetOf } from '../../sql/timeline.js';

@@ -1,6 +1,6 @@
 import { errorCode, errorMessage } from '../../../../platform/errors.js';
 import { isDiskFull } from '../../host/data-directory.js';
-import { STANDBY_SILENCE_MS } from '../../keys.js';
+import { STANDBY_SILENCE_MS } from '../../host/keys.js';
 import { agentName, followedBy, hasReadOwnWal, type AgentWord, type Facts } from '../../sql/facts.js';
 import { literal, type Session } from '../../sql/session.js';
 import { within } from '../../../../platform/timers.js';

@@ -1,6 +1,5 @@
 import { forkOf, type Fork, type ServerId } from '../../../../../sentinel/index.js';
-import { openLocal, using } from '../../host/local-session.js';
-import { askServer } from '../../host/other-server.js';
+import { openLocal, using, askServer } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { readerOf, type Facts } from '../../sql/facts.js';
 import type { Session } from '../../sql/session.js';

@@ -1,7 +1,7 @@
 import type { CopyProgress, ServerId } from '../../../../../sentinel/index.js';
 import { errorMessage } from '../../../../platform/errors.js';
 import { contentOf } from '../../host/data-directory.js';
-import { askServer } from '../../host/other-server.js';
+import { askServer } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { readerOf } from '../../sql/facts.js';
 import type { Copy } from '../../sql/startup-probe.js';

@@ -1,7 +1,8 @@
+// Keeps clients out of a running server through pg_hba.conf, and verifies that they are rejected.
+
 import * as z from 'zod/mini';
 import { readPidFile } from '../../host/data-directory.js';
-import { isFenceInForce } from '../../host/fence-test.js';
-import { isHbaClosed, rulesOf, writeHba } from '../../host/hba.js';
+import { isHbaClosed, rulesOf, writeHba, FENCE_TEST_USER } from '../../host/hba.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
 import { firstValue, literal } from '../../sql/session.js';
@@ -10,6 +11,8 @@ import { flush } from './files.js';
 import { SERVER_PROGRAMS, processesIn, signal, titleOf, worksIn } from './processes.js';
 import { readSetting } from './run-program.js';
 import type { Sessions } from './sessions.js';
+import { connect } from 'node:net';
+import { join } from 'node:path';
 
 export interface HbaFenceOptions {
   readonly site: Site;
@@ -165,4 +168,31 @@ function isLoggingIn(pid: number, site: Site): boolean {
   if (title === '' || /^(?:logger|stats collector|archiver)\b/.test(title) || pid === readPidFile(site)?.pid)
     return false;
   return !ours.some((start) => title.startsWith(start));
+}
+
+const PROTOCOL_3 = 196_608;
+/** The message AuthenticationCleartextPassword. */
+const PASSWORD_REQUEST = Buffer.from('R\0\0\0\x08\0\0\0\x03');
+
+/**
+ * Whether the running server uses the rules of the fence. The file cannot tell: after a reload that has failed the
+ * server keeps its old rules, even if the file is right by now. This begins a login and drops it, which is not logged.
+ */
+function isFenceInForce(site: Site): Promise<boolean> {
+  const found = readPidFile(site);
+  if (found === null) return Promise.resolve(false);
+  const fields = Buffer.from(`user\0${FENCE_TEST_USER}\0\0`);
+  const head = Buffer.alloc(8);
+  head.writeInt32BE(head.length + fields.length);
+  head.writeInt32BE(PROTOCOL_3, 4);
+  return new Promise((resolve) => {
+    const socket = connect(join(found.socketDir, `.s.PGSQL.${found.port}`));
+    socket.write(Buffer.concat([head, fields]));
+    socket.once('data', (answer: Buffer) => {
+      resolve(answer.equals(PASSWORD_REQUEST));
+      socket.destroy();
+    });
+    socket.on('error', () => resolve(false));
+    socket.on('close', () => resolve(false));
+  });
 }

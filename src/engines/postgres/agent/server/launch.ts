@@ -5,7 +5,7 @@ import { errorMessage } from '../../../../platform/errors.js';
 import { isBeingRestored, readOrEmpty, readPidFile, standbySignal } from '../../host/data-directory.js';
 import type { Site } from '../../host/site.js';
 import { listensWell } from '../../host/wanted-settings.js';
-import { NO_RECOVERY_TARGET } from '../../sql/recovery-targets.js';
+import { NO_RECOVERY_TARGET } from '../../sql/facts.js';
 import { asFoundMarker, forgetLaterTimelines, setOffline, startsAsStandby } from './files.js';
 import { removeUnfinishedSwitch } from './own-wal.js';
 import { isInState } from './processes.js';

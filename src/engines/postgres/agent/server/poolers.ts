@@ -1,7 +1,7 @@
 import { joinAddress } from '../../../../platform/endpoint/host-port.js';
 import { isOwnAddress, ownInterfaces } from '../../../../platform/endpoint/own-address.js';
 import { errorMessage } from '../../../../platform/errors.js';
-import { using } from '../../host/local-session.js';
+import { using } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { AGENT_NAME } from '../../sql/facts.js';
 import { openSession } from '../../sql/session.js';

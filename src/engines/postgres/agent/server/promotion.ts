@@ -1,8 +1,10 @@
-import { writeFileSync } from 'node:fs';
+// Promotes a standby.
+
+import { writeFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ServerId } from '../../../../../sentinel/index.js';
 import { readOrEmpty, type PidFile } from '../../host/data-directory.js';
-import { openLocal, using } from '../../host/local-session.js';
+import { openLocal, using } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { hasBacklog, isPaused, type Facts } from '../../sql/facts.js';
 import { firstValue } from '../../sql/session.js';
@@ -12,7 +14,6 @@ import { flush, historyFile, removeSegments, reserveTimelines } from './files.js
 import type { HbaFence } from './hba-fence.js';
 import { signal } from './processes.js';
 import type { Sessions } from './sessions.js';
-import { removeUnloggedContent } from './unlogged.js';
 
 /** What a promotion needs. */
 export interface Promotion {
@@ -132,4 +133,36 @@ const WAKE_REPLAY = 'select pg_sleep(0.005), pg_reload_conf()';
 
 function markerOf({ workDir }: Site): string {
   return join(workDir, 'promoted');
+}
+
+/**
+ * Removes the content of unlogged tables and indexes from a standby, as PostgreSQL does at each start. A copy of the master
+ * brings it along if such an index was being built, and a promotion crashes on it.
+ */
+function removeUnloggedContent({ dataDir }: Site): void {
+  const version = `PG_${readOrEmpty(join(dataDir, 'PG_VERSION')).trim()}_`;
+  const tablespaces = pathsIn(join(dataDir, 'pg_tblspc')).flatMap((link) => pathsIn(link, version));
+  for (const database of [join(dataDir, 'base'), ...tablespaces].flatMap((directory) => pathsIn(directory))) {
+    const names = namesIfThere(database);
+    // Only an unlogged relation has such a file. It is the empty form, of which the promotion makes the others.
+    const unlogged = new Set(names.filter((name) => name.endsWith('_init')).map((name) => Number.parseInt(name, 10)));
+    if (unlogged.size === 0) continue;
+    for (const name of names.filter((each) => unlogged.has(Number.parseInt(each, 10)) && !each.includes('_init')))
+      rmSync(join(database, name), { force: true });
+  }
+}
+
+function pathsIn(directory: string, prefix = ''): readonly string[] {
+  return namesIfThere(directory)
+    .filter((name) => name.startsWith(prefix))
+    .map((name) => join(directory, name));
+}
+
+/** The replay may remove a directory at any moment. */
+function namesIfThere(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
+  }
 }

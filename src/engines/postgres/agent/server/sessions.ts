@@ -1,4 +1,4 @@
-import { openLocal } from '../../host/local-session.js';
+import { openLocal } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { readerOf, type Facts, type Reader } from '../../sql/facts.js';
 import { firstValue, literal, type Session } from '../../sql/session.js';

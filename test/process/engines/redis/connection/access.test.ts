@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { expect } from 'chai';
-import type { RedisAuth } from '../../../../../src/engines/redis/connection/auth.js';
+import type { RedisAuth } from '../../../../../src/engines/redis/connection/greeting.js';
 import { answered, done, notDone } from '../../../../kit/contract/engine-contract.js';
 import { freshHost } from '../../../../kit/servers/loopback.js';
 import { startRedis, stopAllRedis, type RedisProcess } from '../../../../kit/servers/redis-server.js';

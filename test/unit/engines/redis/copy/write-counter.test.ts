@@ -1,9 +1,9 @@
 import { expect } from 'chai';
-import { createWriteCounter } from '../../../../../src/engines/redis/copy/write-counter.js';
+import { WriteCounter } from '../../../../../src/engines/redis/copy/write-counter.js';
 import { encodeCommand } from '../../../../../src/net/resp-codec/request-encoder.js';
 
 const count = (pieces: readonly Buffer[]): number | null => {
-  const counter = createWriteCounter();
+  const counter = new WriteCounter();
   for (const piece of pieces) counter.feed(piece);
   return counter.count();
 };

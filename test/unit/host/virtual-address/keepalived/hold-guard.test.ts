@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { openHoldGuard, type HoldGuard } from '../../../../../src/host/virtual-address/keepalived/hold-guard.js';
+import { openHoldGuard, type HoldGuard } from '../../../../../src/host/virtual-address/keepalived/track-file.js';
 import { createLog } from '../../../../../src/platform/log.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { createKeepalivedMover } from '../../../../../src/host/virtual-address/keepalived/keepalived-mover.js';
-import type { VirtualAddressFinding } from '../../../../../src/host/virtual-address/mover.js';
+import { KeepalivedMover } from '../../../../../src/host/virtual-address/keepalived/keepalived-mover.js';
+import type { VirtualAddressFinding, VirtualAddressMover } from '../../../../../src/host/virtual-address/mover.js';
 import type { TrackFile } from '../../../../../src/host/virtual-address/keepalived/track-file.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
@@ -36,7 +36,7 @@ function moverWith({ number = false, here = [], watchProblem }: Given = {}) {
   /** The orders to the guard, and its answer. */
   const guard = { orders: [] as number[], answer: Promise.resolve<string | null>(null), isClosed: false };
   const watch = { start: () => Promise.resolve(), problem: () => watchProblem ?? null, close: () => undefined };
-  const mover = createKeepalivedMover({
+  const mover: VirtualAddressMover = new KeepalivedMover({
     addresses: ADDRESSES,
     trackFile,
     guard: {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { createWireDecoder, wireFrame } from '../../../../../src/host/virtual-address/netlink/wire-frames.js';
+import { WireDecoder, wireFrame } from '../../../../../src/host/virtual-address/netlink/wire-program.js';
 
 const FRAMES = [
   wireFrame('S', Buffer.from('ready')),
@@ -10,20 +10,20 @@ const ALL = Buffer.concat(FRAMES);
 
 describe('the messages of the wire', () => {
   it('are the same whole, byte by byte, and split at each place', () => {
-    const whole = createWireDecoder().push(ALL);
+    const whole = new WireDecoder().push(ALL);
     expect(whole?.map(({ channel, bytes }) => `${channel}${bytes.length}`)).to.deep.equal(['S5', 'R0', 'F60']);
-    const decoder = createWireDecoder();
+    const decoder = new WireDecoder();
     const single = [...ALL].flatMap((byte) => decoder.push(Buffer.from([byte])) ?? []);
     expect(single).to.deep.equal(whole);
     for (let at = 0; at <= ALL.length; at++) {
-      const halves = createWireDecoder();
+      const halves = new WireDecoder();
       const parts = [...(halves.push(ALL.subarray(0, at)) ?? []), ...(halves.push(ALL.subarray(at)) ?? [])];
       expect(parts).to.deep.equal(whole);
     }
   });
 
   it('end if a length is impossible', () => {
-    expect(createWireDecoder().push(Buffer.from([0, 0, 0, 0, 0]))).to.equal(null);
-    expect(createWireDecoder().push(Buffer.from([0xff, 0, 0, 0, 0]))).to.equal(null);
+    expect(new WireDecoder().push(Buffer.from([0, 0, 0, 0, 0]))).to.equal(null);
+    expect(new WireDecoder().push(Buffer.from([0xff, 0, 0, 0, 0]))).to.equal(null);
   });
 });

@@ -1,7 +1,6 @@
 import { expect } from 'chai';
 import { createLog } from '../../../../../src/platform/log.js';
-import { openWireProgram, type WireProgram } from '../../../../../src/host/virtual-address/netlink/wire-program.js';
-import type { WireMessage } from '../../../../../src/host/virtual-address/netlink/wire-frames.js';
+import { WireProgram, type WireMessage } from '../../../../../src/host/virtual-address/netlink/wire-program.js';
 import { waitFor } from '../../../../kit/wait-for.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
@@ -21,7 +20,7 @@ describe('the connection to quorate-wire', () => {
     const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
     const onMessage = (message: WireMessage) => message.channel === 'I' || heard.push(message);
     const launcher = { name: 'quorate-wire', command, socket: null };
-    const wire = openWireProgram({ interfaceName: 'eth0', timers, log, onMessage, launcher });
+    const wire = new WireProgram({ interfaceName: 'eth0', timers, log, onMessage, launcher });
     opened.push(wire);
     return { wire, heard, timers };
   };

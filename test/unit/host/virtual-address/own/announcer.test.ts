@@ -1,12 +1,12 @@
 import { expect } from 'chai';
-import { createAnnouncer } from '../../../../../src/host/virtual-address/own/announcer.js';
+import { Announcer } from '../../../../../src/host/virtual-address/own/announcer.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
 
 describe('announcements', () => {
   it('are sent at once, in the first second, some seconds later, and then every minute', () => {
     const timers = createManualTimers();
     const sentMs: number[] = [];
-    const announcer = createAnnouncer({ timers, announce: () => sentMs.push(timers.nowMs()) > 0 });
+    const announcer = new Announcer({ timers, announce: () => sentMs.push(timers.nowMs()) > 0 });
     announcer.start();
     timers.advance(130_000);
     expect(sentMs).to.deep.equal([0, 100, 300, 1200, 2500, 5000, 10_000, 70_000, 130_000]);
@@ -15,7 +15,7 @@ describe('announcements', () => {
   it('end when the right to the address ends', () => {
     const timers = createManualTimers();
     let count = 0;
-    createAnnouncer({ timers, announce: () => ++count < 3 }).start();
+    new Announcer({ timers, announce: () => ++count < 3 }).start();
     timers.advance(100_000);
     expect(count).to.equal(3);
   });
@@ -23,7 +23,7 @@ describe('announcements', () => {
   it('end when they are stopped, and can start again', () => {
     const timers = createManualTimers();
     const sentMs: number[] = [];
-    const announcer = createAnnouncer({ timers, announce: () => sentMs.push(timers.nowMs()) > 0 });
+    const announcer = new Announcer({ timers, announce: () => sentMs.push(timers.nowMs()) > 0 });
     announcer.start();
     timers.advance(150);
     announcer.stop();

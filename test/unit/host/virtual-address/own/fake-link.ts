@@ -3,8 +3,7 @@ import type {
   Copy,
   KernelAddress,
 } from '../../../../../src/host/virtual-address/netlink/address-message.js';
-import type { Kernel } from '../../../../../src/host/virtual-address/netlink/kernel.js';
-import type { KernelResult } from '../../../../../src/host/virtual-address/netlink/netlink-requests.js';
+import type { Kernel, KernelResult } from '../../../../../src/host/virtual-address/netlink/kernel.js';
 import type { NetworkLink } from '../../../../../src/host/virtual-address/own/network-interface.js';
 import type { NeighbourEntry } from '../../../../../src/host/virtual-address/netlink/neighbour-table.js';
 

@@ -1,6 +1,6 @@
 import { arpAnnouncements } from '../../../../../src/host/virtual-address/own/arp.js';
 import { bytesOf } from '../../../../../src/platform/endpoint/ip-bytes.js';
-import { createQuorateMover } from '../../../../../src/host/virtual-address/own/quorate-mover.js';
+import { QuorateMover } from '../../../../../src/host/virtual-address/own/quorate-mover.js';
 import { holderIn } from '../../../../../src/host/virtual-address/own/listener.js';
 import { createLog } from '../../../../../src/platform/log.js';
 import { createManualTimers } from '../../../../kit/manual-timers.js';
@@ -20,7 +20,7 @@ export function moverWith(
   const findings: string[] = [];
   const doubts: (string | null)[] = [];
   const { log } = createLog({ level: 'error', name: 'test', onFault: () => undefined });
-  const mover = createQuorateMover({
+  const mover = new QuorateMover({
     addresses,
     hosts: ['10.0.0.5', '10.0.0.6'],
     overridesStrangers,

@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net';
-import { errorCode, errorMessage } from '../../platform/errors.js';
-import type { Cancel, Timers } from '../../platform/timers.js';
-import type { CopyRequest, CopyResult, CopySink } from '../contract/diverged-writes.js';
-import { linesOf, onEachLine } from '../../platform/lines.js';
-import { answerSchema, hostNowMs, type Answer, type AgentCommand } from './agent-protocol.js';
+import { errorCode, errorMessage } from '../../../platform/errors.js';
+import type { Cancel, Timers } from '../../../platform/timers.js';
+import type { CopyRequest, CopyResult, CopySink } from '../../contract/diverged-writes.js';
+import { linesOf, onEachLine } from '../../../platform/lines.js';
+import { answerSchema, hostNowMs, type Answer, type AgentCommand } from './protocol.js';
 
 /** Where the agent is. */
 export interface AgentPlace {

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { MAX_MEMBERS, epoch, monitorId, serverId } from '../../../sentinel/index.js';
-import { readAddress } from '../../platform/endpoint/host-port.js';
-import type { Home } from '../contract/engine-kind.js';
+import { MAX_MEMBERS, epoch, monitorId, serverId } from '../../../../sentinel/index.js';
+import { readAddress } from '../../../platform/endpoint/host-port.js';
+import type { Home } from '../../contract/engine-kind.js';
 
 /** Where the agent of a group listens. Only the monitor and root may enter this directory. */
 export function agentSocket({ directory, group }: Pick<Home, 'directory' | 'group'>): string {

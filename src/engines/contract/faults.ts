@@ -1,4 +1,6 @@
-import { faulty } from './faulty.js';
+// Probe results for a server that answers but cannot be supervised.
+
+import type { Fault, ProbeResult } from '../../../sentinel/index.js';
 
 /** Why TLS with a server has failed, and what to change; null for any other error. Drivers wrap it as a `cause`. */
 export function tlsFault(error: unknown, depth = 0): ReturnType<typeof faulty> | null {
@@ -40,3 +42,8 @@ const FAILURES: readonly (readonly [codes: RegExp, problem: string, advice: stri
     'check that it speaks TLS at this port, and whether it requires groups[].tls.cert_file',
   ],
 ];
+
+/** The server answers, but cannot be supervised. */
+export function faulty(fault: Fault, detail: string): Extract<ProbeResult, { readonly kind: 'faulty' }> {
+  return { kind: 'faulty', fault, detail: detail.slice(0, 500) };
+}

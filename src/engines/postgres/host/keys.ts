@@ -1,10 +1,10 @@
 import { isIP } from 'node:net';
 import * as z from 'zod/mini';
-import { optional, optionalList, required, withDefault } from '../../platform/values/key.js';
-import type { Kind } from '../../platform/values/reading.js';
-import { endpoint } from '../../platform/values/address.js';
-import { flag, oneOf, text, wholeNumber } from '../../platform/values/word.js';
-import type { EngineSettings } from '../contract/engine-kind.js';
+import { optional, optionalList, required, withDefault } from '../../../platform/values/key.js';
+import type { Kind } from '../../../platform/values/reading.js';
+import { endpoint } from '../../../platform/values/address.js';
+import { flag, oneOf, text, wholeNumber } from '../../../platform/values/word.js';
+import type { EngineSettings } from '../../contract/engine-kind.js';
 
 const absolutePath: Kind<string> = {
   form: 'an absolute path',
