@@ -15,7 +15,7 @@ import { absence, earlyAnswer } from './request-checks.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
-/** What an operator's request would do if it were made now. `src/texts/preview-text.ts` writes the sentence. */
+/** What an operator's request would do if it were made now. `src/texts/forecast-text.ts` writes the sentence. */
 export type Preview =
   /** It would end at once: refused, or with nothing left to do. */
   | { readonly kind: 'answered'; readonly outcome: Outcome }

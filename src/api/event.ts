@@ -6,8 +6,7 @@ import type { AuditEntry } from '../net/client-limits/audit.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { printable } from '../platform/values/printable.js';
 import { isoTime } from '../platform/values/times.js';
-import { eventName } from '../texts/event-names.js';
-import { eventText } from '../texts/event-text.js';
+import { eventName, eventText, type EventRemark } from '../texts/events.js';
 import { requestText } from '../texts/request-text.js';
 import type { ReportedEvent } from './event-id.js';
 import { publicFields } from './fact.js';
@@ -32,12 +31,6 @@ export const eventDocumentSchema = documentSchema(() => ({
   data: z.record(z.string(), z.unknown()),
 }));
 export type EventDocument = Infer<typeof eventDocumentSchema>;
-
-/** What a monitor adds to an event: the end of its sentence, and more fields. */
-export interface EventRemark {
-  readonly text: string;
-  readonly data: EventDocument['data'];
-}
 
 export function eventDocument(
   group: string,
@@ -88,7 +81,7 @@ export function sampleEvent({ group, epoch, version, self, master }: GroupSnapsh
     group,
     event: 'test',
     at: isoTime(atUnixMs),
-    text: `this is a test: nothing has happened. ${self} has sent it`,
+    text: `test notification from ${self}`,
     reported_by: self,
     epoch,
     version,

@@ -7,7 +7,7 @@ import { shownAddresses } from '../platform/endpoint/host-port.js';
 import { isoTime, toSeconds } from '../platform/values/times.js';
 import { noteText } from '../texts/notes.js';
 import type { Labels } from '../texts/status-text.js';
-import { muteText } from '../texts/vote-refusal-text.js';
+import { muteText } from '../texts/voting-text.js';
 import { factDocument, factDocumentSchema } from './fact.js';
 import { groupStatus, isServing, GROUP_STATUSES } from './group-status.js';
 import { documentSchema, orNull, type Infer } from './schema.js';

@@ -3,7 +3,7 @@
 import { hostOf, type GroupSnapshot, type Fault, type ServerSnapshot, type View } from '../../sentinel/index.js';
 import { NOT_READY } from '../engines/member/member-state.js';
 import { statusText } from '../texts/status-text.js';
-import { muteText } from '../texts/vote-refusal-text.js';
+import { muteText } from '../texts/voting-text.js';
 import { groupStatus, isDrained, type GroupStatus } from './group-status.js';
 
 /** What a monitor tells a load balancer about the server on its own host. */

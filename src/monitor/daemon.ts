@@ -16,7 +16,7 @@ import { createRequests } from './requests/pending-requests.js';
 import { createRelays, type Relays } from './requests/relay.js';
 import type { Supervisor } from '../api/supervisor.js';
 import { watchGroup, type GroupSurroundings } from './watched-group.js';
-import { remarkOn } from '../api/event-remark.js';
+import { remarkOn } from '../texts/events.js';
 import { requestEvent } from '../api/event.js';
 import { answerOf, type Answer } from '../texts/refusals.js';
 

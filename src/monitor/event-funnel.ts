@@ -1,5 +1,6 @@
 import type { GroupEvent, MonitorId } from '../../sentinel/index.js';
-import { eventDocument, type EventRemark } from '../api/event.js';
+import { eventDocument } from '../api/event.js';
+import type { EventRemark } from '../texts/events.js';
 import type { CrashPoint, Supervisor } from '../api/supervisor.js';
 import { createEventIds } from '../api/event-id.js';
 import type { EventFile } from '../events/history/event-file.js';
@@ -12,7 +13,7 @@ import type { Log } from '../platform/log.js';
 import type { Timers } from '../platform/timers.js';
 
 /**
- * Every event of this monitor passes here. It gets its id, is told to all who listen, and goes into the history, from
+ * Every event of this monitor passes here. It gets its id, is passed to the listeners, and goes into the history, from
  * which the notifications are sent.
  */
 export interface EventFunnel extends Pick<Supervisor, 'listen' | 'simulateFailure'> {

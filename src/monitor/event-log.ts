@@ -3,8 +3,7 @@ import { RateLimitedLog } from '../platform/rate-limited-log.js';
 import type { Log } from '../platform/log.js';
 import type { Supervisor } from '../api/supervisor.js';
 import type { Timers } from '../platform/timers.js';
-import { eventDetail } from '../texts/announcement-text.js';
-import { eventName } from '../texts/event-names.js';
+import { eventDetail, eventName } from '../texts/events.js';
 
 export interface EventLogOptions {
   readonly supervisor: Pick<Supervisor, 'listen'>;

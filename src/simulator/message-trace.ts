@@ -1,7 +1,7 @@
 import { hostOf, type Effect, type Message } from '../../sentinel/index.js';
 import type { Observer, Site } from './model/site.js';
 import { actRefusalText } from '../texts/refusals.js';
-import { voteRefusalText } from '../texts/vote-refusal-text.js';
+import { voteRefusalText } from '../texts/voting-text.js';
 
 /** Adds the messages of the monitors to the trace, without heartbeats. */
 export function traceMessages(site: Site): Observer {

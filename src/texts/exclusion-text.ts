@@ -1,5 +1,8 @@
+// Explains why a replica cannot be promoted, and suggests the commands with which an operator can pick a master.
+
 import type { Exclusion, JudgedReplica, ServerId, ServerProspect } from '../../sentinel/index.js';
 import { durationText, sizeText } from '../platform/values/measure-text.js';
+import { shownAddresses } from '../platform/endpoint/host-port.js';
 
 /** Why a server cannot be promoted; "it" is the server. */
 export function exclusionText(exclusion: Exclusion): string {
@@ -62,4 +65,9 @@ export function forceText(server: ServerId): string {
 
 function isExcluded(prospect: ServerProspect): prospect is Extract<ServerProspect, { readonly kind: 'excluded' }> {
   return prospect.kind === 'excluded';
+}
+
+/** The command that makes the first of these servers the master. They must be all servers of the group. */
+export function orderCommand(servers: readonly ServerId[]): string {
+  return `ts add server ${servers.map(shownAddresses(servers)).join(' ')}`;
 }

@@ -1,8 +1,12 @@
-import type { HostLoss, ServerProspect } from '../../sentinel/index.js';
+// Describes what would happen if a server or host failed (`ts why`), or if a change were applied (`--dry-run`).
+
+import type { HostLoss, ServerProspect, Fate, Loss, Preview } from '../../sentinel/index.js';
 import { exclusionText } from './exclusion-text.js';
-import { backoffText, pauseText } from './pause-text.js';
+import { backoffText, pauseText } from './maintenance-text.js';
 import { stopText } from './status-text.js';
-import { voterCountText } from './voter-count-text.js';
+import { voterCountText } from './voting-text.js';
+import { durationText, sizeText } from '../platform/values/measure-text.js';
+import { printable } from '../platform/values/printable.js';
 
 /** Whether a server would be promoted now; the server is the subject of the sentence. */
 export function prospectText(prospect: ServerProspect): string {
@@ -52,3 +56,76 @@ function lackText({ replicas }: Extract<HostLoss, { readonly kind: 'noSuccessor'
   if (replicas.length === 0) return 'there is no other server';
   return replicas.map((replica) => `${replica.server} cannot take over: ${exclusionText(replica)}`).join('; ');
 }
+
+type Change = Exclude<Preview, { readonly kind: 'answered' }>;
+
+/** What a request would do, and what it would cost. `cautions`: what the engine knows besides. */
+export function previewText(
+  preview: Change,
+  cautions: readonly { readonly text: string; readonly isLoss: boolean }[] = [],
+): string {
+  const isLossless = cautions.every(({ isLoss }) => !isLoss);
+  return [changeText(preview, isLossless), ...cautions.map(({ text }) => printable(text))].join(' ');
+}
+
+function changeText(preview: Change, isLossless: boolean): string {
+  switch (preview.kind) {
+    case 'move':
+      return (
+        `${preview.master} would become the master in the place of ${preview.former}. ` +
+        `No write would be taken until it has caught up${isLossless ? ', and none would be lost' : ''}. After ${durationText(preview.timeoutMs)} the move would be undone.`
+      );
+    case 'promotion':
+      return `${preview.master} would be promoted${formerText(preview)}. ${dataLossText(preview)}`;
+    case 'forcedPromotion': {
+      const former = preview.former === preview.master ? '' : formerText(preview);
+      return `${preview.master} would be promoted by force${former}. ${forcedLossText(preview)}`;
+    }
+    case 'reset':
+      return resetText(preview);
+    case 'newOrder':
+      return `The order would be ${preview.order.join(', ')}; ${preview.master} would stay the master.`;
+  }
+}
+
+type Promotion = Extract<Preview, { readonly kind: 'promotion' }>;
+
+function formerText({ former }: Pick<Promotion, 'former'>): string {
+  return former === null ? '' : ` in the place of ${former}, which is down`;
+}
+
+function dataLossText({ missingBytes }: Pick<Promotion, 'missingBytes'>): string {
+  return missingBytes === 0
+    ? 'It has all writes that the monitors know of.'
+    : `It lacks ${sizeText(missingBytes)} of the writes: they would be lost.`;
+}
+
+function resetText({ lost, voters, master, promotion, waitMs }: Extract<Preview, { readonly kind: 'reset' }>): string {
+  const role =
+    promotion === null
+      ? `${master} would stay the master.`
+      : `${master} would be promoted. ${forcedLossText(promotion)}`;
+  return (
+    `The hosts of ${lost.join(', ')} would be removed, after ${durationText(waitMs)} of silence. Only ${voters.join(', ')} would vote. ${role} ` +
+    'Writes that the lost hosts took after the last contact would be lost. ' +
+    'Make sure that they are off, and stay off: if they are only cut off from here, there will be two masters.'
+  );
+}
+
+function forcedLossText({ data, missingBytes, isBarred, others }: Loss): string {
+  const own = data === 'comparable' ? dataLossText({ missingBytes: missingBytes ?? 0 }) : DATA[data];
+  const barred = isBarred === true ? ['It is listed in never_promote.'] : [];
+  return [...barred, own, ...others.map(({ server, fate }) => `${server} ${FATES[fate]}.`)].join(' ');
+}
+
+const DATA = {
+  none: 'It has no data: the group would continue empty.',
+  unknown: 'It has data of unknown age: any number of acknowledged writes may be lost.',
+  stateless: 'Quorate knows of no data in this group.',
+};
+
+const FATES: Readonly<Record<Fate, string>> = {
+  saved: 'would become its replica, after data that differ are saved (ts lost list)',
+  'saved-on-return': 'does not answer; if it returns, data that differ are saved first',
+  overwritten: 'would copy its data, and nothing would be saved: back it up first if you need what it has',
+};

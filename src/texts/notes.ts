@@ -1,13 +1,10 @@
-import type { FirstStart, MonitorId, Note, ServerId, ServerProspect } from '../../sentinel/index.js';
+import type { FirstStart, MonitorId, Note, Removal, ServerId, ServerProspect } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
-import { removalText } from './announcement-text.js';
-import { backoffText, pauseText } from './pause-text.js';
-import { orderCommand } from './order-command.js';
-import { acceptLossText, forceText, replicasText } from './exclusion-text.js';
-import { muteText } from './vote-refusal-text.js';
-import { voterCountText } from './voter-count-text.js';
-import { writeStopText } from './write-stop-text.js';
-import { zonedTime } from '../platform/values/times.js';
+import { backoffText, pauseText } from './maintenance-text.js';
+import { orderCommand, acceptLossText, forceText, replicasText } from './exclusion-text.js';
+import { muteText, voterCountText } from './voting-text.js';
+import { writeStopText } from './status-text.js';
+import { isoTime, zonedTime } from '../platform/values/times.js';
 import { durationText } from '../platform/values/measure-text.js';
 
 type NoteOf<K extends Note['kind']> = Extract<Note, { readonly kind: K }>;
@@ -194,4 +191,20 @@ function successorText(note: NoteOf<'noSuccessor'>, prospects: readonly ServerPr
     return `The master ${master} is running but cannot serve, and ${reasons}.${way === null ? '' : ` To continue, ${way}.`}`;
   }
   return `The master ${master} is down and ${reasons}. Start the master again${way === null ? '' : `, or ${way}`}.`;
+}
+
+/** What the operator of a removed host should know, without a full stop. */
+export function removalText({ group, monitor, server, atUnixMs }: Removal): string {
+  const kept = server === null ? '' : `, and ${server} is kept from taking writes`;
+  const command =
+    server === null ? `ts add arbiter ${splitAddress(monitor ?? '').host}` : `ts add host ${splitAddress(server).host}`;
+  return (
+    `This host was removed from group ${group} at ${secondText(atUnixMs)}: it does not vote${kept}. ` +
+    `To add it again, on a member: ${command}`
+  );
+}
+
+/** As `2026-03-01T12:00:00Z`. */
+function secondText(unixMs: number): string {
+  return isoTime(unixMs).replace(/\.\d+Z$/, 'Z');
 }

@@ -2,11 +2,9 @@ import type { ActRefusal, Change, Outcome, ServerProspect, Setback } from '../..
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
 import { durationText } from '../platform/values/measure-text.js';
-import { acceptLossText, forceText, replicasText, unfitText } from './exclusion-text.js';
-import { pauseText } from './pause-text.js';
-import { orderCommand } from './order-command.js';
-import { muteText, refusedVotesText } from './vote-refusal-text.js';
-import { voterCountText } from './voter-count-text.js';
+import { acceptLossText, forceText, replicasText, unfitText, orderCommand } from './exclusion-text.js';
+import { pauseText } from './maintenance-text.js';
+import { muteText, refusedVotesText, voterCountText } from './voting-text.js';
 
 /** The answer to an operator's request, as people and programs read it. Codes are listed in docs/reference/errors.md. */
 export type Answer =

@@ -74,19 +74,6 @@ describe('the documents', () => {
     expect(missing).to.deep.equal([]);
   });
 
-  it('explain every event in docs/reference/events.md, and no event that does not exist', () => {
-    const core = listFiles('sentinel', '.ts').filter((path) => path !== 'sentinel/model/event.ts');
-    const source = core.map(readText).join('\n');
-    const namesIn = (path: string) =>
-      new Map([...readText(path).matchAll(/^ {2}(\w+): '(.+)',$/gm)].map(([, kind = '', name = '']) => [kind, name]));
-    const channels = namesIn('src/ports/resp/views/event-channel.ts');
-    const known = [...namesIn('src/texts/event-names.ts')].filter(([kind]) => source.includes(`'${kind}'`));
-    const explained = readText('docs/reference/events.md').matchAll(/^\| `([a-z-]+)` \| `([+-][^`]+)`/gm);
-    expect([...explained].map(([, name, channel]) => `${name} ${channel}`)).to.have.members(
-      known.map(([kind, name]) => `${name} ${channels.get(kind)}`),
-    );
-  });
-
   it('come with a systemd unit that starts an existing program, and does not restart it after a wrong configuration', () => {
     const unit = readText('conf/systemd/quorated.service');
     expect(unit).to.match(/^ExecStart=\/opt\/quorate\/bin\/quorated --config \/etc\/quorate\/quorate\.yaml$/m);

@@ -1,5 +1,5 @@
 import * as z from 'zod/mini';
-import { eventNames } from '../../texts/event-names.js';
+import { eventNames } from '../../texts/events.js';
 import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
 import { mailAddress } from '../../platform/values/keepalived-words.js';
 import type { Kind } from '../../platform/values/reading.js';
@@ -13,7 +13,12 @@ const eventName: Kind<string> = {
   form: 'the name of an event',
   read: (input) => {
     const value = names.find((name) => name === input);
-    return value === undefined ? { problem: 'is not an event', hint: 'see docs/reference/events.md' } : { value };
+    if (value !== undefined) return { value };
+    const [renamed] = eventNames(({ formerName }) => formerName !== undefined && formerName === input);
+    return {
+      problem: 'is not an event',
+      hint: renamed === undefined ? 'see docs/reference/events.md' : `it was renamed to ${renamed}`,
+    };
   },
 };
 

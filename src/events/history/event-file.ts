@@ -7,7 +7,7 @@ import type { Log } from '../../platform/log.js';
 import { createMutex } from '../../platform/mutex.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import type { Timers } from '../../platform/timers.js';
-import { entrySchema, type Entry } from './entry.js';
+import { entrySchema, type Entry } from './event-list.js';
 
 /** The events of all groups on disk: one line of JSON each, oldest first. */
 export interface EventFile {

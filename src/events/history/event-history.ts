@@ -5,9 +5,8 @@ import type { Log } from '../../platform/log.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import { countSchema } from '../../platform/values/schemas.js';
-import { entrySchema, type Entry } from './entry.js';
+import { entrySchema, createEventList, type Entry, type EventList, type Known } from './event-list.js';
 import type { EventFile } from './event-file.js';
-import { createEventList, type EventList, type Known } from './event-list.js';
 
 /**
  * What happened to the groups of this monitor, as all their monitors report it. Each monitor keeps all events, and gets

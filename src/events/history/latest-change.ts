@@ -1,32 +1,13 @@
+// Extracts the steps of the most recent failover or switchover from the history.
+
 import type { EventDocument } from '../../api/event.js';
-import { oldNews } from './old-news.js';
+import { redundantEvents } from './relevance.js';
 import { withoutRepetitions } from './timeline.js';
+import { eventNames } from '../../texts/events.js';
 
-/** With these a change begins; they can come several times before a leader is elected. */
-const BEGINNINGS: ReadonlySet<string> = new Set([
-  'master-down',
-  'election-started',
-  'election-lost',
-  'leadership-lost',
-]);
-
-/** With these it goes on. */
-const STEPS: ReadonlySet<string> = new Set([
-  'leader-elected',
-  'successor-selected',
-  'no-successor',
-  'power-fence-started',
-  'power-fence-done',
-  'power-fence-failed',
-  'promotion-started',
-  'promotion-failed',
-  'server-promoted',
-  'server-unfenced',
-  'master-changed',
-  'switchover-rolled-back',
-  'rollback-failed',
-  'failover-ended',
-]);
+/** These can occur several times before a leader is elected. */
+const BEGINNINGS = new Set(eventNames(({ progress }) => progress === 'start'));
+const STEPS = new Set(eventNames(({ progress }) => progress === 'step'));
 
 /** After these, another change begins with the choice or the promotion of a server: the leader needs no new election. */
 const ENDS: ReadonlySet<string> = new Set(['master-changed', 'server-unfenced', 'failover-ended']);
@@ -40,7 +21,7 @@ const MAX_PAUSE_MS = 30_000;
 
 /** The steps of the latest failover or switchover, oldest first; empty before the first one. Pure. */
 export function latestChange(events: readonly EventDocument[]): readonly EventDocument[] {
-  const old = oldNews(events);
+  const old = redundantEvents(events);
   const isStep = (each: EventDocument): boolean =>
     (BEGINNINGS.has(each.event) || STEPS.has(each.event)) && !old.has(each);
   const changes: EventDocument[][] = [];

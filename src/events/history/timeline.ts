@@ -1,10 +1,11 @@
+// Condenses the events of all monitors into the timeline of `ts history`.
+
 import * as z from 'zod/mini';
 import type { EventDocument } from '../../api/event.js';
 import type { TimelineEntry } from '../../api/history.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { durationText } from '../../platform/values/measure-text.js';
-import { isNotable } from './details.js';
-import { oldNews } from './old-news.js';
+import { isNotable, redundantEvents } from './relevance.js';
 
 /** If several monitors report the same within this time, in ms, it is shown once. */
 export const SAME_MS = 10_000;
@@ -14,13 +15,13 @@ const EXPLANATIONS: ReadonlySet<string> = new Set(['master-down', 'master-up', '
 
 /** Makes a history for people from the events of a group, which are given oldest first; pure. */
 export function timelineOf(events: readonly EventDocument[]): readonly TimelineEntry[] {
-  const changes = events.filter(isMasterChange).toSorted(byTable);
+  const changes = events.filter(isMasterChange).toSorted(byVersion);
   const eras = erasOf(events, changes);
   const explanations = new Map(
     changes.map((change, place) => [change, explanationOf(change, eras[place] ?? [], eras[place + 1] ?? [])]),
   );
   const used = new Set([...explanations.values()].flat());
-  const old = oldNews(events);
+  const old = redundantEvents(events);
   const shown = events.filter(
     (event) => isNotable(event) && !EXPLANATIONS.has(event.event) && !used.has(event) && !old.has(event),
   );
@@ -33,7 +34,7 @@ export function timelineOf(events: readonly EventDocument[]): readonly TimelineE
   }));
 }
 
-/** The phases of a failover begin with the election. A longer time without a master is told, too, in ms. */
+/** The phases of a failover begin with the election. A longer time without a master is reported, too, in ms. */
 const NOTABLE_MS = 1000;
 
 function waitBefore(ended: EventDocument, events: readonly EventDocument[]): readonly string[] {
@@ -42,7 +43,7 @@ function waitBefore(ended: EventDocument, events: readonly EventDocument[]): rea
     (each) => each.event === 'master-down' && each.reported_by === ended.reported_by && isOlder(each, ended),
   );
   const downMs = down === undefined ? 0 : msBetween(down, ended);
-  return downMs < NOTABLE_MS ? [] : [`the master had been found down ${durationText(downMs)} before`];
+  return downMs < NOTABLE_MS ? [] : [`the master was declared down ${durationText(downMs)} earlier`];
 }
 
 function isMasterChange({ event }: EventDocument): boolean {
@@ -54,10 +55,10 @@ export function withoutRepetitions(
   events: readonly EventDocument[],
   explanations: ReadonlySet<EventDocument> = new Set(),
 ): readonly EventDocument[] {
-  const told = new Map<string, { readonly first: EventDocument; readonly by: Set<string> }[]>();
+  const reported = new Map<string, { readonly first: EventDocument; readonly by: Set<string> }[]>();
   const isNew = (event: EventDocument): boolean => {
-    const times = told.get(reportOf(event)) ?? [];
-    told.set(reportOf(event), times);
+    const times = reported.get(reportOf(event)) ?? [];
+    reported.set(reportOf(event), times);
     // If a monitor reports the same again, it has happened again.
     const same = times.findLast(({ first, by }) => !by.has(event.reported_by) && msBetween(first, event) < SAME_MS);
     if (same === undefined) times.push({ first: event, by: new Set([event.reported_by]) });
@@ -81,18 +82,18 @@ export function reportOf({ id, event, data }: EventDocument): string {
 
 /**
  * The events before the first change of the master, between each two changes, and after the last one. They are compared
- * by the version of the table, because the clocks of two hosts differ.
+ * by the version of the group state, because the clocks of two hosts differ.
  */
 function erasOf(
   events: readonly EventDocument[],
   changes: readonly EventDocument[],
 ): readonly (readonly EventDocument[])[] {
-  const sorted = events.toSorted(byTable);
+  const sorted = events.toSorted(byVersion);
   const begins = [0, ...changes.map((change) => sorted.findIndex((event) => !isOlder(event, change)))];
   return begins.map((begin, place) => sorted.slice(begin, begins[place + 1]));
 }
 
-function byTable(a: EventDocument, b: EventDocument): number {
+function byVersion(a: EventDocument, b: EventDocument): number {
   return a.epoch - b.epoch || a.version - b.version;
 }
 

@@ -1,5 +1,5 @@
 import type { NotificationConfig } from '../../config/notifications.js';
-import { isNotable } from '../history/details.js';
+import { isNotable } from '../history/relevance.js';
 import type { RunCommand } from '../../platform/processes/run-command.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Carrier, Channel } from './channels/channel.js';

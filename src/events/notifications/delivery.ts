@@ -1,14 +1,12 @@
 import type { MonitorId, Note } from '../../../sentinel/index.js';
 import type { ChannelDocument } from '../../api/notifications.js';
 import type { EventDocument } from '../../api/event.js';
-import type { Entry } from '../history/entry.js';
+import type { Entry } from '../history/event-list.js';
 import type { EventHistory } from '../history/event-history.js';
 import type { Cancel, Timers } from '../../platform/timers.js';
 import { isoTime } from '../../platform/values/times.js';
-import type { Channel } from './channels/channel.js';
-import { messageOf } from './channels/message.js';
+import { messageOf, problemText, type Channel } from './channels/channel.js';
 import { merged, review, withDone, type Done } from './pending.js';
-import { problemText } from './problem-text.js';
 import { createSenders, type Attempts, type Senders } from './senders.js';
 
 /** Sends the events of one group on one channel: each at least once, in order, and by one monitor for all. */

@@ -7,10 +7,8 @@ import { within, type Timers } from '../../platform/timers.js';
 import type { Log } from '../../platform/log.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { textSchema, timeMsSchema } from '../../platform/values/schemas.js';
-import type { Channel } from './channels/channel.js';
-import { messageOf } from './channels/message.js';
+import { messageOf, problemText, type Channel } from './channels/channel.js';
 import { createDelivery, type Delivery, type Report } from './delivery.js';
-import { problemText } from './problem-text.js';
 import { doneSchema, type ProgressFile } from './progress-file.js';
 
 /** Sends the events of all groups on all channels that are configured. */

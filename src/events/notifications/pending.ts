@@ -1,8 +1,6 @@
 import type { EventDocument } from '../../api/event.js';
-import { isDetail } from '../history/details.js';
-import type { Entry } from '../history/entry.js';
-import type { Known } from '../history/event-list.js';
-import { oldNews } from '../history/old-news.js';
+import { isVerbose, redundantEvents } from '../history/relevance.js';
+import type { Entry, Known } from '../history/event-list.js';
 import { reportOf, SAME_MS } from '../history/timeline.js';
 
 /** The events that a channel need not send any more: they were sent, or are not wanted. */
@@ -31,7 +29,7 @@ export function review(entries: readonly Entry[], { done, wants, most }: ReviewO
   const others = entries.filter((entry) => !isDone(entry, done));
   const [first] = others;
   if (first === undefined) return { pending: [], done };
-  const old = oldNews(entries.map(({ event }) => event));
+  const old = redundantEvents(entries.map(({ event }) => event));
   const ids = new Set(others.map(({ event }) => event.id));
   const isNew = createReports();
   // Only these can be the same as one of the others.
@@ -85,7 +83,7 @@ function createReports(): (entry: Entry) => boolean {
   return (entry) => {
     const { number, event } = entry;
     if (ids.has(event.id)) return false;
-    const report = isDetail(event.event) ? event.id : reportOf(event);
+    const report = isVerbose(event.event) ? event.id : reportOf(event);
     const last = latest.get(report);
     const isRepeated =
       last !== undefined && last.event.reported_by !== event.reported_by && Math.abs(number - last.number) < SAME_MS;

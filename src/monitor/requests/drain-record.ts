@@ -10,7 +10,7 @@ import { DurableFile } from '../../platform/files/durable-file.js';
 import { nodeFileSystem } from '../../platform/files/file-system.js';
 import { createMutex } from '../../platform/mutex.js';
 import { listSchema, serverSchema } from '../../platform/values/schemas.js';
-import { drainText } from '../../texts/drain-text.js';
+import { drainText } from '../../texts/maintenance-text.js';
 
 const reorderSchema = z.object({
   group: z.string(),

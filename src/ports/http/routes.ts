@@ -13,7 +13,7 @@ import { healthDocument } from '../../api/probe.js';
 import { snapshotOf, type Supervisor } from '../../api/supervisor.js';
 import { virtualAddressesDocument } from '../../api/virtual-addresses.js';
 import { AppError } from '../../platform/errors.js';
-import { previewText } from '../../texts/preview-text.js';
+import { previewText } from '../../texts/forecast-text.js';
 import { answerOf, type Answer } from '../../texts/refusals.js';
 import {
   addBody,

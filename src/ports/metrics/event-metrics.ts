@@ -1,6 +1,6 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
 import type { GroupEvent } from '../../../sentinel/index.js';
-import { eventName, eventNames } from '../../texts/event-names.js';
+import { eventName, eventNames } from '../../texts/events.js';
 import type { Supervisor } from '../../api/supervisor.js';
 import { CAUSES, OUTCOMES, PHASES, RESULTS, FENCE_METHODS } from './label-values.js';
 

@@ -18,8 +18,7 @@ import { createClientList } from './context/client-list.js';
 import { createCommandTable } from './command-table.js';
 import { Connection, type AcceptPeer } from './connection.js';
 import type { Context } from './context/context.js';
-import { eventChannel, eventChannels } from './views/event-channel.js';
-import { eventPayload } from './views/event-payload.js';
+import { eventChannel, eventChannels, eventPayload } from './views/event-payload.js';
 import { runIdOf } from './views/run-id.js';
 import { createStatistics } from './context/statistics.js';
 

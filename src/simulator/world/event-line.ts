@@ -1,6 +1,5 @@
 import { hostOf, type GroupEvent } from '../../../sentinel/index.js';
-import { eventDetail } from '../../texts/announcement-text.js';
-import { eventName } from '../../texts/event-names.js';
+import { eventDetail, eventName } from '../../texts/events.js';
 
 /** One event in one line: its name, and what it is about. */
 export function eventLine(event: GroupEvent): string {

@@ -10,7 +10,7 @@ import {
 } from '../../../src/simulator/model/group-health.js';
 import { happen } from '../../../src/simulator/scenario/faults.js';
 import type { ModelServer } from '../../../src/simulator/model/model-server.js';
-import { previewText } from '../../../src/texts/preview-text.js';
+import { previewText } from '../../../src/texts/forecast-text.js';
 import { answerOf, type Answer } from '../../../src/texts/refusals.js';
 import type { Doom, Play } from './scenario-stage.js';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { EventMessage } from '../../../src/events/notifications/channels/message.js';
+import type { EventMessage } from '../../../src/events/notifications/channels/channel.js';
 import { startRabbitMq, type RabbitMq } from '../../kit/servers/rabbitmq.js';
 import { waitFor } from '../../kit/wait-for.js';
 import { Site } from '../../kit/process/site.js';

@@ -32,7 +32,7 @@ describe('a failover, watched on the live page of another host', () => {
     const shownAtMs = Date.now();
     const { last_changed_at } = await bed.document(3);
     expect(shownAtMs - Date.parse(last_changed_at ?? '')).to.be.below(TIMEOUT_MS);
-    await page.waitForSelector('text=The failover is complete');
+    await page.waitForSelector('text=Failover completed in');
     expect(await page.innerText('.servers')).to.match(/down \(refused\)/);
   });
 

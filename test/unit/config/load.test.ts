@@ -129,6 +129,11 @@ describe('loadConfig', () => {
       '7:5  groups[0]: unknown key "app"; "app.protocol" was removed: delete "app", and start the program with ts run',
     ],
     [
+      'the former name of an event',
+      `${MINIMAL}notifications:\n  webhook:\n    url: https://example.org/\n    events: [server-opened]\n`,
+      '10:14  notifications.webhook.events[0]: is not an event (found "server-opened"); it was renamed to server-unfenced',
+    ],
+    [
       'a misspelt key',
       groupWith('down_afer: 5s'),
       '7:5  groups[0]: unknown key "down_afer"; did you mean "down_after"?',

@@ -4,7 +4,7 @@ import { hostDocumentSchema, type HostDocument, type HostGroupDocument } from '.
 import { joinAddress, parseAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
-import { drainText } from '../../../texts/drain-text.js';
+import { drainText } from '../../../texts/maintenance-text.js';
 import { printable } from '../../../platform/values/printable.js';
 import { parseMonitorAddress } from '../../client/monitor-address.js';
 import type { MonitorClient } from '../../client/monitor-client.js';

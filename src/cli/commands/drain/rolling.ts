@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { GroupDocument } from '../../../api/group.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
-import { drainText } from '../../../texts/drain-text.js';
+import { drainText } from '../../../texts/maintenance-text.js';
 import { printable } from '../../../platform/values/printable.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import { operatorName } from '../../client/operator.js';

@@ -1,6 +1,5 @@
 import { within, type Timers } from '../../../platform/timers.js';
-import type { Batch, Carrier } from './channel.js';
-import { targetOf } from './target.js';
+import { targetOf, type Batch, type Carrier } from './channel.js';
 
 export interface AmqpOptions {
   /** `amqp://` or `amqps://`, with the virtual host as its path. */

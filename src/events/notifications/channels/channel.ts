@@ -1,5 +1,9 @@
+// What all notification channels share: their interface, the message format, URL parsing and error descriptions.
+
 import type { EventDocument } from '../../../api/event.js';
-import type { EventMessage } from './message.js';
+import { timelineOf } from '../../history/timeline.js';
+import { printable } from '../../../platform/values/printable.js';
+import { unescape } from 'node:querystring';
 
 /** A way on which events leave Quorate, such as AMQP or mail. */
 export interface Channel extends Carrier {
@@ -22,3 +26,46 @@ export interface Carrier {
 
 /** At least one event, oldest first. */
 export type Batch = readonly [EventMessage, ...EventMessage[]];
+
+/** An event as other programs get it; docs/guides/notifications.md explains the fields. */
+export interface EventMessage extends EventDocument {
+  /** Version of this form. New fields may come without a new version. */
+  readonly schema: 1;
+  /** If there is a new master: why, how long the change took, and what was lost, as far as it is known already. */
+  readonly details: readonly string[];
+}
+
+/** `events` returns the history of the group, which explains a new master. */
+export function messageOf(event: EventDocument, events: () => readonly EventDocument[]): EventMessage {
+  const isExplained = event.event === 'master-changed';
+  const entry = isExplained ? timelineOf(events()).find(({ id }) => id === event.id) : undefined;
+  return { schema: 1, ...event, text: printable(event.text), details: entry?.details.map(printable) ?? [] };
+}
+
+/** Where a URL leads, in the words of Node's client libraries. */
+export interface Target {
+  /** Without brackets. */
+  readonly host: string;
+  readonly port: number;
+  /** Null if the URL names no user. */
+  readonly user: string | null;
+}
+
+/** `usualPort` is for a URL without a port. */
+export function targetOf(url: string, usualPort: number): Target {
+  const { hostname, port, username } = new URL(url);
+  return {
+    host: hostname.replace(/^\[|\]$/g, ''),
+    port: Number(port) || usualPort,
+    user: unescape(username) || null,
+  };
+}
+
+const MAX_CHARACTERS = 200;
+
+/** Why a channel failed, for people. Clients of Node often have the reason in the cause, or in one of several errors. */
+export function problemText(error: unknown): string {
+  if (!(error instanceof Error)) return String(error).slice(0, MAX_CHARACTERS);
+  const inner: unknown = error instanceof AggregateError ? error.errors[0] : error.cause;
+  return inner instanceof Error ? problemText(inner) : error.message.slice(0, MAX_CHARACTERS);
+}

@@ -1,5 +1,4 @@
-import type { Batch, Carrier } from './channel.js';
-import { targetOf } from './target.js';
+import { targetOf, type Batch, type Carrier } from './channel.js';
 
 export interface MailOptions {
   /** `smtp://` encrypts if the server can do it (STARTTLS), `smtps://` always. */

@@ -1,7 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
-import type { Carrier } from './channel.js';
-import { targetOf } from './target.js';
+import { targetOf, type Carrier } from './channel.js';
 
 export interface SyslogOptions {
   /** `udp://HOST:PORT`. */

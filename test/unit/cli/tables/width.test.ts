@@ -54,7 +54,7 @@ const CHANGE = {
   id: 'telemetry-7-12-master-changed',
   at: '2027-01-15T08:00:00.000Z',
   event: 'master-changed',
-  text: `${HOSTS[0]} is the master now, in the place of ${HOSTS[2]}, which did not answer.`,
+  text: `${HOSTS[0]} is now the master, replacing ${HOSTS[2]}, which did not answer.`,
   details: [],
 };
 

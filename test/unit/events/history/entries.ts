@@ -1,6 +1,5 @@
 import { eventDocument, type EventDocument } from '../../../../src/api/event.js';
-import type { Entry } from '../../../../src/events/history/entry.js';
-import { createEventList } from '../../../../src/events/history/event-list.js';
+import { createEventList, type Entry } from '../../../../src/events/history/event-list.js';
 import { M } from '../../../kit/worlds/lab.js';
 import { eventsOfTwoFailovers } from '../../../kit/worlds/two-failovers.js';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { openEventFile } from '../../../../src/events/history/event-file.js';
-import type { Entry } from '../../../../src/events/history/entry.js';
+import type { Entry } from '../../../../src/events/history/event-list.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { entry } from './entries.js';
 

@@ -7,13 +7,13 @@ describe('the history for people', () => {
   it('shows each failover once, with its reason and its duration', () => {
     const changes = timelineOf(twoFailovers()).filter(({ event }) => event === 'master-changed');
     expect(changes.map(({ text }) => text)).to.deep.equal([
-      '10.0.0.6:6379 is the master now, in the place of 10.0.0.5:6379',
-      '10.0.0.5:6379 is the master now, in the place of 10.0.0.6:6379',
+      '10.0.0.6:6379 is now the master, replacing 10.0.0.5:6379',
+      '10.0.0.5:6379 is now the master, replacing 10.0.0.6:6379',
     ]);
     for (const { details } of changes) {
-      expect(details[0]).to.match(/ finds .* down \(refused\)$/);
-      expect(details[1]).to.match(/^the master .* is down \(monitors that agree: \d, needed: 2\)$/);
-      expect(details[2]).to.match(/^the failover is complete; it took \d+ ms \(election /);
+      expect(details[0]).to.match(/ considers .* down \(refused\)$/);
+      expect(details[1]).to.match(/^the master .* is down \(quorum \d\/2\)$/);
+      expect(details[2]).to.match(/^failover completed in \d+ ms \(election /);
     }
   });
 
@@ -45,7 +45,7 @@ describe('the history for people', () => {
       entry(6, 2700, { event: 'master-changed', version: 2 }),
       entry(6, 2700, { event: 'failover-ended', version: 2, data: { failover: { cause: 'master-down' } } }),
     ].map(({ event }) => event);
-    expect(timelineOf(events)[0]?.details).to.include('the master had been found down 1.7 s before');
+    expect(timelineOf(events)[0]?.details).to.include('the master was declared down 1.7 s earlier');
   });
 
   describe('says who has asked for a new master', () => {

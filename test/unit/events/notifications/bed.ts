@@ -1,7 +1,7 @@
 import type { MonitorId } from '../../../../sentinel/index.js';
 import type { EventDocument } from '../../../../src/api/event.js';
 import { createEventHistory, type EventHistory } from '../../../../src/events/history/event-history.js';
-import type { Entry } from '../../../../src/events/history/entry.js';
+import type { Entry } from '../../../../src/events/history/event-list.js';
 import type { Channel } from '../../../../src/events/notifications/channels/channel.js';
 import { createNotifier, type Notifier } from '../../../../src/events/notifications/notifier.js';
 import type { AllDone } from '../../../../src/events/notifications/progress-file.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Entry } from '../../../../src/events/history/entry.js';
+import type { Entry } from '../../../../src/events/history/event-list.js';
 import { merged, review, withDone, type Done } from '../../../../src/events/notifications/pending.js';
 import { entry } from '../history/entries.js';
 import { M } from '../../../kit/worlds/lab.js';

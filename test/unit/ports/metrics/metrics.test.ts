@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { epoch, serverId, type GroupSnapshot } from '../../../../sentinel/index.js';
 import { createMetrics, type Metrics } from '../../../../src/ports/metrics/metrics.js';
-import { eventNames } from '../../../../src/texts/event-names.js';
+import { eventNames } from '../../../../src/texts/events.js';
 import { createManualTimers, type ManualTimers } from '../../../kit/manual-timers.js';
 import { createFakeSupervisor, type FakeSupervisor } from '../../../kit/monitor/fake-supervisor.js';
 import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../kit/monitor/sample-snapshot.js';

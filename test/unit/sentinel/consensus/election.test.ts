@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { VoteRequest } from '../../../../sentinel/model/message.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
 import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf, viewOf } from '../../../kit/worlds/lab.js';
-import { voteRefusalText } from '../../../../src/texts/vote-refusal-text.js';
+import { voteRefusalText } from '../../../../src/texts/voting-text.js';
 
 const REFUSED: ProbeResult = { kind: 'refused' };
 

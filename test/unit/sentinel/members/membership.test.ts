@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { isOneStep, isSound, type GroupState } from '../../../../sentinel/model/group-state.js';
 import type { CoreConfig } from '../../../../sentinel/model/config.js';
 import { isBoundByFormerVoters } from '../../../../sentinel/members/membership.js';
-import { eventDetail } from '../../../../src/texts/announcement-text.js';
+import { eventDetail } from '../../../../src/texts/events.js';
 import { vote } from '../../../kit/worlds/leadership-lab.js';
 import { E, Lab, M, S, beatOf, recordOf, reportOf, groupStateOf } from '../../../kit/worlds/lab.js';
 

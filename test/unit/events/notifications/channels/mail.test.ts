@@ -2,8 +2,7 @@ import { once } from 'node:events';
 import { expect } from 'chai';
 import { SMTPServer, type SMTPServerOptions } from 'smtp-server';
 import { createMail } from '../../../../../src/events/notifications/channels/mail.js';
-import { problemText } from '../../../../../src/events/notifications/problem-text.js';
-import type { Batch } from '../../../../../src/events/notifications/channels/channel.js';
+import { problemText, type Batch } from '../../../../../src/events/notifications/channels/channel.js';
 import { makeCertificates, type Certificates } from '../../../../kit/certificates.js';
 import { NEW_MASTER, SERVER_UP } from './messages.js';
 
@@ -60,10 +59,10 @@ describe('mail', () => {
     expect(recipients).to.deep.equal(['ops@example.org', 'boss@example.org']);
     const mail = received.join('').replaceAll('=\r\n', '');
     expect(mail.replaceAll(/\r\n /g, ' ')).to.contain(
-      'Subject: [g] 10.0.0.6:6379 is the master now, in the place of 10.0.0.5:6379 (and 1 more)',
+      'Subject: [g] 10.0.0.6:6379 is now the master, replacing 10.0.0.5:6379 (and 1 more)',
     );
     expect(mail).to.contain(
-      '1970-01-01T00:00:00.009Z  a server is up\r\n1970-01-01T00:00:00.005Z  10.0.0.6:6379 is the',
+      '1970-01-01T00:00:00.009Z  a server is up\r\n1970-01-01T00:00:00.005Z  10.0.0.6:6379 is now the',
     );
   });
 

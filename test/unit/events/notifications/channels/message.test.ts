@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
-import { messageOf } from '../../../../../src/events/notifications/channels/message.js';
+import { messageOf } from '../../../../../src/events/notifications/channels/channel.js';
 import { entry } from '../../history/entries.js';
 
 describe('the message about an event', () => {

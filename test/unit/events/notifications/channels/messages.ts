@@ -1,4 +1,4 @@
-import { messageOf, type EventMessage } from '../../../../../src/events/notifications/channels/message.js';
+import { messageOf, type EventMessage } from '../../../../../src/events/notifications/channels/channel.js';
 import { entry } from '../../history/entries.js';
 
 /** A new master, as it is sent. */
@@ -7,14 +7,14 @@ export const NEW_MASTER: EventMessage = {
     entry(6, 5, {
       event: 'master-changed',
       id: 'g/3/7/master-changed/10.0.0.6:6379',
-      text: '10.0.0.6:6379 is the master now, in the place of 10.0.0.5:6379',
+      text: '10.0.0.6:6379 is now the master, replacing 10.0.0.5:6379',
       master: '10.0.0.6:6379',
       epoch: 3,
       data: { former: '10.0.0.5:6379' },
     }).event,
     () => [],
   ),
-  details: ['10.0.0.6:26379 finds 10.0.0.5:6379 down (refused)', 'the failover is complete; it took 90 ms'],
+  details: ['10.0.0.6:26379 considers 10.0.0.5:6379 down (refused)', 'failover completed in 90 ms'],
 };
 
 /** Something else, as it is sent. */

@@ -3,11 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { createProgram } from '../../../../../src/events/notifications/channels/program.js';
-import { problemText } from '../../../../../src/events/notifications/problem-text.js';
+import { problemText, messageOf } from '../../../../../src/events/notifications/channels/channel.js';
 import { createRunCommand } from '../../../../../src/platform/processes/run-command.js';
 import { systemTimers as timers } from '../../../../../src/platform/timers.js';
 import { NEW_MASTER, SERVER_UP } from './messages.js';
-import { messageOf } from '../../../../../src/events/notifications/channels/message.js';
 
 describe('a program that gets events', () => {
   let directory = '';
@@ -41,7 +40,7 @@ describe('a program that gets events', () => {
       '10.0.0.6:6379',
       '3',
       NEW_MASTER.text,
-      '10.0.0.6:26379 finds 10.0.0.5:6379 down (refused); the failover is complete; it took 90 ms',
+      '10.0.0.6:26379 considers 10.0.0.5:6379 down (refused); failover completed in 90 ms',
       'own',
       'server-up',
       'g',

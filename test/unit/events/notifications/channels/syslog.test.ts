@@ -19,7 +19,7 @@ describe('a syslog server', () => {
       const [line] = (await received) as [Buffer];
       socket.close();
       expect(line.toString()).to.equal(
-        '<29>1 1970-01-01T00:00:00.005Z ts01 quorate - master-changed - g: 10.0.0.6:6379 is the master now, in the place of 10.0.0.5:6379',
+        '<29>1 1970-01-01T00:00:00.005Z ts01 quorate - master-changed - g: 10.0.0.6:6379 is now the master, replacing 10.0.0.5:6379',
       );
     });
   }

@@ -4,7 +4,7 @@ import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect } from 'chai';
 import { createWebhook } from '../../../../../src/events/notifications/channels/webhook.js';
-import { problemText } from '../../../../../src/events/notifications/problem-text.js';
+import { problemText } from '../../../../../src/events/notifications/channels/channel.js';
 import { NEW_MASTER } from './messages.js';
 
 describe('a webhook', () => {

@@ -1,4 +1,6 @@
-import type { MuteCause, RefusedVote, VoteRefusal } from '../../sentinel/index.js';
+// Explains why a monitor rejected a vote or cannot vote, and which voters a quorum is missing.
+
+import type { MuteCause, RefusedVote, VoteRefusal, VoterCount } from '../../sentinel/index.js';
 
 /** Why a monitor cannot vote, without a full stop. */
 export function muteText(cause: MuteCause): string {
@@ -46,4 +48,15 @@ export function voteRefusalText(refusal: VoteRefusal): string {
     case 'busy':
       return 'works on another change';
   }
+}
+
+/** The counts of the voters in words, for the refusal of a request and for the note about a missing quorum. */
+export function voterCountText(counts: readonly VoterCount[]): string {
+  return counts.map(countText).join('; during the change of members also: ');
+}
+
+function countText({ voters, needed, usable, missing }: VoterCount): string {
+  const able = usable < voters - missing.length ? ' and able to vote' : '';
+  const who = missing.length === 0 ? '' : `; missing: ${missing.join(', ')}`;
+  return `${usable} of ${voters} monitors are present${able}, ${needed} are needed${who}`;
 }

@@ -1,3 +1,5 @@
+// Describes what holds back automatic failover: pauses, backoff and drained hosts.
+
 import type { Backoff, PauseNotice } from '../../sentinel/index.js';
 import { durationText } from '../platform/values/measure-text.js';
 import { zonedTime } from '../platform/values/times.js';
@@ -10,4 +12,9 @@ export function pauseText({ untilUnixMs, reason }: PauseNotice): string {
 /** Why the next automatic failover waits, and for how long; without a full stop. */
 export function backoffText({ successor, failovers, delayMs }: Backoff): string {
   return `The last ${failovers} failovers did not help, and ${successor} has failed as the master, too. The next one waits until ${durationText(delayMs)} after the last`;
+}
+
+/** Who has drained a host, and why; follows "is". */
+export function drainText({ id, owner, reason, since }: Record<'id' | 'owner' | 'reason' | 'since', string>): string {
+  return `drained by ${owner} since ${since} (drain ${id}${reason === '' ? '' : `: ${reason}`})`;
 }
