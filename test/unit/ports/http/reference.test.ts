@@ -5,7 +5,7 @@ import { AppError, ERROR_CODES } from '../../../../src/platform/errors.js';
 import { errorAnswer } from '../../../../src/api/error.js';
 import { factDocument } from '../../../../src/api/fact.js';
 import { groupDocument, groupSummary } from '../../../../src/api/group.js';
-import { PROBE_PATHS } from '../../../../src/ports/http/probes/probes.js';
+import { PROBE_PATHS } from '../../../../src/ports/http/probes.js';
 import { ROUTES } from '../../../../src/ports/http/routes.js';
 import { EVERY_NOTE } from '../../../kit/monitor/every-note.js';
 import { EVERY_STATUS } from '../../../kit/monitor/every-status.js';

@@ -1,13 +1,7 @@
 import { expect } from 'chai';
-import {
-  monitorId,
-  serverId,
-  type GroupSnapshot,
-  type ServerSnapshot,
-  type View,
-} from '../../../../../sentinel/index.js';
-import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../../../kit/monitor/sample-snapshot.js';
-import { ask, startHttpBed, type HttpBed } from '../../../../kit/monitor/http-bed.js';
+import { monitorId, serverId, type GroupSnapshot, type ServerSnapshot, type View } from '../../../../sentinel/index.js';
+import { sampleMonitor, sampleSnapshot, sampleServer, sampleView } from '../../../kit/monitor/sample-snapshot.js';
+import { ask, startHttpBed, type HttpBed } from '../../../kit/monitor/http-bed.js';
 
 const SELF = monitorId('10.0.0.5:26379');
 const OWN = serverId('10.0.0.5:6379');

@@ -1,5 +1,7 @@
+// Health checks for load balancers, on the paths that Patroni and NetSpyGlass use.
+
 import type { Request, RequestHandler, Response } from 'express';
-import type { GroupSnapshot } from '../../../../sentinel/index.js';
+import type { GroupSnapshot } from '../../../sentinel/index.js';
 import {
   probeDocument,
   findOwnServer,
@@ -8,11 +10,12 @@ import {
   isRunning,
   takesWrites,
   type OwnServer,
-} from '../../../api/probe.js';
-import { findSnapshot, type Supervisor } from '../../../api/supervisor.js';
-import { Gate } from '../gate/gate.js';
-import { queryOf } from '../requests.js';
-import { readProbeQuery } from './probe-query.js';
+} from '../../api/probe.js';
+import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
+import { Gate } from './gate/gate.js';
+import { queryOf } from './requests.js';
+import { AppError } from '../../platform/errors.js';
+import { size } from '../../platform/values/quantity.js';
 
 /** The paths that load balancers ask, with GET, HEAD or OPTIONS; docs/reference/http.md explains each. */
 export const PROBE_PATHS = [
@@ -104,4 +107,31 @@ function createAnswering(supervisor: Supervisor) {
     if (request.method === 'OPTIONS') response.end();
     else response.send(body);
   };
+}
+
+interface ProbeQuery {
+  /** Null: the first group of the configuration. */
+  readonly group: string | null;
+  /** How many bytes a replica may lack; null means no limit. */
+  readonly maxLagBytes: number | null;
+}
+
+/** The query parameters of a probe. The ping paths name the group themselves. */
+export function probeKeys(path: string): readonly string[] {
+  return path.startsWith('/v2/ping/') ? [] : ['group', 'lag'];
+}
+
+/** Reads `?group=telemetry&lag=10MB`. Throws AppError E_USAGE. */
+function readProbeQuery(query: URLSearchParams): ProbeQuery {
+  return { group: query.get('group'), maxLagBytes: readLag(query.get('lag')) };
+}
+
+const lag = size('0B', '1000GB');
+
+function readLag(text: string | null): number | null {
+  if (text === null) return null;
+  // Patroni has bare numbers, and kB for 1024 bytes.
+  const reading = lag.read(/^\d+$/.test(text) ? `${text}B` : text.replace(/kB$/, 'KiB'));
+  if ('value' in reading) return reading.value;
+  throw new AppError('E_USAGE', `lag ${reading.problem}`, { hint: `Write a number of bytes, or ${reading.hint}.` });
 }
