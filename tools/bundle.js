@@ -35,7 +35,11 @@ await build({
   ...COMMON,
   entryPoints: ['dist/src/cli/main.js'],
   outdir: 'dist/ts',
-  external: [ERRORS, './dist/src/cli/commands/simulate/*'],
+  // Less to parse at every start. Names are kept for stack traces.
+  minifyWhitespace: true,
+  minifySyntax: true,
+  lineLimit: 200,
+  external: [ERRORS, './dist/src/api/signature.js', './dist/src/cli/commands/simulate/*'],
   plugins: [{ name: 'large commands', setup: leaveOutLargeCommands }],
 });
 

@@ -11,21 +11,21 @@ import type { HostView } from '../host/preflight/host-view.js';
 import { findingsOf } from '../host/preflight/preflight.js';
 import type { LinkState } from '../net/peers/peer.js';
 import { toSeconds } from '../platform/values/times.js';
-import { documentSchema, orNull, type Infer } from './schema.js';
+import { boolean, documentSchema, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
 
 /** The response to GET /api/v1/groups/:name/check. */
 export const checkDocumentSchema = documentSchema(() => ({
-  group: z.string(),
-  monitor: z.string(),
-  version: z.string(),
+  group: string,
+  monitor: string,
+  version: string,
   /** The monitor's clock when the request arrived, and when the answer left. */
-  asked_at: z.string(),
-  answered_at: z.string(),
-  has_secret: z.boolean(),
+  asked_at: string,
+  answered_at: string,
+  has_secret: boolean,
   /** To each other monitor of the group. */
   links: z.array(linkDocumentSchema),
   servers: z.array(reachDocumentSchema),
-  settings: z.record(z.string(), z.unknown()),
+  settings: z.record(string, z.unknown()),
   /** Null when the host did not answer in time. */
   findings: orNull(z.array(findingDocumentSchema)),
 }));
@@ -33,23 +33,23 @@ export type CheckDocument = Infer<typeof checkDocumentSchema>;
 
 /** The link to one other monitor. */
 const linkDocumentSchema = documentSchema(() => ({
-  monitor: z.string(),
+  monitor: string,
   /** Of two monitors only one opens the connection. It knows best why that fails. */
-  is_initiator: z.boolean(),
+  is_initiator: boolean,
   /** For how long they are linked; null when they are not. */
-  linked_seconds: orNull(z.number()),
+  linked_seconds: numberOrNull,
   /** Why they are not linked, and what to do; null while they are. */
-  problem: orNull(z.string()),
-  hint: orNull(z.string()),
+  problem: stringOrNull,
+  hint: stringOrNull,
 }));
 export type LinkDocument = Infer<typeof linkDocumentSchema>;
 
 /** Whether this monitor reaches one server. */
 const reachDocumentSchema = documentSchema(() => ({
-  server: z.string(),
+  server: string,
   /** Why it does not, and what to do; null when it does. */
-  problem: orNull(z.string()),
-  hint: orNull(z.string()),
+  problem: stringOrNull,
+  hint: stringOrNull,
 }));
 export type ReachDocument = Infer<typeof reachDocumentSchema>;
 
@@ -78,11 +78,11 @@ const REFUSED = { problem: 'nothing listens there', hint: 'start the server, and
 
 /** A problem of a monitor's host or configuration, and what to do. */
 const findingDocumentSchema = documentSchema(() => ({
-  text: z.string(),
+  text: string,
   /** Empty when the text says it already. */
-  hint: z.string(),
+  hint: string,
   /** Whether something does not work because of it; otherwise it is only a probable mistake. */
-  is_blocking: z.boolean(),
+  is_blocking: boolean,
 }));
 export type FindingDocument = Infer<typeof findingDocumentSchema>;
 

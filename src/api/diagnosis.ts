@@ -9,7 +9,7 @@ import type { PeerLinks } from '../net/peers/links.js';
 import { within, type Timers } from '../platform/timers.js';
 import { isoTime } from '../platform/values/times.js';
 import { linkDocument, reachDocument, hostFindings, type CheckDocument } from './check.js';
-import { documentSchema, type Infer } from './schema.js';
+import { documentSchema, string, type Infer } from './schema.js';
 import { sharedSettings, shownConfig } from './settings.js';
 import type { Supervisor } from './supervisor.js';
 
@@ -23,13 +23,13 @@ export interface Diagnosis {
 
 /** The response to GET /api/v1/diagnosis. */
 export const diagnosisDocumentSchema = documentSchema(() => ({
-  monitor: z.string(),
-  version: z.string(),
-  started_at: z.string(),
+  monitor: string,
+  version: string,
+  started_at: string,
   /** Without secrets. */
-  configuration: z.record(z.string(), z.unknown()),
+  configuration: z.record(string, z.unknown()),
   /** The last lines of the log, oldest first; each is JSON. */
-  log: z.array(z.string()),
+  log: z.array(string),
 }));
 export type DiagnosisDocument = Infer<typeof diagnosisDocumentSchema>;
 

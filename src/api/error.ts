@@ -2,11 +2,11 @@
 
 import * as z from 'zod/mini';
 import { AppError, type ErrorCode } from '../platform/errors.js';
-import { documentSchema, type Infer } from './schema.js';
+import { documentSchema, string, type Infer } from './schema.js';
 
 /** The body of every answer that is not a success. */
 export const errorDocumentSchema = documentSchema(() => ({
-  error: z.object({ code: z.string(), message: z.string(), hint: z.string() }),
+  error: z.object({ code: string, message: string, hint: string }),
 }));
 export type ErrorDocument = Infer<typeof errorDocumentSchema>;
 

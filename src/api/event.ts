@@ -10,25 +10,25 @@ import { eventName, eventText, type EventRemark } from '../texts/events.js';
 import { requestText } from '../texts/request-text.js';
 import type { ReportedEvent } from './event-id.js';
 import { publicFields } from './fact.js';
-import { documentSchema, orNull, type Infer } from './schema.js';
+import { documentSchema, number, string, stringOrNull, type Infer } from './schema.js';
 
 /** An event as every program outside a monitor gets it (docs/reference/events.md). */
 export const eventDocumentSchema = documentSchema(() => ({
   /** The same on all monitors, for events that the group state records. */
-  id: z.string(),
-  group: z.string(),
-  event: z.string(),
-  at: z.string(),
+  id: string,
+  group: string,
+  event: string,
+  at: string,
   /** One sentence for people; its words may change. */
-  text: z.string(),
+  text: string,
   /** The monitor that reports the event. */
-  reported_by: z.string(),
+  reported_by: string,
   /** Version of the group state at that moment; 0 if there is none yet. */
-  epoch: z.number(),
-  version: z.number(),
-  master: orNull(z.string()),
+  epoch: number,
+  version: number,
+  master: stringOrNull,
   /** The fields of this kind of event. */
-  data: z.record(z.string(), z.unknown()),
+  data: z.record(string, z.unknown()),
 }));
 export type EventDocument = Infer<typeof eventDocumentSchema>;
 

@@ -10,7 +10,7 @@ import type { Labels } from '../texts/status-text.js';
 import { muteText } from '../texts/voting-text.js';
 import { factDocument, factDocumentSchema } from './fact.js';
 import { groupStatus, isServing, GROUP_STATUSES } from './group-status.js';
-import { documentSchema, orNull, type Infer } from './schema.js';
+import { boolean, documentSchema, number, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
 import { serverDocument, serverDocumentSchema } from './server.js';
 import type { Supervisor } from './supervisor.js';
 
@@ -19,30 +19,30 @@ import type { Supervisor } from './supervisor.js';
  * every monitor with the same knowledge; `asked` is about the responding monitor.
  */
 export const groupDocumentSchema = documentSchema(() => ({
-  group: z.string(),
-  engine: z.string(),
+  group: string,
+  engine: string,
   state: z.enum(GROUP_STATUSES),
-  phase: z.string(),
-  epoch: z.number(),
-  version: z.number(),
+  phase: string,
+  epoch: number,
+  version: number,
   /** Short name for people: only the host, where that is unique. */
-  master: orNull(z.string()),
-  target: orNull(z.string()),
-  order: z.array(z.string()),
-  last_changed_at: orNull(z.string()),
-  last_changed_seconds: orNull(z.number()),
-  quorum: z.number(),
-  majority: z.number(),
-  has_quorum: z.boolean(),
+  master: stringOrNull,
+  target: stringOrNull,
+  order: z.array(string),
+  last_changed_at: stringOrNull,
+  last_changed_seconds: numberOrNull,
+  quorum: number,
+  majority: number,
+  has_quorum: boolean,
   /** What the operator should know, and what to do; empty when all is well. */
   notes: z.array(factDocumentSchema),
   /** One sentence on how many members work; absent where the table says enough. */
-  summary: z.optional(z.string()),
+  summary: z.optional(string),
   /** By address. */
   servers: z.array(serverDocumentSchema),
   monitors: z.array(monitorDocumentSchema),
   /** The voters after the change of members that is under way; null when there is none. */
-  next_voters: orNull(z.array(z.string())),
+  next_voters: orNull(z.array(string)),
   /** Hosts that were removed, the latest last. */
   former: z.array(formerDocumentSchema),
   lease: leaseDocumentSchema,
@@ -52,9 +52,9 @@ export type GroupDocument = Infer<typeof groupDocumentSchema>;
 
 /** The monitor that gave the answer, and what it is doing itself. */
 const askedDocumentSchema = documentSchema(() => ({
-  monitor: z.string(),
-  leadership: z.string(),
-  leader: orNull(z.string()),
+  monitor: string,
+  leadership: string,
+  leader: stringOrNull,
 }));
 
 export interface GroupDocumentSource {
@@ -125,12 +125,12 @@ function secondsSince(unixMs: number | null, nowUnixMs: number): number | null {
 
 /** One monitor of a group, as the responding monitor knows it. */
 const monitorDocumentSchema = documentSchema(() => ({
-  monitor: z.string(),
-  is_live: z.boolean(),
+  monitor: string,
+  is_live: boolean,
   /** Null for the answering monitor itself, and for one that never spoke. */
-  heard_seconds: orNull(z.number()),
-  promised_epoch: orNull(z.number()),
-  voted_for: orNull(z.string()),
+  heard_seconds: numberOrNull,
+  promised_epoch: numberOrNull,
+  voted_for: stringOrNull,
   /** Why it cannot vote; null when it can. */
   muted: orNull(factDocumentSchema),
 }));
@@ -153,13 +153,13 @@ function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
  */
 const leaseDocumentSchema = documentSchema(() => ({
   /** False when the master has no local monitor, or when leases are off. */
-  is_on: z.boolean(),
-  local_monitor: orNull(z.string()),
+  is_on: boolean,
+  local_monitor: stringOrNull,
   /** For how much longer the local monitor may let the master take writes; null while it holds no lease. */
-  held_ms: orNull(z.number()),
+  held_ms: numberOrNull,
   /** How many promises the lease needs, including the local monitor's own. */
-  needed: z.number(),
-  promises: z.array(z.object({ monitor: z.string(), local_monitor: z.string(), left_ms: z.number() })),
+  needed: number,
+  promises: z.array(z.object({ monitor: string, local_monitor: string, left_ms: number })),
 }));
 export type LeaseDocument = Infer<typeof leaseDocumentSchema>;
 
@@ -179,9 +179,9 @@ function leaseDocument({ lease, majority }: GroupSnapshot): LeaseDocument {
 
 /** A host that was removed from a group. */
 const formerDocumentSchema = documentSchema(() => ({
-  monitor: orNull(z.string()),
-  server: orNull(z.string()),
-  removed_at: z.string(),
+  monitor: stringOrNull,
+  server: stringOrNull,
+  removed_at: string,
 }));
 export type FormerDocument = Infer<typeof formerDocumentSchema>;
 
@@ -201,16 +201,16 @@ export type GroupsDocument = Infer<typeof groupsDocumentSchema>;
 
 /** One line of that list. */
 const groupSummarySchema = documentSchema(() => ({
-  group: z.string(),
-  engine: z.string(),
+  group: string,
+  engine: string,
   state: z.enum(GROUP_STATUSES),
-  master: orNull(z.string()),
-  epoch: z.number(),
-  last_changed_seconds: orNull(z.number()),
-  servers_ok: z.number(),
-  servers: z.number(),
-  monitors_live: z.number(),
-  monitors: z.number(),
+  master: stringOrNull,
+  epoch: number,
+  last_changed_seconds: numberOrNull,
+  servers_ok: number,
+  servers: number,
+  monitors_live: number,
+  monitors: number,
 }));
 export type GroupSummary = Infer<typeof groupSummarySchema>;
 

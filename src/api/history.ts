@@ -2,33 +2,33 @@
 
 import * as z from 'zod/mini';
 import { eventDocumentSchema } from './event.js';
-import { documentSchema, type Infer } from './schema.js';
+import { documentSchema, string, type Infer } from './schema.js';
 
 /** An event as a history for people shows it, together with the events that explain it. */
 export const timelineEntrySchema = documentSchema(() => ({
-  id: z.string(),
-  at: z.string(),
-  event: z.string(),
-  text: z.string(),
+  id: string,
+  at: string,
+  event: string,
+  text: string,
   /** Why it happened, how long it took, and what was lost; a sentence each. */
-  details: z.array(z.string()),
+  details: z.array(string),
 }));
 export type TimelineEntry = Infer<typeof timelineEntrySchema>;
 
 /** The response to GET /api/v1/groups/:name/history, oldest first. */
 export const historyDocumentSchema = documentSchema(() => ({
-  group: z.string(),
+  group: string,
   /** The responding monitor. */
-  monitor: z.string(),
+  monitor: string,
   history: z.array(timelineEntrySchema),
 }));
 export type HistoryDocument = Infer<typeof historyDocumentSchema>;
 
 /** The response to GET /api/v1/groups/:name/events, oldest first. */
 export const eventsDocumentSchema = documentSchema(() => ({
-  group: z.string(),
+  group: string,
   /** The responding monitor. */
-  monitor: z.string(),
+  monitor: string,
   events: z.array(eventDocumentSchema),
 }));
 export type EventsDocument = Infer<typeof eventsDocumentSchema>;

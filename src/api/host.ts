@@ -3,15 +3,15 @@
 import * as z from 'zod/mini';
 import { hostOf, type GroupSnapshot, type ServerSnapshot } from '../../sentinel/index.js';
 import { isDrained, isServing } from './group-status.js';
-import { documentSchema, orNull, type Infer } from './schema.js';
+import { boolean, documentSchema, orNull, string, stringOrNull, type Infer } from './schema.js';
 
 /** What a restart of this host would do. */
 export const hostDocumentSchema = documentSchema(() => ({
-  monitor: z.string(),
-  is_drained: z.boolean(),
+  monitor: string,
+  is_drained: boolean,
   drain: orNull(drainDocumentSchema),
   /** The host leads nothing, and every group can do without it. */
-  is_safe: z.boolean(),
+  is_safe: boolean,
   groups: z.array(hostGroupDocumentSchema),
 }));
 export type HostDocument = Infer<typeof hostDocumentSchema>;
@@ -19,23 +19,23 @@ export type HostDocument = Infer<typeof hostDocumentSchema>;
 /** Who has drained a host. */
 const drainDocumentSchema = documentSchema(() => ({
   /** Tells this drain from earlier and later ones of the same owner. */
-  id: z.string(),
-  owner: z.string(),
+  id: string,
+  owner: string,
   /** In the words of the owner; may be empty. */
-  reason: z.string(),
+  reason: string,
   /** ISO 8601. */
-  since: z.string(),
+  since: string,
 }));
 export type DrainDocument = Infer<typeof drainDocumentSchema>;
 
 /** What a restart would do to one group. */
 const hostGroupDocumentSchema = documentSchema(() => ({
-  group: z.string(),
-  engine: z.string(),
+  group: string,
+  engine: string,
   /** Whether something must be moved first. */
-  leads: z.boolean(),
+  leads: boolean,
   /** What the group would lose, even after that; null for nothing. */
-  obstacle: orNull(z.string()),
+  obstacle: stringOrNull,
 }));
 export type HostGroupDocument = Infer<typeof hostGroupDocumentSchema>;
 

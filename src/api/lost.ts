@@ -2,12 +2,12 @@
 
 import * as z from 'zod/mini';
 import { manifestSchema } from '../host/lost-and-found/manifest.js';
-import { documentSchema, type Infer } from './schema.js';
+import { documentSchema, string, type Infer } from './schema.js';
 
 /** The diverged writes saved on one monitor; other monitors may have more. */
 export const lostDocumentSchema = documentSchema(() => ({
-  group: z.string(),
-  monitor: z.string(),
+  group: string,
+  monitor: string,
   /** Newest first. */
   lost: z.array(manifestSchema),
 }));

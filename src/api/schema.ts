@@ -3,6 +3,13 @@
 
 import * as z from 'zod/mini';
 
+// Constructing a schema costs more than validating with it, so the common field types are shared.
+export const string = z.string();
+export const number = z.number();
+export const boolean = z.boolean();
+export const stringOrNull = orNull(string);
+export const numberOrNull = orNull(number);
+
 /** An object schema that ignores unknown fields. It is built on first use, so a command pays only for what it reads. */
 export function documentSchema<Shape extends z.core.$ZodShape>(shape: () => Shape) {
   return z.lazy(() => z.object(shape()));

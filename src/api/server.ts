@@ -7,36 +7,36 @@ import { splitAddress } from '../platform/endpoint/host-port.js';
 import { toSeconds } from '../platform/values/times.js';
 import { labelFor, statusText, type Labels } from '../texts/status-text.js';
 import { factDocument, factDocumentSchema, type FactDocument } from './fact.js';
-import { documentSchema, orNull, type Infer } from './schema.js';
+import { boolean, documentSchema, number, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
 
 /** One server of a group; the fields down to `last_changed_seconds` make its row in the table. */
 export const serverDocumentSchema = documentSchema(() => ({
-  server: z.string(),
+  server: string,
   role: orNull(z.enum(['master', 'replica'])),
   /** The word for the role, where the group has its own. */
-  role_label: z.optional(z.string()),
-  master: orNull(z.string()),
+  role_label: z.optional(string),
+  master: stringOrNull,
   /** On the master: every other server, in the configured order. Empty on the others. */
-  replicas: z.array(z.string()),
+  replicas: z.array(string),
   status: factDocumentSchema,
-  is_ok: z.boolean(),
+  is_ok: boolean,
   /** Age of the group's last change of master or order: the same for all its servers, unless all of them work. */
-  last_changed_seconds: orNull(z.number()),
-  host: z.string(),
-  port: z.number(),
-  local_monitor: orNull(z.string()),
-  priority: orNull(z.number()),
-  position: orNull(z.object({ lineage: z.string(), offset: z.number() })),
-  lag_bytes: orNull(z.number()),
+  last_changed_seconds: numberOrNull,
+  host: string,
+  port: number,
+  local_monitor: stringOrNull,
+  priority: numberOrNull,
+  position: orNull(z.object({ lineage: string, offset: number })),
+  lag_bytes: numberOrNull,
   /** State of a replica's link to its master; null on a master. */
   link: orNull(z.enum(['up', 'down'])),
-  epoch: z.number(),
-  is_odown: z.boolean(),
-  instance: orNull(z.string()),
+  epoch: number,
+  is_odown: boolean,
+  instance: stringOrNull,
   /** What else its engine reports; absent where that is nothing. */
-  details: z.optional(z.record(z.string(), z.union([z.string(), z.number()]))),
+  details: z.optional(z.record(string, z.union([string, number]))),
   /** Time since the server last answered the monitor that is asked. */
-  answered_seconds: orNull(z.number()),
+  answered_seconds: numberOrNull,
   evidence: z.array(evidenceDocumentSchema),
 }));
 export type ServerDocument = Infer<typeof serverDocumentSchema>;
@@ -95,16 +95,16 @@ function linkOf({ role, isLinked }: ServerSnapshot): 'up' | 'down' | null {
 
 /** What one monitor sees of one server. */
 const evidenceDocumentSchema = documentSchema(() => ({
-  monitor: z.string(),
+  monitor: string,
   /** `ok`, or the evidence or the fault that speaks against the server. */
-  sees: z.string(),
-  detail: orNull(z.string()),
-  is_down: z.boolean(),
+  sees: string,
+  detail: stringOrNull,
+  is_down: boolean,
   role: orNull(z.enum(['master', 'replica'])),
-  follows: orNull(z.string()),
+  follows: stringOrNull,
   link: orNull(z.enum(['up', 'down'])),
-  is_syncing: z.boolean(),
-  answered_seconds: orNull(z.number()),
+  is_syncing: boolean,
+  answered_seconds: numberOrNull,
 }));
 export type EvidenceDocument = Infer<typeof evidenceDocumentSchema>;
 

@@ -3,27 +3,27 @@
 import * as z from 'zod/mini';
 import type { GroupSnapshot } from '../../sentinel/index.js';
 import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
-import { documentSchema, orNull, type Infer } from './schema.js';
+import { boolean, documentSchema, numberOrNull, string, stringOrNull, type Infer } from './schema.js';
 
 /** The virtual addresses of a group as they stand on the host of the answering monitor. */
 export const virtualAddressesDocumentSchema = documentSchema(() => ({
-  group: z.string(),
-  monitor: z.string(),
+  group: string,
+  monitor: string,
   /** The monitor whose host should have the addresses; null before the first group state. */
-  local_monitor: orNull(z.string()),
+  local_monitor: stringOrNull,
   /** In the order of the configuration. */
   addresses: z.array(virtualAddressDocumentSchema),
 }));
 export type VirtualAddressesDocument = Infer<typeof virtualAddressesDocumentSchema>;
 
 const virtualAddressDocumentSchema = documentSchema(() => ({
-  address: z.string(),
-  interface: z.string(),
-  is_here: z.boolean(),
-  held_seconds: orNull(z.number()),
-  kernel_seconds: orNull(z.number()),
-  seen_at: orNull(z.string()),
-  problem: orNull(z.string()),
+  address: string,
+  interface: string,
+  is_here: boolean,
+  held_seconds: numberOrNull,
+  kernel_seconds: numberOrNull,
+  seen_at: stringOrNull,
+  problem: stringOrNull,
 }));
 export type VirtualAddressDocument = Infer<typeof virtualAddressDocumentSchema>;
 

@@ -5,21 +5,21 @@ import type { FailoverBudget, Forecast } from '../../sentinel/index.js';
 import { lossText, prospectText } from '../texts/forecast-text.js';
 import { factDocument, factSchemaWith } from './fact.js';
 import { timelineEntrySchema } from './history.js';
-import { documentSchema, orNull, type Infer } from './schema.js';
+import { documentSchema, numberOrNull, string, type Infer } from './schema.js';
 
 /** What happened last to the master of a group, and what would happen next. */
 export const whyDocumentSchema = documentSchema(() => ({
-  group: z.string(),
+  group: string,
   /** The responding monitor. */
-  monitor: z.string(),
+  monitor: string,
   /** `servers`: Quorate only watches the group, so the lists below are empty. */
   elected_by: z.enum(['monitors', 'servers']),
   /** The last change of the master, and the last time since then that the master was down and kept its role. */
   history: z.array(timelineEntrySchema),
   /** Whether each server would be promoted now. */
-  servers: z.array(factSchemaWith({ server: z.string() })),
+  servers: z.array(factSchemaWith({ server: string })),
   /** What happens if a host is lost now. Empty while the master is down or is being changed. */
-  hosts: z.array(factSchemaWith({ host: z.string() })),
+  hosts: z.array(factSchemaWith({ host: string })),
   /** Empty if no server would take the master's place. */
   budget: z.array(budgetDocumentSchema),
 }));
@@ -47,9 +47,9 @@ export function whyDocument({ forecast, last, ...known }: WhySource): WhyDocumen
 const budgetDocumentSchema = documentSchema(() => ({
   part: z.enum(['notice', 'fence', 'vote', 'promote', 'address']),
   /** How long it may take now; null where the group has no such part. */
-  max_ms: orNull(z.number()),
+  max_ms: numberOrNull,
   /** How long it took the last time; null if that is not known. */
-  last_ms: orNull(z.number()),
+  last_ms: numberOrNull,
 }));
 export type BudgetDocument = Infer<typeof budgetDocumentSchema>;
 

@@ -3,7 +3,6 @@ import type { Address } from '../../platform/endpoint/host-port.js';
 import { AppError, ERROR_CODES } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
 import type { Timers } from '../../platform/timers.js';
-import { digestOf, signRequest } from '../../api/signature.js';
 import { USER_HEADER } from '../../api/signed-request.js';
 import { createAgent, exchange, type Answer, type Exchange } from './http-exchange.js';
 import type { Operator } from './operator.js';
@@ -55,6 +54,8 @@ export function createMonitorClient({ monitor, operator, timers }: MonitorClient
    */
   const authorize = async (method: string, path: string, payload: string): Promise<Record<string, string>> => {
     if (operator.secrets.length === 0) return { [USER_HEADER]: operator.name };
+    // Loading node:crypto would slow down the commands that only read.
+    const { digestOf, signRequest } = await import('../../api/signature.js');
     const answer = await ask('/api/v1/nonce');
     const { nonce } = understand(answer, nonceDocumentSchema);
     const request = { method, path, monitor: answer.from, nonce, user: operator.name, digest: digestOf(payload) };
