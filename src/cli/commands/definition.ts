@@ -53,7 +53,7 @@ export function defineCommand<Table extends OptionTable, Args extends string = n
     >;
   },
 ): Definition {
-  return definition as unknown as Definition;
+  return definition;
 }
 
 export function usageOf({ name, args }: Definition): string {
