@@ -35,6 +35,8 @@ await build({
   ...COMMON,
   entryPoints: ['dist/src/cli/main.js'],
   outdir: 'dist/ts',
+  // V8 parses a regular expression literal twice, which is slow with Unicode classes. This emits new RegExp() instead.
+  supported: { 'regexp-unicode-property-escapes': false },
   // Less to parse at every start. Names are kept for stack traces.
   minifyWhitespace: true,
   minifySyntax: true,

@@ -17,6 +17,7 @@ export async function runTs(argv: readonly string[], io: Io): Promise<number> {
     const version = argv.includes('--version') ? await readVersion() : 'unknown';
     const program = createProgram({
       io,
+      argv,
       version,
       onDone: (code) => {
         exitCode = code;

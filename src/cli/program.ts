@@ -11,13 +11,14 @@ import { readColorChoice } from './terminal/style.js';
 
 export interface ProgramOptions {
   readonly io: Io;
+  readonly argv: readonly string[];
   readonly version: string;
   /** Receives the exit code of the command that ran. */
   readonly onDone: (exitCode: number) => void;
 }
 
 /** The parser throws AppError E_USAGE for an invalid command line. */
-export function createProgram({ io, version, onDone }: ProgramOptions): CommandUnknownOpts {
+export function createProgram({ io, argv, version, onDone }: ProgramOptions): CommandUnknownOpts {
   const name = io.programName ?? 'ts';
   const program = new Command(name)
     .version(version, '--version', 'print the version')
@@ -31,7 +32,9 @@ export function createProgram({ io, version, onDone }: ProgramOptions): CommandU
       outputError: () => undefined,
     });
   throwUsageErrors(program, program, `See ${name} --help.`);
-  for (const definition of COMMANDS) {
+  // Building only the command that is invoked shortens startup.
+  const invoked = COMMANDS.find((each) => each.name.split(' ').every((word, index) => argv[index] === word));
+  for (const definition of invoked === undefined ? COMMANDS : [invoked]) {
     const command = addCommand(program, definition);
     command.action(async () => {
       const options = command.opts();
