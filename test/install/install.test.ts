@@ -19,7 +19,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     requireLab(this);
     this.timeout(HOOK_TIMEOUT_MS);
     site = await InstallSite.open();
-    await site.follow('README.md');
+    await site.follow('docs/start/quick-start.md');
   });
   after(() => site?.close());
   afterEach(() => site.settle());
@@ -35,7 +35,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     return longestGap(writes());
   }
 
-  it('have a master after the quick start of the README, and lose no write in its switchover', async () => {
+  it('have a master after the quick start, and lose no write in its switchover', async () => {
     expect((await site.master()).address).to.equal('10.0.0.6');
     const writes = await site.write();
     await site.host('10.0.0.7').run('ts add server 10.0.0.5 10.0.0.6 10.0.0.7');
