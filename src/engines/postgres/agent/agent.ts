@@ -17,7 +17,7 @@ import { Sessions } from './server/sessions.js';
 import { Writes } from './server/writes.js';
 import { demandTrusted, trustedPart, unlistedConcern, type Listed } from './trust.js';
 import { Reconciler, PREPARING } from './maintenance/reconciler.js';
-import type { AgentContext } from './context.js';
+import type { AgentContext } from './maintenance/context.js';
 import { Watchdog } from './maintenance/watchdog.js';
 
 export interface AgentOptions extends PostmasterOptions {

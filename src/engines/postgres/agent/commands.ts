@@ -10,7 +10,7 @@ import { conninfoTo, linkTo } from './server/files.js';
 import { endsOnOwnTimeline } from './server/own-wal.js';
 import { demandWholeReplay, endReaders, endReceiver } from './server/promotion.js';
 import type { LeftMs } from './server/writes.js';
-import type { AgentContext } from './context.js';
+import type { AgentContext } from './maintenance/context.js';
 import { syncNamesOf } from './maintenance/standbys.js';
 
 /** One command of the monitor, while it is carried out. */

@@ -8,7 +8,7 @@ import { systemIdsOf } from '../../host/connect.js';
 import type { Site } from '../../host/site.js';
 import { adoptionFile, unusableMarker } from '../rejoin/copy-data.js';
 import { asFoundMarker, replaceFile } from '../server/files.js';
-import type { AgentContext } from '../context.js';
+import type { AgentContext } from './context.js';
 import type { ServerId } from '../../../../../sentinel/index.js';
 
 /**

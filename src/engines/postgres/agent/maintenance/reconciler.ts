@@ -11,7 +11,7 @@ import { isAdopted } from '../rejoin/copy-data.js';
 import { setOffline } from '../server/files.js';
 import { noteOwnTimeline } from '../server/own-wal.js';
 import { adopt } from './adoption.js';
-import { hostsOf, type AgentContext } from '../context.js';
+import { hostsOf, type AgentContext } from './context.js';
 import { readinessOf, type Readiness } from './readiness.js';
 import { repairReplication, keepSlots, type Following } from './replication.js';
 import { noteWaiting, syncNamesNow } from './standbys.js';

@@ -11,7 +11,7 @@ import { historyFile, timelinesIn } from '../server/files.js';
 import { MASTERS_LIMITS } from '../server/launch.js';
 import { endReaders } from '../server/promotion.js';
 import { readControl } from '../server/run-program.js';
-import type { AgentContext } from '../context.js';
+import type { AgentContext } from './context.js';
 import { KEPT_BYTES, MAX_WAL_BYTES } from '../../host/hazards.js';
 import { SLOT_PREFIX, SLOT_WAL_FACTOR, slotOf } from '../../host/site.js';
 

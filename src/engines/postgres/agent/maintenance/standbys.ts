@@ -2,7 +2,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Facts } from '../../sql/facts.js';
 import { NO_STANDBY } from '../server/writes.js';
-import type { AgentContext } from '../context.js';
+import type { AgentContext } from './context.js';
 
 /** Remembers when each standby last answered the primary. A connection stays for a while after the other end has gone. */
 export class StandbyTracker {

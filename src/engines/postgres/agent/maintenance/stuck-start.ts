@@ -10,7 +10,7 @@ import { linkTo, setOffline, timelinesIn } from '../server/files.js';
 import { endsOnOwnTimeline, isInOwnWal } from '../server/own-wal.js';
 import { SERVER_PROGRAMS, isInState, processesIn, signal, titleOf } from '../server/processes.js';
 import { readControl, readSetting } from '../server/run-program.js';
-import type { AgentContext } from '../context.js';
+import type { AgentContext } from './context.js';
 
 /** A replay that has slept for this long waits for more WAL, in ms. With a `restore_command` it may wait for that. */
 const STUCK_MS = { usual: 1500, restoring: 15_000 };

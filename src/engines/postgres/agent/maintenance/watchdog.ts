@@ -6,7 +6,7 @@ import { literal, type Session } from '../../sql/session.js';
 import { within } from '../../../../platform/timers.js';
 import { isAdopted } from '../rejoin/copy-data.js';
 import { hasWalAfter } from '../server/own-wal.js';
-import type { AgentContext } from '../context.js';
+import type { AgentContext } from './context.js';
 import { StandbyTracker } from './standbys.js';
 import { StuckStart } from './stuck-start.js';
 

@@ -1,11 +1,11 @@
-import type { GroupNote } from '../../contract/engine.js';
-import type { Site } from '../host/site.js';
-import type { Log } from '../../../platform/log.js';
-import type { Rejoin } from './rejoin/rejoin.js';
-import type { HbaFence } from './server/hba-fence.js';
-import type { Postmaster } from './server/postmaster.js';
-import type { Sessions } from './server/sessions.js';
-import type { Writes } from './server/writes.js';
+import type { GroupNote } from '../../../contract/engine.js';
+import type { Site } from '../../host/site.js';
+import type { Log } from '../../../../platform/log.js';
+import type { Rejoin } from '../rejoin/rejoin.js';
+import type { HbaFence } from '../server/hba-fence.js';
+import type { Postmaster } from '../server/postmaster.js';
+import type { Sessions } from '../server/sessions.js';
+import type { Writes } from '../server/writes.js';
 
 /** Everything with which the agent works on its server. */
 export interface AgentContext {
