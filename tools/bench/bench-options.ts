@@ -16,6 +16,7 @@ export const BENCH_USAGE = `usage: npm run bench:failover [-- OPTIONS]
   --runs N        how many times each scenario is measured (default 7)
   --only A,B      only these scenarios: kill stop leader-election leader-promotion move rest start,
                   or those that are measured only when they are named: command page audience elsewhere
+                  http-serial http-pipelined
   --monitors A,B  only these: quorated redis-sentinel (default both)
   --json FILE     every measured value, for other programs
 `;

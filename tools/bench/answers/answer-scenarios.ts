@@ -1,6 +1,7 @@
 import type { Scenario } from '../scenario.js';
 import { measureAudience, measureAudienceElsewhere } from './audience-scenario.js';
 import { measureCommand } from './command-scenario.js';
+import { measureHttpFlood } from './http-flood-scenario.js';
 import { measurePage } from './page-scenario.js';
 
 /** How long people wait for an answer, and what many of them cost a monitor. */
@@ -19,4 +20,12 @@ export const ANSWER_SCENARIOS: readonly Scenario[] = [
     runsOf: (runs) => runs,
     measure: measureAudienceElsewhere,
   },
+  ...(['serial', 'pipelined'] as const).map(
+    (mode): Scenario => ({
+      name: `http-${mode}`,
+      title: `${mode} HTTP flood from 20 addresses, then kill -9 of the master`,
+      runsOf: (runs) => runs,
+      measure: (stage) => measureHttpFlood(stage, mode),
+    }),
+  ),
 ];

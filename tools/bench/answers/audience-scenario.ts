@@ -6,7 +6,7 @@ import { PORTS } from '../../local-hosts/free-ports.js';
 import { pause } from '../../../src/platform/timers.js';
 import type { AudienceReport } from '../audience.js';
 import { measureFault } from '../failover/failover-scenarios.js';
-import { cpuMs } from '../process-usage.js';
+import { measureUsage } from '../process-usage.js';
 import type { BenchStage, Sample } from '../scenario.js';
 
 /** How long the monitor is measured, once without and once with its audience. */
@@ -21,15 +21,15 @@ export async function measureAudience(stage: BenchStage): Promise<readonly Sampl
   if (asked === undefined) throw new Error('two hosts are needed');
   const pid = asked.monitor.pid();
   await pause(stage.timers, WARM_UP_MS.alone);
-  const alone = await processorShare(stage, pid);
+  const alone = await measureUsage(stage.timers, pid, SPAN_MS);
   const audience = startAudience(group, asked.address);
   try {
     await pause(stage.timers, WARM_UP_MS.asked);
-    const share = await processorShare(stage, pid);
+    const loaded = await measureUsage(stage.timers, pid, SPAN_MS);
     const samples = await measureFault(stage, async (_stage, { server }) => server.kill('SIGKILL'));
     return [
-      { metric: 'processor of the monitor, of one core', unit: '%', value: share },
-      { metric: 'processor of the monitor before', unit: '%', value: alone },
+      ...loaded,
+      ...alone.map((sample) => ({ ...sample, metric: `${sample.metric}, before` })),
       ...samplesOf(await endOf(audience)),
       ...samples,
     ];
@@ -56,12 +56,6 @@ function startAudience(group: string, address: string): ChildProcess {
   const script = join(import.meta.dirname, '../audience.ts');
   const args = ['--import', 'tsx', script, '--group', group, `${address}:${PORTS.http}`];
   return spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-}
-
-async function processorShare({ timers }: BenchStage, pid: number): Promise<number> {
-  const [beganAtMs, before] = [timers.nowMs(), cpuMs(pid)];
-  await pause(timers, SPAN_MS);
-  return ((cpuMs(pid) - before) / (timers.nowMs() - beganAtMs)) * 100;
 }
 
 async function endOf(audience: ChildProcess): Promise<AudienceReport> {
