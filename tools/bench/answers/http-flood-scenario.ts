@@ -13,7 +13,7 @@ const WARM_UP_MS = 2000;
 const SPAN_MS = 5000;
 const INTERVAL_MS = 20;
 
-/** Floods the monitor that will lead the failover. The latency of PING is an upper bound of its event-loop delay. */
+/** Floods the monitor that will lead the failover. PING also waits for its turn, which a lease does not. */
 export async function measureHttpFlood(stage: BenchStage, mode: 'serial' | 'pipelined'): Promise<readonly Sample[]> {
   const target = stage.cluster.hosts[1];
   if (target === undefined) throw new Error('two hosts are needed');
@@ -25,6 +25,8 @@ export async function measureHttpFlood(stage: BenchStage, mode: 'serial' | 'pipe
   const end = (): void => void flooder.kill('SIGKILL');
   process.once('exit', end);
   try {
+    // The first fetch loads its implementation, which would count as latency below.
+    await (await fetch(`http://${host}:${PORTS.http}/healthz`)).text();
     await pause(stage.timers, WARM_UP_MS);
     const ask = (port: number, localAddress: string, request: string) => () =>
       new Promise<boolean>((resolve) => {
@@ -34,6 +36,7 @@ export async function measureHttpFlood(stage: BenchStage, mode: 'serial' | 'pipe
       });
     const during = await Promise.all([
       measureUsage(stage.timers, monitor.pid(), SPAN_MS),
+      loopDelay(stage, host),
       latencies(stage, 'RESP PING', ask(PORTS.resp, '127.71.4.1', 'PING\r\n')),
       latencies(stage, 'probe', ask(PORTS.http, '127.71.4.2', 'GET /replica HTTP/1.0\r\n\r\n')),
     ]);
@@ -43,6 +46,17 @@ export async function measureHttpFlood(stage: BenchStage, mode: 'serial' | 'pipe
     process.off('exit', end);
     end();
   }
+}
+
+/** From the monitor's own histogram, which takes two samples a second. */
+async function loopDelay({ timers }: BenchStage, host: string): Promise<Sample[]> {
+  const scrape = async () => {
+    const text = await (await fetch(`http://${host}:${PORTS.http}/metrics`)).text();
+    const read = (part: string) => Number(new RegExp(`event_loop_delay_seconds_${part}\\S* (.+)`).exec(text)?.[1]);
+    return { ms: read('sum') * 1000, count: read('count') };
+  };
+  const [first, last] = await Promise.all([scrape(), pause(timers, SPAN_MS).then(scrape)]);
+  return [{ metric: 'event-loop delay, mean', unit: 'ms', value: (last.ms - first.ms) / (last.count - first.count) }];
 }
 
 async function latencies({ timers }: BenchStage, name: string, ask: () => Promise<boolean>): Promise<Sample[]> {
