@@ -50,7 +50,9 @@ describe('the documents', () => {
   });
 
   it('are all in the index, if they are below docs/', () => {
-    const index = linksOf(readText('docs/README.md')).map((target) => `docs/${target}`);
+    const index = ['docs', 'docs/internals/adr'].flatMap((folder) =>
+      linksOf(readText(`${folder}/README.md`)).map((target) => join(folder, target)),
+    );
     const pages = PAGES.map(({ path }) => path).filter((path) => /^docs\/\w+\//.test(path));
     expect(pages.filter((path) => !index.includes(path))).to.deep.equal([]);
   });
