@@ -152,10 +152,12 @@ describe('resp/server with real clients', () => {
     ];
     it('AUTH has the same answer if no password is set', async () => {
       const open = await startTestServer({ password: null });
-      const answer = await runCommand('redis-cli', ['-p', String(open.server.port), 'AUTH', 'x']).finally(() =>
-        open.close(),
-      );
-      expect(answer).to.equal(await askSentinel('AUTH', 'x'));
+      try {
+        const answer = await runCommand('redis-cli', ['-p', String(open.server.port), 'AUTH', 'x']);
+        expect(answer).to.equal(await askSentinel('AUTH', 'x'));
+      } finally {
+        await open.close();
+      }
     });
 
     for (const words of SAME) {
