@@ -248,7 +248,7 @@ function onInput(state: State, input: Input): void {
     case 'addressConflict':
     case 'addressRepaired':
       return onVirtualAddressIncident(state, input);
-    case 'virtualAddressDoubt':
+    case 'virtualAddressWarning':
       return onVirtualAddressDoubt(state, input.text);
     case 'requested':
       return onRequest(state, input.id, input.change, null);

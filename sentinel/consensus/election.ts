@@ -153,7 +153,7 @@ function whyNot(state: State, from: MonitorId, request: VoteRequest): VoteRefusa
     return { kind: 'epochPromised', epoch: promised, to: votedFor };
   }
   if (groupState !== null && !isFencedHere(state, groupState.master))
-    return { kind: 'masterOpen', master: groupState.master };
+    return { kind: 'masterUnfenced', master: groupState.master };
   return leaseForbids(state, from) ?? whyNotNow(state, from, request);
 }
 
@@ -178,7 +178,7 @@ function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRef
  */
 function isBeyondHelp(state: State, master: ServerId, candidate: MonitorId): boolean {
   const health = healthOf(state, master);
-  return isOutOfUse(health) && (health.evidence !== 'not-opened' || localMonitorOf(state, master) !== candidate);
+  return isOutOfUse(health) && (health.evidence !== 'unfence-failed' || localMonitorOf(state, master) !== candidate);
 }
 
 /** States in which this monitor works on no change. In `looking` it only waits for its turn. */

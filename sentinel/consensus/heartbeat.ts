@@ -181,7 +181,7 @@ function tellNewerGroupState(state: State, to: MonitorId, peer: Peer): void {
   const { groupState } = state.record;
   if (groupState === null) return;
   const known = peer.heartbeat?.version ?? null;
-  const isTold = compareGroupStates(groupState, peer.sentVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noMemory';
+  const isTold = compareGroupStates(groupState, peer.sentVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noState';
   if (compareGroupStates(groupState, known) <= 0 || isTold) return;
   peer.sentVersion = { epoch: groupState.epoch, version: groupState.version };
   send(state, to, { kind: 'groupState', groupState });

@@ -7,14 +7,14 @@ import type { State } from '../state/state.js';
 /** Why a server will probably fail as the master, although it looks healthy as a replica. */
 export type Trouble =
   /** `reason` comes from the engine. */
-  | { readonly cause: 'not-opened'; readonly reason: string }
+  | { readonly cause: 'unfence-failed'; readonly reason: string }
   /** It was lost soon after its promotion, more than once. */
   | { readonly cause: 'short-lived' };
 
 /** What speaks against the server from the last times that it was the master; null if nothing does. */
 export function troubleOf(state: State, server: ServerId): Trouble | null {
   const reason = openFailureOf(state, server);
-  if (reason !== null) return { cause: 'not-opened', reason };
+  if (reason !== null) return { cause: 'unfence-failed', reason };
   return recentLosses(state).filter((lost) => lost === server).length > 1 ? { cause: 'short-lived' } : null;
 }
 

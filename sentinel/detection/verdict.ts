@@ -16,7 +16,7 @@ export function viewsOf(state: State, server: ServerId): readonly { monitor: Mon
 }
 
 /** Evidence of a server that answers but takes no writes. `writeStop` says why it takes none. */
-const CLOSED: ReadonlySet<Evidence> = new Set<Evidence>(['fenced', 'not-opened']);
+const CLOSED: ReadonlySet<Evidence> = new Set<Evidence>(['fenced', 'unfence-failed']);
 
 /** Whether a monitor has evidence that the server does not serve at all. */
 export function isDoubtful({ view: { evidence } }: { readonly view: View }): boolean {

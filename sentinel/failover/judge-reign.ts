@@ -39,7 +39,7 @@ function reasonToGiveUp(state: State, master: ServerId): Evidence | null {
   const confirmedMs = now - (config.confirmDelayMs ?? 0);
   const sinceMs = reign.givenUp?.atMs ?? Number.NEGATIVE_INFINITY;
   const isUnopened = unopened !== null && unopened.atMs === reign.openings?.lastAtMs && unopened.atMs > sinceMs;
-  if (isUnopened && isRepeated(reign.openings, confirmedMs)) return 'not-opened';
+  if (isUnopened && isRepeated(reign.openings, confirmedMs)) return 'unfence-failed';
   const isNewCrash = reign.isCrashed && reign.crashes !== null && reign.crashes.lastAtMs > sinceMs;
   return isNewCrash && isRepeated(reign.crashes, confirmedMs) ? 'crash-loop' : null;
 }

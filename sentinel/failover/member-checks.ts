@@ -66,7 +66,7 @@ function doubledHost(state: State, { monitor, server }: Add): Outcome | null {
   const beside = [...besides(voters, monitor), ...besides(order, server)];
   const [other] = beside;
   if (monitor === null && server === null) return { kind: 'noHostNamed' };
-  return other === undefined ? null : { kind: 'hostDoubled', other };
+  return other === undefined ? null : { kind: 'duplicateHost', other };
 }
 
 function besides<T extends MonitorId | ServerId>(known: readonly T[], id: T | null): readonly T[] {
@@ -104,7 +104,7 @@ function whyServerUnready(state: State, server: ServerId): Outcome | null {
 function crowd(state: State, change: MemberChange): Outcome | null {
   const { voters, order } = afterChange(state, change);
   const isTooLarge = Math.max(voters.length, order.length) > MAX_MEMBERS;
-  return isTooLarge ? { kind: 'groupTooLarge', most: MAX_MEMBERS } : null;
+  return isTooLarge ? { kind: 'groupTooLarge', max: MAX_MEMBERS } : null;
 }
 
 /** If only the monitor on a server's own host can change the server, every server needs such a monitor. */
@@ -112,7 +112,7 @@ function unkept(state: State, change: MemberChange): Outcome | null {
   if (state.config.actsFrom !== 'own-host') return null;
   const { voters, order } = afterChange(state, change);
   const server = order.find((each) => !voters.some((voter) => hostOf(voter) === hostOf(each)));
-  return server === undefined ? null : { kind: 'serverUnkept', server };
+  return server === undefined ? null : { kind: 'serverUnmonitored', server };
 }
 
 /**
@@ -123,7 +123,7 @@ function fewReplicas(state: State, change: MemberChange): Outcome | null {
   const { minHealthyReplicas } = state.config;
   const left = afterChange(state, change).order.length - 1;
   if (change.kind === 'add' || minHealthyReplicas === null || left >= minHealthyReplicas) return null;
-  return { kind: 'tooFewReplicas', least: minHealthyReplicas, left };
+  return { kind: 'tooFewReplicas', min: minHealthyReplicas, left };
 }
 
 /** The group must be able to decide before the change, during it, and after it. */

@@ -20,7 +20,7 @@ export type Preview =
   /** It would end at once: refused, or with nothing left to do. */
   | { readonly kind: 'answered'; readonly outcome: Outcome }
   /** `master` would take the role of a healthy `former`. The move is undone if it cannot catch up within `timeoutMs`. */
-  | { readonly kind: 'move'; readonly former: ServerId; readonly master: ServerId; readonly timeoutMs: number }
+  | { readonly kind: 'switchover'; readonly former: ServerId; readonly master: ServerId; readonly timeoutMs: number }
   /**
    * `master` would be promoted without the help of `former`, which is lost; null where the group has no group state yet. The
    * writes that it lacks would be lost.
@@ -76,7 +76,7 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
   switch (task?.kind) {
     case 'switchover': {
       const { former, target } = task;
-      return { kind: 'move', former, master: target, timeoutMs: Math.round(catchUpMs(state, former, target)) };
+      return { kind: 'switchover', former, master: target, timeoutMs: Math.round(catchUpMs(state, former, target)) };
     }
     case 'failover': {
       const { highWaterMark, groupState } = state.record;

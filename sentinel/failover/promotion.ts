@@ -107,7 +107,7 @@ export function finish(state: State, leadership: Underway): Leading {
     });
   }
   if (task.kind === 'failover') reportEnd(state, leadership, { cause: task.cause, outcome: 'done' });
-  if (task.kind === 'return') reportEnd(state, leadership, { cause: 'switchover', outcome: 'went-back' });
+  if (task.kind === 'return') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
   // A failed move that no operator asked for is tried again, but less and less often.
   if (task.kind === 'return' && task.request === null) restAfterFailure(state, state.periods.retryMs);
   else noteSuccess(state);

@@ -46,7 +46,7 @@ export function finishRequests(state: State, task: Task): void {
 }
 
 function outcomeOf(state: State, task: Task): Outcome {
-  if (task.kind === 'return') return { kind: 'wentBack', master: task.master, setback: task.setback };
+  if (task.kind === 'return') return { kind: 'rolledBack', master: task.master, setback: task.setback };
   if (task.request === null) return { kind: 'otherChangeFinished' };
   const { order: servers, voters } = membershipOf(state);
   if (task.kind === 'members') return { kind: 'membersSet', servers, voters };
@@ -55,5 +55,5 @@ function outcomeOf(state: State, task: Task): Outcome {
   if (task.kind === 'settle') return { kind: 'orderSet', order, master, isNew: true };
   const former = task.kind === 'switchover' ? task.former : null;
   const followers = order.filter((server) => server !== master && !healthOf(state, server).isDown);
-  return { kind: 'masterMoved', master, former, followers };
+  return { kind: 'masterSwitched', master, former, followers };
 }

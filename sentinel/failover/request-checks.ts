@@ -155,7 +155,7 @@ export function expireRequests(state: State): void {
   for (const [id, request] of state.requests) {
     request.deadlineMs = Math.max(request.deadlineMs, request.sinceMs + requestTimeoutMs(state));
     if (request.to !== null && state.peers.get(request.to)?.isLinked !== true) {
-      answer(state, id, request.from, { kind: 'carrierLost', carrier: request.to });
+      answer(state, id, request.from, { kind: 'coordinatorLost', carrier: request.to });
     } else if (state.now >= request.deadlineMs) {
       answer(state, id, request.from, whyLate(state, request));
     }
@@ -170,7 +170,7 @@ function whyLate(state: State, { to }: PendingRequest): Outcome {
   const { self } = state.config;
   const master = state.record.groupState?.master;
   const localMonitor = master === undefined ? null : localMonitorOf(state, master);
-  if (to !== null) return { kind: 'carrierLate', carrier: to };
+  if (to !== null) return { kind: 'coordinatorTimeout', carrier: to };
   if (localMonitor === null || isPresent(state, localMonitor)) return { kind: 'late' };
   return { kind: 'localMonitorSilent', localMonitor, by: self };
 }
@@ -217,7 +217,7 @@ function mistake(state: State, change: Change): Outcome | null {
   }
   if (change.kind !== 'order') return null;
   const doubled = change.order.find((server, place) => change.order.indexOf(server) !== place);
-  if (doubled !== undefined) return { kind: 'serverDoubled', server: doubled };
+  if (doubled !== undefined) return { kind: 'duplicateServer', server: doubled };
   const unknown = change.order.find((server) => !known.includes(server));
   if (unknown !== undefined) return { kind: 'serverUnknown', server: unknown, servers: known };
   const missing = known.filter((server) => !change.order.includes(server));
@@ -276,7 +276,7 @@ function impossible(state: State, change: Change): Outcome | null {
   if (groupState === null) return { kind: 'noMaster' };
   const { master } = groupState;
   if (change.isPlanned === true && state.isOdown) return masterDown(state, master);
-  if (!state.isOdown && healthOf(state, master).isDown) return { kind: 'masterDoubtful', master };
+  if (!state.isOdown && healthOf(state, master).isDown) return { kind: 'masterSuspect', master };
   const fit = successors(state, { ...change, takesFailed: true });
   if (fit.length > 0) return state.isOdown ? null : writeLoss(state, master, fit);
   if (groupState.order.length === 1) return { kind: 'onlyServer', server: master };
@@ -290,7 +290,7 @@ function impossibleForce(state: State, server: ServerId): Outcome | null {
   const { master } = groupState;
   if (!state.isOdown && groupState.phase !== 'promoting') {
     if (groupState.phase === 'switchover') return { kind: 'changeEnding' };
-    return healthOf(state, master).isDown ? { kind: 'masterDoubtful', master } : { kind: 'masterUp', master, server };
+    return healthOf(state, master).isDown ? { kind: 'masterSuspect', master } : { kind: 'masterUp', master, server };
   }
   const unfit = whyNotForcible(state, server);
   return unfit === null ? null : { kind: 'serverUnfit', server, unfit };

@@ -127,7 +127,7 @@ function whyUnusable({ config: { quorum, minHealthyReplicas } }: State, { voters
   if (quorum !== null && quorum > voters.length) return { kind: 'quorumTooHigh', quorum, left: voters.length };
   const left = order.length - 1;
   return minHealthyReplicas !== null && left < minHealthyReplicas
-    ? { kind: 'tooFewReplicas', least: minHealthyReplicas, left }
+    ? { kind: 'tooFewReplicas', min: minHealthyReplicas, left }
     : null;
 }
 

@@ -174,7 +174,7 @@ function returnAgain(state: State, leadership: Underway, task: Return): Underway
  */
 function leaveToElection(state: State, leadership: Underway, { master }: Return): Idle {
   emitEvent(state, { kind: 'rollbackFailed', epoch: leadership.epoch, former: master });
-  endRequests(state, { kind: 'returnLate', master });
+  endRequests(state, { kind: 'rollbackTimeout', master });
   if (!healthOf(state, master).isDown) restAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };
 }

@@ -32,7 +32,7 @@ export function virtualAddressNotes(state: State): readonly VirtualAddressNote[]
   const host = hostOf(state.config.self);
   const notes: VirtualAddressNote[] = [];
   if (problem !== null) notes.push({ kind: 'virtualAddressProblem', host, reason: problem });
-  if (doubt !== null && doubt !== problem) notes.push({ kind: 'virtualAddressDoubt', host, reason: doubt });
+  if (doubt !== null && doubt !== problem) notes.push({ kind: 'virtualAddressWarning', host, reason: doubt });
   if (incident !== null && state.now - incident.atMs < INCIDENT_MS) {
     notes.push({ kind: 'virtualAddressIncident', host, reason: incident.text });
   }

@@ -19,9 +19,9 @@ export type WriteStop =
   /** It cannot be opened before it has loaded or replayed its data. */
   | { readonly cause: 'loading' }
   /** The monitor's user has no right to open it. */
-  | { readonly cause: 'rights'; readonly reason: string }
+  | { readonly cause: 'no-permission'; readonly reason: string }
   /** Its local monitor has had the lease, and has failed to open it. `reason` comes from the engine. */
-  | { readonly cause: 'not-opened'; readonly reason: string }
+  | { readonly cause: 'unfence-failed'; readonly reason: string }
   | { readonly cause: Exclude<WriteRefusal, 'few-replicas'> }
   | ({ readonly cause: 'few-replicas' } & Shortage);
 
@@ -35,7 +35,7 @@ export function writeStop(state: State): WriteStop | null {
   if (view?.role !== 'master' || isLost(state, views)) return null;
   if (view.refusal === 'few-replicas') return { cause: 'few-replicas', ...shortageOf(state, groupState.master) };
   if (view.refusal !== null) return { cause: view.refusal };
-  const isClosed = views.some(({ view: { evidence } }) => evidence === 'fenced' || evidence === 'not-opened');
+  const isClosed = views.some(({ view: { evidence } }) => evidence === 'fenced' || evidence === 'unfence-failed');
   if (state.config.lease === null) return isClosed ? { cause: 'fenced' } : null;
   const stop = closure(state, localMonitor);
   return stop !== null && view.evidence === 'loading' ? { cause: 'loading' } : stop;
@@ -56,9 +56,9 @@ function closure(state: State, localMonitor: MonitorId | null): WriteStop | null
   const isOwn = localMonitor === state.config.self;
   if ((isOwn ? heldMs(state) : (beat?.heldMs ?? null)) !== null) return null;
   const reason = isOwn ? obstacleHere(state) : (beat?.obstacle ?? null);
-  if (reason !== null) return { cause: 'rights', reason };
+  if (reason !== null) return { cause: 'no-permission', reason };
   const failure = hasQuorum(state) ? openFailureOf(state, master) : null;
-  return failure === null ? { cause: 'no-lease' } : { cause: 'not-opened', reason: failure };
+  return failure === null ? { cause: 'no-lease' } : { cause: 'unfence-failed', reason: failure };
 }
 
 /** Why this local monitor may not open its server; null when it may. */

@@ -56,7 +56,7 @@ export function mayHaveOpened({ record, tokens }: State): boolean {
 }
 
 function remembers(state: State, voter: MonitorId): boolean {
-  return isPresent(state, voter) && mutedReason(state, voter)?.kind !== 'noMemory';
+  return isPresent(state, voter) && mutedReason(state, voter)?.kind !== 'noState';
 }
 
 function nextToken({ config, record: { groupState }, tokens: { spent, last } }: State): number | null {

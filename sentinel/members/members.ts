@@ -169,7 +169,7 @@ export function mutedReason(state: State, monitor: MonitorId): MuteCause | null 
 /** Why this monitor could not keep a promise; null when it could. A future voter must be able to keep one, too. */
 export function promiseLack({ muted, isBlank, pace, now }: State): MuteCause | null {
   if (muted !== null) return muted;
-  if (isBlank) return { kind: 'noMemory' };
+  if (isBlank) return { kind: 'noState' };
   const isStuck = pace.writing !== null && now - pace.writing.sinceMs >= STUCK_MS;
   return isStuck ? { kind: 'diskStuck' } : null;
 }

@@ -106,6 +106,6 @@ export interface Removal extends Former {
 /** What led to a failover or a switchover, how it ended, and where the time went. */
 export interface FailoverSummary {
   readonly cause: 'master-down' | 'switchover' | 'auto-switchover' | 'resumed';
-  readonly outcome: 'done' | 'no-good-replica' | 'not-elected' | 'went-back' | 'deposed';
+  readonly outcome: 'done' | 'no-good-replica' | 'not-elected' | 'rolled-back' | 'deposed';
   readonly phases: readonly { readonly phase: string; readonly durationMs: number }[];
 }

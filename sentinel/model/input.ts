@@ -41,7 +41,7 @@ export type Input =
   /** A virtual address on this host was wrong, and has been repaired. */
   | { readonly kind: 'addressRepaired'; readonly text: string }
   /** Why the virtual addresses do not work on this host, or may not come to it; null when the problem is gone. */
-  | { readonly kind: 'virtualAddressDoubt'; readonly text: string | null }
+  | { readonly kind: 'virtualAddressWarning'; readonly text: string | null }
   /** An operator asks for a change; answered by exactly one `answer` effect with the same id. */
   | { readonly kind: 'requested'; readonly id: string; readonly change: Change }
   /** The record of a `persist` effect is on disk. It includes all that the records before it held. */

@@ -113,10 +113,10 @@ export interface Heartbeat {
 
 /**
  * Something that is wrong with the virtual addresses on a host: they could not be claimed or released (`virtualAddressProblem`),
- * they would be useless there (`virtualAddressDoubt`), or another machine or program has interfered (`virtualAddressIncident`).
+ * they would be useless there (`virtualAddressWarning`), or another machine or program has interfered (`virtualAddressIncident`).
  */
 export interface VirtualAddressNote {
-  readonly kind: 'virtualAddressProblem' | 'virtualAddressDoubt' | 'virtualAddressIncident';
+  readonly kind: 'virtualAddressProblem' | 'virtualAddressWarning' | 'virtualAddressIncident';
   readonly host: string;
   /** Comes from the program that moves the addresses. */
   readonly reason: string;
@@ -171,7 +171,7 @@ export type SaveProgress =
   /** Its history is being kept; `percent` is null while the size is unknown. */
   { readonly kind: 'underway'; readonly percent: number | null } | { readonly kind: 'failed'; readonly reason: string };
 
-export type Evidence = 'refused' | 'silent' | 'loading' | 'fenced' | 'not-opened' | 'role-mismatch' | 'crash-loop';
+export type Evidence = 'refused' | 'silent' | 'loading' | 'fenced' | 'unfence-failed' | 'role-mismatch' | 'crash-loop';
 
 /** What a monitor sees of a group that is only watched: sent at once when it changes, and once a second. */
 export interface Observation {

@@ -11,7 +11,7 @@ export type Outcome = Done | Mistake | Busy | NoMajority | NoMove | NoChange | N
 export type Done =
   /** `former`: the master that gave its role away; null where it was lost. */
   | {
-      readonly kind: 'masterMoved';
+      readonly kind: 'masterSwitched';
       readonly master: ServerId;
       readonly former: ServerId | null;
       readonly followers: readonly ServerId[];
@@ -45,13 +45,13 @@ export type Mistake =
   /** The servers of the group elect their master themselves. */
   | { readonly kind: 'onlyWatched'; readonly group: string }
   | { readonly kind: 'noHostNamed' }
-  | { readonly kind: 'serverDoubled'; readonly server: ServerId }
+  | { readonly kind: 'duplicateServer'; readonly server: ServerId }
   | { readonly kind: 'serverUnknown'; readonly server: ServerId; readonly servers: readonly ServerId[] }
   /** The order leaves these out. */
   | { readonly kind: 'serversMissing'; readonly servers: readonly ServerId[] }
   | { readonly kind: 'memberUnknown'; readonly member: Member; readonly members: readonly Member[] }
   /** The host that is to be added is in the group with another monitor or server. */
-  | { readonly kind: 'hostDoubled'; readonly other: Member };
+  | { readonly kind: 'duplicateHost'; readonly other: Member };
 
 /** Something else comes first. */
 export type Busy =
@@ -64,7 +64,7 @@ export type Busy =
   /** A reset is carried out when it is repeated `waitMs` after it was first asked for. */
   | { readonly kind: 'resetWaits'; readonly waitMs: number }
   /** The master does not answer, and the quorum has not agreed on that. */
-  | { readonly kind: 'masterDoubtful'; readonly master: ServerId }
+  | { readonly kind: 'masterSuspect'; readonly master: ServerId }
   | { readonly kind: 'masterDown'; readonly master: ServerId }
   /** No failover follows, because an operator has switched them off. */
   | { readonly kind: 'masterDownInPause'; readonly master: ServerId }
@@ -89,7 +89,7 @@ export type MuteCause =
   /** A write to the disk has taken more than ten seconds, and has not ended. */
   | { readonly kind: 'diskStuck' }
   /** It does not know what it promised in an earlier run. */
-  | { readonly kind: 'noMemory' }
+  | { readonly kind: 'noState' }
   | { readonly kind: 'notMember' };
 
 /** A voter that did not vote for the candidate. */
@@ -105,7 +105,7 @@ export type VoteRefusal =
   /** `to`: the candidate that got its vote in that epoch; null when it only follows the leader. */
   | { readonly kind: 'epochPromised'; readonly epoch: Epoch; readonly to: MonitorId | null }
   /** The master may still take writes. */
-  | { readonly kind: 'masterOpen'; readonly master: ServerId }
+  | { readonly kind: 'masterUnfenced'; readonly master: ServerId }
   /** It has promised the local monitor of the master a lease. */
   | { readonly kind: 'leasePromised'; readonly localMonitor: MonitorId; readonly leftMs: number }
   /** It was restarted, and may have promised a lease before. */
@@ -179,11 +179,11 @@ export type NoChange =
   | { readonly kind: 'hostAlive'; readonly member: Member }
   /** No server would be left that can be the master. */
   | { readonly kind: 'noServerLeft' }
-  | { readonly kind: 'groupTooLarge'; readonly most: number }
+  | { readonly kind: 'groupTooLarge'; readonly max: number }
   /** The server would have no monitor on its host, and no other monitor can act on it. */
-  | { readonly kind: 'serverUnkept'; readonly server: ServerId }
+  | { readonly kind: 'serverUnmonitored'; readonly server: ServerId }
   /** The master must have `least` replicas, and `left` would be left. */
-  | { readonly kind: 'tooFewReplicas'; readonly least: number; readonly left: number }
+  | { readonly kind: 'tooFewReplicas'; readonly min: number; readonly left: number }
   /** Each write must be acknowledged by so many replicas, and `left` would be left. */
   | { readonly kind: 'tooFewAcknowledgers'; readonly acknowledgements: number; readonly left: number }
   /** Without `server` too few replicas have all acknowledged writes. `behind`: those that may lack some. */
@@ -214,12 +214,12 @@ export type NotReady =
 export type Late =
   | { readonly kind: 'late' }
   /** `carrier`: the monitor that the request was handed to. */
-  | { readonly kind: 'carrierLate'; readonly carrier: MonitorId }
-  | { readonly kind: 'carrierLost'; readonly carrier: MonitorId }
+  | { readonly kind: 'coordinatorTimeout'; readonly carrier: MonitorId }
+  | { readonly kind: 'coordinatorLost'; readonly carrier: MonitorId }
   /** `by` cannot hear the monitor beside the master, so it was not elected. */
   | { readonly kind: 'localMonitorSilent'; readonly localMonitor: MonitorId; readonly by: MonitorId }
   /** The old master did not get its role back in time. */
-  | { readonly kind: 'returnLate'; readonly master: ServerId }
+  | { readonly kind: 'rollbackTimeout'; readonly master: ServerId }
   /** The monitor that carried it out was paused. */
   | { readonly kind: 'paused' }
   /** The core gave no answer. Only the shell notices this. */
@@ -235,7 +235,7 @@ export interface PowerFenceFailed {
 
 /** A switchover was undone: the old master serves as before. */
 export interface WentBack {
-  readonly kind: 'wentBack';
+  readonly kind: 'rolledBack';
   readonly master: ServerId;
   readonly setback: Setback;
 }

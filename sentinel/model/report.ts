@@ -30,7 +30,7 @@ export type WriteRefusal =
   | 'misconfigured';
 
 /** Why clients cannot write to a master that answers: its own refusal, or a fence (`fencing/write-stop.ts`). */
-export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'rights' | 'not-opened';
+export type WriteStopCause = WriteRefusal | 'no-lease' | 'loading' | 'fenced' | 'no-permission' | 'unfence-failed';
 
 /** How many replicas a master finds connected, and how many it asks for before it takes writes. */
 export interface Shortage {
@@ -54,7 +54,7 @@ export type Fault =
   | 'maintenance'
   | 'bad-script'
   /** What lies between the monitors and the server is down, so nobody knows how the server is. */
-  | 'no-way';
+  | 'no-route';
 
 /** Something that is wrong with a server that answers, or with its cluster. The engine writes the words. */
 export interface Concern {

@@ -91,7 +91,7 @@ function isConfirmed(state: State, groupState: GroupState, sinceMs = Number.NEGA
 /** A monitor whose disk has failed cannot vote, but it has forgotten nothing. */
 function knowsItsGroupState(state: State, voter: MonitorId): boolean {
   const cause = mutedReason(state, voter)?.kind;
-  return cause !== 'noMemory' && cause !== 'notMember' && (voter !== state.config.self || !state.isBlank);
+  return cause !== 'noState' && cause !== 'notMember' && (voter !== state.config.self || !state.isBlank);
 }
 
 function isAsInGroupState(state: State, server: ServerId, groupState: GroupState): boolean {

@@ -4,7 +4,7 @@ import type { Note } from './note.js';
 
 /** The concerns of a server, if the monitor still gets answers from it. */
 export function concernsIn({ concerns = [], isDown, evidence, fault }: View): readonly Concern[] {
-  const isOnlyFenced = evidence === 'fenced' || evidence === 'not-opened';
+  const isOnlyFenced = evidence === 'fenced' || evidence === 'unfence-failed';
   return (isDown && !isOnlyFenced) || fault !== null ? [] : concerns;
 }
 

@@ -25,7 +25,7 @@ export interface Forecast {
 export type ServerProspect = { readonly server: ServerId } & (
   | { readonly kind: 'isMaster' }
   /** `place`: 1 for the server that is chosen first. `trouble`: why it comes after those that have none. */
-  | { readonly kind: 'successor'; readonly place: number; readonly trouble?: Trouble }
+  | { readonly kind: 'successor'; readonly rank: number; readonly trouble?: Trouble }
   | ({ readonly kind: 'excluded' } & Exclusion)
 );
 
@@ -63,6 +63,6 @@ function prospectOf(state: State, server: ServerId, ranked: readonly ServerId[])
   const exclusion = whyExcluded(state, server);
   const trouble = troubleOf(state, server);
   return exclusion === null
-    ? { server, kind: 'successor', place: ranked.indexOf(server) + 1, ...(trouble === null ? {} : { trouble }) }
+    ? { server, kind: 'successor', rank: ranked.indexOf(server) + 1, ...(trouble === null ? {} : { trouble }) }
     : { server, kind: 'excluded', ...exclusion };
 }

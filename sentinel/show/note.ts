@@ -29,7 +29,7 @@ export type Note =
   /** The master acknowledges writes although it lacks replicas for synchronous replication. */
   | { readonly kind: 'syncLost'; readonly master: ServerId; readonly linked: number; readonly needed: number }
   /** Servers that are no members follow the master. */
-  | { readonly kind: 'strangers'; readonly master: ServerId; readonly replicas: readonly ServerId[] }
+  | { readonly kind: 'unmanagedReplicas'; readonly master: ServerId; readonly replicas: readonly ServerId[] }
   | { readonly kind: 'monitorAbsent'; readonly monitor: MonitorId }
   /** The monitor claims an impossible epoch, so its messages are ignored. */
   | { readonly kind: 'monitorIgnored'; readonly monitor: MonitorId; readonly epoch: Epoch }
@@ -86,7 +86,7 @@ export type Note =
   /** The monitor cannot send notifications on this channel. Only the shell notices that, and adds this note. */
   | { readonly kind: 'channelFailing'; readonly channel: string; readonly monitor: MonitorId; readonly reason: string }
   /** Processes of these names run as the same monitor. Only the shell notices that, and adds this note. */
-  | { readonly kind: 'doubleIdentity'; readonly monitor: MonitorId; readonly names: readonly string[] };
+  | { readonly kind: 'duplicateIdentity'; readonly monitor: MonitorId; readonly names: readonly string[] };
 
 /** What a monitor without any memory needs before it votes. */
 export interface FirstStart {

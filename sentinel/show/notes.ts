@@ -112,7 +112,7 @@ function syncNotes(state: State): readonly Note[] {
 function strangerNotes(state: State): readonly Note[] {
   const [master, replicas] = [state.record.groupState?.master, strangersOf(state)];
   const isKnown = master !== undefined && isReachable(state, master);
-  return isKnown && replicas.length > 0 ? [{ kind: 'strangers', master, replicas }] : [];
+  return isKnown && replicas.length > 0 ? [{ kind: 'unmanagedReplicas', master, replicas }] : [];
 }
 
 function monitorNotes(state: State): readonly Note[] {

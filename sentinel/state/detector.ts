@@ -199,7 +199,7 @@ function weigh(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
   if (from.hasLostData) return { evidence: 'refused', isDown: true };
   if (health.fencedSinceMs !== null) {
     // Its local monitor has had the promises that it needs, and still does not open it: more than a lease is missing.
-    const evidence = from.lease === 'old' ? 'not-opened' : 'fenced';
+    const evidence = from.lease === 'old' ? 'unfence-failed' : 'fenced';
     return { evidence, isDown: at.now - health.fencedSinceMs > at.config.downAfterMs + from.firstLeaseMs };
   }
   if (health.mismatchSinceMs !== null) {

@@ -115,7 +115,8 @@ function statusOf(watch: SeenWatch, server: ServerId, views: readonly SeenView[]
   if (isAgreedDown(watch.observations, server)) return { kind: 'down', evidence };
   const view = bestView(views);
   if (view === null) return doubtful.length > 0 ? { kind: 'suspect', evidence } : { kind: 'unknown' };
-  if (view.fault !== null) return view.fault === 'no-way' ? { kind: 'unknown' } : { kind: 'faulty', fault: view.fault };
+  if (view.fault !== null)
+    return view.fault === 'no-route' ? { kind: 'unknown' } : { kind: 'faulty', fault: view.fault };
   const stop = server === watch.master?.server ? writeStop(watch) : null;
   if (stop !== null) return { kind: 'writesRefused', stop };
   if (doubtful.length > 0) return { kind: 'suspect', evidence };

@@ -14,8 +14,8 @@ export function groupStatus(snapshot: GroupSnapshot): GroupStatus {
     const unknown = snapshot.servers.filter(({ status }) => status.kind === 'unknown').length;
     if (snapshot.workers.working + unknown < snapshot.workers.needed) return 'no-writes';
   } else if (!hasMaster(snapshot)) return 'no-master';
-  if (snapshot.writeStop !== null || isClosedToClients(snapshot)) return 'no-writes';
-  return isAllWell(snapshot) ? 'ok' : 'degraded';
+  if (snapshot.writeStop !== null || rejectsNewClients(snapshot)) return 'no-writes';
+  return isHealthy(snapshot) ? 'ok' : 'degraded';
 }
 
 /** Whether the server does what its role asks for. */
@@ -24,7 +24,7 @@ export function isServing({ status }: ServerSnapshot): boolean {
 }
 
 /** Whether the engine has found that no master would take the write of a new client. */
-function isClosedToClients({ servers }: GroupSnapshot): boolean {
+function rejectsNewClients({ servers }: GroupSnapshot): boolean {
   const masters = servers.filter(({ role, isOdown }) => role === 'master' && !isOdown);
   return masters.length > 0 && masters.every(({ status }) => status.kind === 'concern' && status.stopsWrites === true);
 }
@@ -34,7 +34,7 @@ function hasMaster({ master, phase, servers }: GroupSnapshot): boolean {
   return holder !== undefined && !holder.isOdown && phase !== 'promoting';
 }
 
-function isAllWell({ phase, notes, servers, monitors }: GroupSnapshot): boolean {
+function isHealthy({ phase, notes, servers, monitors }: GroupSnapshot): boolean {
   return (
     phase === 'stable' &&
     // A receiver of events that is down changes nothing for the clients, or for a failover.

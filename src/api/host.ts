@@ -40,7 +40,7 @@ const hostGroupDocumentSchema = documentSchema(() => ({
 export type HostGroupDocument = Infer<typeof hostGroupDocumentSchema>;
 
 /** The server of the group on this host, if there is one. */
-export function ownServers({ servers, self }: GroupSnapshot): readonly ServerSnapshot[] {
+export function localServers({ servers, self }: GroupSnapshot): readonly ServerSnapshot[] {
   return servers.filter(({ server }) => hostOf(server) === hostOf(self));
 }
 
@@ -59,14 +59,14 @@ export function ledObstacle(snapshot: GroupSnapshot, minServers: number): string
 
 /** Why too few servers would be left; null if enough are, or if this host has none. */
 export function serversObstacle(snapshot: GroupSnapshot, minServers: number): string | null {
-  const own = ownServers(snapshot);
+  const local = localServers(snapshot);
   const drained = snapshot.monitors
     .filter(({ monitor }) => isDrained(snapshot, monitor))
     .map(({ monitor }) => hostOf(monitor));
   const left = snapshot.servers.filter(
-    (each) => !own.includes(each) && isServing(each) && !drained.includes(hostOf(each.server)),
+    (each) => !local.includes(each) && isServing(each) && !drained.includes(hostOf(each.server)),
   );
-  return own.length === 0 || left.length >= minServers
+  return local.length === 0 || left.length >= minServers
     ? null
     : `${leftText(left.length, 'healthy server')}, and it needs ${minServers}`;
 }

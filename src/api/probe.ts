@@ -19,14 +19,14 @@ export interface ProbeDocument {
   readonly text: string;
 }
 
-export function probeDocument(snapshot: GroupSnapshot, own: OwnServer | null): ProbeDocument {
+export function probeDocument(snapshot: GroupSnapshot, local: LocalServer | null): ProbeDocument {
   return {
     group: snapshot.group,
     state: groupStatus(snapshot),
-    server: own?.server.server ?? null,
-    role: own?.server.role ?? null,
-    lag_bytes: own?.server.lagBytes ?? null,
-    text: own === null ? 'this host does not have exactly one server of the group' : statusText(own.server.status),
+    server: local?.server.server ?? null,
+    role: local?.server.role ?? null,
+    lag_bytes: local?.server.lagBytes ?? null,
+    text: local === null ? 'this host does not have exactly one server of the group' : statusText(local.server.status),
   };
 }
 
@@ -50,7 +50,7 @@ export function healthDocument(snapshots: readonly GroupSnapshot[]): HealthDocum
 }
 
 /** The server on the host of the monitor that is asked. Load balancers ask each monitor about its own server. */
-export interface OwnServer {
+export interface LocalServer {
   readonly snapshot: GroupSnapshot;
   readonly server: ServerSnapshot;
   /** What the monitor itself sees of the server. */
@@ -58,17 +58,17 @@ export interface OwnServer {
 }
 
 /** Null where the host has no server of the group, or several: then nobody knows which one is meant. */
-export function findOwnServer(snapshot: GroupSnapshot): OwnServer | null {
+export function findLocalServer(snapshot: GroupSnapshot): LocalServer | null {
   const [server, ...more] = snapshot.servers.filter((each) => hostOf(each.server) === hostOf(snapshot.self));
   const view = server?.views.find(({ monitor }) => monitor === snapshot.self)?.view;
   return server === undefined || view === undefined || more.length > 0 ? null : { snapshot, server, view };
 }
 
 /** With these faults a server answers the monitor, but serves no client. */
-const OUT_OF_SERVICE: ReadonlySet<Fault> = new Set<Fault>(['unhealthy', 'paused', 'maintenance', 'no-way']);
+const OUT_OF_SERVICE: ReadonlySet<Fault> = new Set<Fault>(['unhealthy', 'paused', 'maintenance', 'no-route']);
 
 /** Whether the server answers. A server that is silent for a moment still counts, until the monitor finds it down. */
-export function isRunning({ view }: OwnServer): boolean {
+export function isRunning({ view }: LocalServer): boolean {
   if (view.fault !== null && OUT_OF_SERVICE.has(view.fault)) return false;
   if (view.concerns?.some(({ word }) => word === NOT_READY.word) === true) return false;
   if (view.answeredAgoMs === null || view.evidence === 'loading') return false;
@@ -79,28 +79,28 @@ export function isRunning({ view }: OwnServer): boolean {
  * Whether the server is the master and takes writes. Where there are leases, no two monitors say so at the same time:
  * only the local monitor that holds the lease does, and it stops before another one can get it.
  */
-export function takesWrites(own: OwnServer): boolean {
-  const { lease, self, writeStop } = own.snapshot;
+export function acceptsWrites(local: LocalServer): boolean {
+  const { lease, self, writeStop } = local.snapshot;
   const isAllowed = !lease.isOn || (lease.localMonitor === self && lease.heldMs !== null);
   // Where all members work, a balancer can take a drained host out before it is restarted.
-  if (own.snapshot.workers?.isActiveActive === true) return isMaster(own) && !isDrained(own.snapshot, self);
-  return isMaster(own) && writeStop === null && isAllowed;
+  if (local.snapshot.workers?.isActiveActive === true) return isMaster(local) && !isDrained(local.snapshot, self);
+  return isMaster(local) && writeStop === null && isAllowed;
 }
 
 /** Whether the server is the master of the group. It may refuse writes, but its data are the latest. */
-export function isMaster(own: OwnServer): boolean {
-  const { snapshot, server, view } = own;
+export function isMaster(local: LocalServer): boolean {
+  const { snapshot, server, view } = local;
   const hasMaster = !['no-quorum', 'no-master'].includes(groupStatus(snapshot));
-  return hasMaster && server.role === 'master' && view.role === 'master' && isRunning(own);
+  return hasMaster && server.role === 'master' && view.role === 'master' && isRunning(local);
 }
 
 /**
  * Whether the server is a replica that gets all writes of the master.
  * It may lack `maxLagBytes` of them; null means no limit.
  */
-export function isLinkedReplica(own: OwnServer, maxLagBytes: number | null): boolean {
-  const { snapshot, server, view } = own;
-  const isReplica = server.role === 'replica' && view.role === 'replica' && isRunning(own);
+export function isLinkedReplica(local: LocalServer, maxLagBytes: number | null): boolean {
+  const { snapshot, server, view } = local;
+  const isReplica = server.role === 'replica' && view.role === 'replica' && isRunning(local);
   const isLinked = view.isLinked && !view.isSyncing && server.status.kind !== 'followsAnother';
   const isNear = maxLagBytes === null || (server.lagBytes !== null && server.lagBytes <= maxLagBytes);
   return snapshot.hasQuorum && isReplica && isLinked && isNear;

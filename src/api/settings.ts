@@ -81,7 +81,9 @@ export function shownConfig(config: MonitorConfig): Settings {
     has_password: config.password !== null,
     tls: tls === null ? null : { plaintext: tls.acceptsPlain ? 'accept' : 'refuse' },
     lost_and_found: { retention: toSeconds(lostAndFound.keepMs), max_bytes: lostAndFound.maxBytes },
-    notifications: Object.entries(config.notifications).flatMap(([way, settings]) => (settings === null ? [] : [way])),
+    notifications: Object.entries(config.notifications).flatMap(([channel, settings]) =>
+      settings === null ? [] : [channel],
+    ),
     log_level: config.logLevel,
     groups: config.groups.map(shownGroup),
   };

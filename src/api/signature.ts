@@ -29,7 +29,7 @@ const HEADER =
 /** Whether one of the signatures was made with one of the secrets. Compares in constant time. */
 export function isSigned(request: SignedRequest, { signatures }: Claim, secrets: readonly string[]): boolean {
   const expected = secrets.map((secret) => signatureOf(request, secret));
-  return expected.some((own) => signatures.some((given) => constantTimeEqual(given, own)));
+  return expected.some((local) => signatures.some((given) => constantTimeEqual(given, local)));
 }
 
 /** SHA-256 of a body, in hex. */

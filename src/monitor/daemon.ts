@@ -110,7 +110,7 @@ class RunningDaemon implements Daemon {
 
   reportVirtualAddressDoubt(group: string, text: string | null): void {
     this.#addressDoubts.set(group, text);
-    this.#groups.get(group)?.feed({ kind: 'virtualAddressDoubt', text });
+    this.#groups.get(group)?.feed({ kind: 'virtualAddressWarning', text });
   }
 
   async close(): Promise<void> {

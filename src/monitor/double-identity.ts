@@ -22,7 +22,7 @@ export function createDoubleIdentities({ log, timers }: { log: Pick<Log, 'warn'>
   return {
     found: (monitor, names) => {
       if (!isStanding(monitor)) log.warn({ peer: monitor, names }, 'two processes run under one identity');
-      notes.set(monitor, { note: { kind: 'doubleIdentity', monitor, names }, untilMs: timers.nowMs() + NOTE_MS });
+      notes.set(monitor, { note: { kind: 'duplicateIdentity', monitor, names }, untilMs: timers.nowMs() + NOTE_MS });
     },
     addTo: (snapshot) => {
       if (notes.size === 0) return snapshot;

@@ -4,7 +4,7 @@ import type { EventRemark } from '../texts/events.js';
 import type { CrashPoint, Supervisor } from '../api/supervisor.js';
 import { createEventIds } from '../api/event-id.js';
 import type { EventFile } from '../events/history/event-file.js';
-import { createEventHistory, type EventHistory } from '../events/history/event-history.js';
+import { EventHistory } from '../events/history/event-history.js';
 import type { Channel } from '../events/notifications/channels/channel.js';
 import { createNotifier, type Notifier } from '../events/notifications/notifier.js';
 import type { ProgressFile } from '../events/notifications/progress-file.js';
@@ -53,7 +53,7 @@ export function createEventFunnel(options: EventFunnelOptions): EventFunnel {
   const sendOn = (topic: string) => (to: MonitorId | 'all', group: string, body: unknown) =>
     send(to, { group, topic, body });
   const withId = createEventIds(monitor);
-  const history = createEventHistory({ ...options, file: eventFile, send: sendOn('events') });
+  const history = new EventHistory({ ...options, file: eventFile, send: sendOn('events') });
   const notifier = createNotifier({
     ...options,
     self: monitor,

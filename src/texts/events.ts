@@ -615,7 +615,7 @@ const CAUSES: Readonly<Record<FailoverSummary['cause'], string>> = {
 
 const OUTCOMES: Readonly<Record<FailoverSummary['outcome'], string>> = {
   done: 'completed in',
-  'went-back': 'rolled back after',
+  'rolled-back': 'rolled back after',
   'no-good-replica': 'failed with no eligible replica after',
   'not-elected': 'failed with no leader elected after',
   deposed: 'left to another leader after',

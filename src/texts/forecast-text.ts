@@ -14,15 +14,16 @@ export function prospectText(prospect: ServerProspect): string {
     case 'isMaster':
       return 'is the master';
     case 'successor':
-      return `${prospect.place === 1 ? 'would take over' : `is number ${prospect.place} in line`}${troubleText(prospect)}`;
+      return `${prospect.rank === 1 ? 'would take over' : `is number ${prospect.rank} in line`}${lastResortText(prospect)}`;
     case 'excluded':
       return `cannot take over: ${exclusionText(prospect)}`;
   }
 }
 
-function troubleText({ trouble }: Extract<ServerProspect, { readonly kind: 'successor' }>): string {
+function lastResortText({ trouble }: Extract<ServerProspect, { readonly kind: 'successor' }>): string {
   if (trouble === undefined) return '';
-  const what = trouble.cause === 'not-opened' ? `could not be opened (${trouble.reason})` : 'failed again and again';
+  const what =
+    trouble.cause === 'unfence-failed' ? `could not be opened (${trouble.reason})` : 'failed again and again';
   return `, as a last resort: as the master it ${what}`;
 }
 
@@ -34,7 +35,7 @@ export function lossText(loss: HostLoss): string {
     case 'masterReplaced':
       return `${loss.master} takes over${refusalText(loss)}`;
     case 'noSuccessor':
-      return `nobody can write: ${lackText(loss)}`;
+      return `nobody can write: ${noReplicaText(loss)}`;
     case 'paused':
       return `nobody can write until somebody runs ts failover. ${pauseText(loss)}`;
     case 'backoff':
@@ -52,7 +53,7 @@ function refusalText({ stop }: Extract<HostLoss, { readonly stop: unknown }>): s
   return stop === null ? '' : `, but refuses writes (${stopText(stop)})`;
 }
 
-function lackText({ replicas }: Extract<HostLoss, { readonly kind: 'noSuccessor' }>): string {
+function noReplicaText({ replicas }: Extract<HostLoss, { readonly kind: 'noSuccessor' }>): string {
   if (replicas.length === 0) return 'there is no other server';
   return replicas.map((replica) => `${replica.server} cannot take over: ${exclusionText(replica)}`).join('; ');
 }
@@ -70,7 +71,7 @@ export function previewText(
 
 function changeText(preview: Change, isLossless: boolean): string {
   switch (preview.kind) {
-    case 'move':
+    case 'switchover':
       return (
         `${preview.master} would become the master in the place of ${preview.former}. ` +
         `No write would be taken until it has caught up${isLossless ? ', and none would be lost' : ''}. After ${durationText(preview.timeoutMs)} the move would be undone.`

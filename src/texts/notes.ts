@@ -34,7 +34,7 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
         `Monitors ${note.monitors.join(' and ')} have different tables. One of them has an old state file or ` +
         'that of another group, or its host was reset to a snapshot. Find the one that differs from all others, stop quorated there, remove its state file, and start it.'
       );
-    case 'strangers':
+    case 'unmanagedReplicas':
       return (
         `The master ${note.master} has replicas that are no members, and do not count for min_healthy_replicas: ${note.replicas.join(', ')}. ` +
         'Stop them, let them follow a replica instead, or add them with ts add host.'
@@ -48,14 +48,14 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
     case 'monitorMuted':
     case 'monitorLate':
     case 'leaseTooLong':
-    case 'doubleIdentity':
+    case 'duplicateIdentity':
     case 'hostDrained':
       return monitorText(note);
     case 'channelFailing':
       return `Monitor ${note.monitor} cannot send events to ${note.channel}: ${note.reason}. ts show notifications says how many wait.`;
     case 'virtualAddressProblem':
       return `A virtual address is not as it should be on ${note.host}: ${note.reason}.`;
-    case 'virtualAddressDoubt':
+    case 'virtualAddressWarning':
       return `On ${note.host} ${note.reason}.`;
     case 'virtualAddressIncident':
       return `On ${note.host}: ${note.reason}.`;
@@ -92,7 +92,7 @@ type MonitorNote = NoteOf<
   | 'monitorMuted'
   | 'monitorLate'
   | 'leaseTooLong'
-  | 'doubleIdentity'
+  | 'duplicateIdentity'
   | 'hostDrained'
 >;
 
@@ -115,7 +115,7 @@ function monitorText(note: MonitorNote): string {
       const lengths = `${Math.ceil(note.askedMs / 1000)} s, and this one promises ${Math.floor(note.maxMs / 1000)} s at most`;
       return `Monitor ${monitor} asks for a lease of ${lengths}: set the same lease on all hosts.`;
     }
-    case 'doubleIdentity':
+    case 'duplicateIdentity':
       return `Two processes run as monitor ${monitor} (${note.names.join(' and ')}), perhaps by a copied configuration: stop one of them.`;
   }
 }

@@ -14,7 +14,7 @@ export type Answer =
 export type RefusalCode = Extract<
   ErrorCode,
   | 'E_UNKNOWN_SERVER'
-  | 'E_DOUBLED_SERVER'
+  | 'E_DUPLICATE_SERVER'
   | 'E_MISSING_SERVER'
   | 'E_NO_QUORUM'
   | 'E_BUSY'
@@ -27,7 +27,7 @@ export type RefusalCode = Extract<
   | 'E_ONLY_WATCHED'
   | 'E_NOT_STEERED'
   | 'E_UNSAFE'
-  | 'E_WENT_BACK'
+  | 'E_ROLLED_BACK'
   | 'E_TIMEOUT'
 >;
 
@@ -43,7 +43,7 @@ type WriteText<O extends Outcome> = (outcome: O, prospects: readonly ServerProsp
 type Row<K extends Outcome['kind']> = readonly [code: RefusalCode | 'done', write: WriteText<OutcomeOf<K>>];
 
 const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
-  masterMoved: ['done', movedText],
+  masterSwitched: ['done', switchedText],
   orderSet: [
     'done',
     ({ order, master, isNew }) =>
@@ -67,7 +67,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
       `the servers of ${group} elect their master themselves, and Quorate only watches them; use their own tool`,
   ],
   noHostNamed: ['E_MISSING_SERVER', () => 'no host is named'],
-  serverDoubled: ['E_DOUBLED_SERVER', ({ server }) => `${server} is named twice`],
+  duplicateServer: ['E_DUPLICATE_SERVER', ({ server }) => `${server} is named twice`],
   serverUnknown: [
     'E_UNKNOWN_SERVER',
     ({ server, servers }) => `${server} is not a server of this group; it has ${servers.join(', ')}`,
@@ -84,8 +84,8 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     ({ member, members }) =>
       `${splitAddress(member).host} is not a member of this group; it has ${[...new Set(members.map((id) => splitAddress(id).host))].join(', ')}`,
   ],
-  hostDoubled: [
-    'E_DOUBLED_SERVER',
+  duplicateHost: [
+    'E_DUPLICATE_SERVER',
     ({ other }) => `${splitAddress(other).host} is in this group with ${other} already; remove that first`,
   ],
 
@@ -98,7 +98,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     'E_BUSY',
     ({ waitMs }) => `the lost hosts must stay silent for ${durationText(waitMs)}, until every lease has ended`,
   ],
-  masterDoubtful: [
+  masterSuspect: [
     'E_BUSY',
     ({ master }) => `${master} does not answer, but the quorum has not agreed yet; repeat the command`,
   ],
@@ -127,7 +127,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
 
   noMaster: ['E_NO_MASTER', () => 'the group has no master yet; name one with `ts add server`'],
   onlyServer: ['E_NO_REPLICA', ({ server }) => `${server} is the only server of the group`],
-  noReplica: ['E_NO_REPLICA', lackText],
+  noReplica: ['E_NO_REPLICA', noReplicaText],
   masterUp: [
     'E_NOT_ELIGIBLE',
     ({ master, server }) =>
@@ -158,16 +158,16 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
     'E_NO_REPLICA',
     () => 'no server answers on the hosts that are left: start one, and repeat the command. Nothing was changed',
   ],
-  groupTooLarge: ['E_NOT_ELIGIBLE', ({ most }) => `a group has at most ${most} servers and voters`],
-  serverUnkept: [
+  groupTooLarge: ['E_NOT_ELIGIBLE', ({ max }) => `a group has at most ${max} servers and voters`],
+  serverUnmonitored: [
     'E_NOT_ELIGIBLE',
     ({ server }) =>
       `${server} would have no monitor on its host, and no other monitor can act on it; nothing was changed`,
   ],
   tooFewReplicas: [
     'E_NOT_ELIGIBLE',
-    ({ least, left }) =>
-      `min_healthy_replicas is ${least}, and ${left} would be left: the master would refuse writes; ` +
+    ({ min, left }) =>
+      `min_healthy_replicas is ${min}, and ${left} would be left: the master would refuse writes; ` +
       'add a host first, or lower it in quorate.yaml of every host and restart the monitors',
   ],
   tooFewAcknowledgers: [
@@ -225,28 +225,28 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   ],
 
   late: ['E_TIMEOUT', () => 'it was not finished in time; look at the table'],
-  carrierLate: [
+  coordinatorTimeout: [
     'E_TIMEOUT',
     ({ carrier }) => `${carrier}, which carries it out, did not finish it in time; look at the table`,
   ],
-  carrierLost: ['E_TIMEOUT', ({ carrier }) => `${carrier}, which carried it out, was lost; look at the table`],
+  coordinatorLost: ['E_TIMEOUT', ({ carrier }) => `${carrier}, which carried it out, was lost; look at the table`],
   localMonitorSilent: [
     'E_TIMEOUT',
     ({ localMonitor, by }) =>
       `${localMonitor}, the monitor beside the master, does not answer ${by}: start it or repair the network between the two, ` +
       'or ask another monitor with --monitor; look at the table',
   ],
-  returnLate: ['E_TIMEOUT', ({ master }) => `${master} did not get its role back in time; look at the table`],
+  rollbackTimeout: ['E_TIMEOUT', ({ master }) => `${master} did not get its role back in time; look at the table`],
   paused: ['E_TIMEOUT', () => 'this monitor was paused meanwhile; look at the table and repeat the command'],
   unanswered: ['E_TIMEOUT', () => 'no answer came in time; look at the table'],
 
-  wentBack: [
-    'E_WENT_BACK',
+  rolledBack: [
+    'E_ROLLED_BACK',
     ({ master, setback }) => `${setbackText(setback)}; ${master} stays the master, nothing was lost`,
   ],
 };
 
-function movedText({ master, former, followers }: OutcomeOf<'masterMoved'>): string {
+function switchedText({ master, former, followers }: OutcomeOf<'masterSwitched'>): string {
   const was = former === null ? '' : ` (was ${former})`;
   const follow = followers.length === 0 ? '' : `; ${followers.join(', ')} follow${followers.length > 1 ? '' : 's'} it`;
   return `${master} is the master now${was}${follow}.`;
@@ -292,7 +292,7 @@ function masterText({ master, others }: OutcomeOf<'memberIsMaster'>): string {
   return `${splitAddress(master).host} is the master; ${advice}. Nothing was changed`;
 }
 
-function lackText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects: readonly ServerProspect[]): string {
+function noReplicaText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects: readonly ServerProspect[]): string {
   const advice = acceptLossText(prospects) ?? (forcible === undefined ? null : forceText(forcible));
   const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
   return advice === null ? reasons : `${reasons}; to promote one all the same, ${advice}`;

@@ -6,10 +6,10 @@ import { sizeText } from '../platform/values/measure-text.js';
  * What an operator has asked for, as the object of a sentence. `request`: a command, or method and path; `given`: its
  * arguments, or its body; `askedHost`: that of the monitor that got it. Rare requests stay as they were sent.
  */
-export function requestText(request: string, given: string, askedHost: string): string {
+export function requestText(request: string, given: string, localHost: string): string {
   const body = readBody(given);
-  const write = WORDS.find(([path]) => path.test(request))?.[1];
-  return write?.(body, request, askedHost) ?? `${request} ${given}`.trim();
+  const write = DESCRIPTIONS.find(([path]) => path.test(request))?.[1];
+  return write?.(body, request, localHost) ?? `${request} ${given}`.trim();
 }
 
 const bodySchema = z.object({
@@ -26,9 +26,9 @@ const bodySchema = z.object({
 
 type Body = z.output<typeof bodySchema>;
 
-type Write = (body: Body, request: string, askedHost: string) => string | undefined;
+type Write = (body: Body, request: string, localHost: string) => string | undefined;
 
-const WORDS: readonly (readonly [path: RegExp, write: Write])[] = [
+const DESCRIPTIONS: readonly (readonly [path: RegExp, write: Write])[] = [
   [/\/order$/, ({ order }) => (order === undefined ? 'another order' : `the order ${order.join(', ')}`)],
   [/\/failover$|^SENTINEL FAILOVER$/, failoverText],
   [/\/pause$/, (body) => `a pause of automatic failovers for ${body.for ?? '?'} (${body.reason ?? '?'})`],
@@ -41,8 +41,8 @@ const WORDS: readonly (readonly [path: RegExp, write: Write])[] = [
   [/\/members\/remove$/, ({ host }) => host && `the removal of ${host}`],
   [/\/drop$/, (_body, request) => `the deletion of the saved history ${request.split('/').at(-2)}`],
   [/\/discard$/, ({ server }) => server && `the loss of the writes that only ${server} has`],
-  [/\/drain$/, (_body, _request, askedHost) => `the drain of ${askedHost}`],
-  [/\/undrain$/, (_body, _request, askedHost) => `the end of the drain of ${askedHost}`],
+  [/\/drain$/, (_body, _request, localHost) => `the drain of ${localHost}`],
+  [/\/undrain$/, (_body, _request, localHost) => `the end of the drain of ${localHost}`],
   [/\/rebalance$/, () => 'a rebalance'],
   [/\/notifications\/test$/, () => 'a test of the notifications'],
 ];

@@ -69,14 +69,14 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
       return `${cause}. If it lasts, ts show lease shows which ones do: repair the network to the others.`;
     case 'loading':
       return `${cause}. It takes writes when that is done: see the log of the server.`;
-    case 'rights':
+    case 'no-permission':
       return `${cause} (${stop.reason}). Grant it that right.`;
-    case 'not-opened':
-      return `${cause} (${stop.reason}). ${moveText(successor)} Fix that on its host; the monitor keeps trying.`;
+    case 'unfence-failed':
+      return `${cause} (${stop.reason}). ${successorText(successor)} Fix that on its host; the monitor keeps trying.`;
     case 'cannot-save':
-      return `${cause}. ${moveText(successor)} Make room on that disk, or see the log of the server.`;
+      return `${cause}. ${successorText(successor)} Make room on that disk, or see the log of the server.`;
     case 'memory-full':
-      return `${cause}. ${moveText(successor)} Raise the limit, or remove data.`;
+      return `${cause}. ${successorText(successor)} Raise the limit, or remove data.`;
     case 'few-replicas':
       if (stop.isSync === true)
         return `each commit waits for ${stop.needed} of its replicas, and ${stop.linked} are connected. Start the missing ones, or set when_alone: continue.`;
@@ -99,8 +99,8 @@ export function causeText(cause: WriteStop['cause'] | 'monitor-late'): string {
 const CAUSES = {
   'no-lease': 'too few monitors grant a lease to the monitor on its host',
   loading: 'it is still loading or replaying its data',
-  rights: 'its monitor has no right to open it',
-  'not-opened': 'the monitor on its host cannot open it',
+  'no-permission': 'its monitor has no right to open it',
+  'unfence-failed': 'the monitor on its host cannot open it',
   'cannot-save': 'it cannot write its data to its disk',
   'memory-full': 'it has reached its memory limit',
   'few-replicas': 'too few of its replicas are connected',
@@ -113,6 +113,6 @@ const CAUSES = {
 } as const;
 
 /** A replica without that problem becomes the master automatically. */
-function moveText(successor: ServerId | null): string {
+function successorText(successor: ServerId | null): string {
   return successor === null ? 'No replica can take its place.' : `${successor} is about to take its place.`;
 }

@@ -9,7 +9,7 @@ export function muteText(cause: MuteCause): string {
       return cause.reason;
     case 'diskStuck':
       return 'its disk has not answered for more than ten seconds';
-    case 'noMemory':
+    case 'noState':
       return 'it has no memory of this group yet';
     case 'notMember':
       return 'it is not a member of this group';
@@ -31,7 +31,7 @@ export function voteRefusalText(refusal: VoteRefusal): string {
       return `does not know ${refusal.candidate} as a voter of this group`;
     case 'epochPromised':
       return `promised epoch ${refusal.epoch} to ${refusal.to ?? 'its leader'}`;
-    case 'masterOpen':
+    case 'masterUnfenced':
       return `waits because ${refusal.master} may still take writes`;
     case 'leasePromised':
       return `has promised ${refusal.localMonitor} a lease, which ends in ${refusal.leftMs} ms`;

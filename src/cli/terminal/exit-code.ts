@@ -26,7 +26,7 @@ const ERROR_EXITS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_HOST_NAME: EXIT.usage,
   E_UNKNOWN_GROUP: EXIT.usage,
   E_UNKNOWN_SERVER: EXIT.usage,
-  E_DOUBLED_SERVER: EXIT.usage,
+  E_DUPLICATE_SERVER: EXIT.usage,
   E_MISSING_SERVER: EXIT.usage,
   E_NO_QUORUM: EXIT.noQuorum,
   E_NO_MASTER: EXIT.noQuorum,

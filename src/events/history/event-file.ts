@@ -40,11 +40,11 @@ const MIN_LINES = 2000;
  */
 export async function openEventFile(options: EventFileOptions): Promise<EventFile> {
   const { file, log, timers, fs = nodeFileSystem } = options;
-  const { entries, isWhole } = await readEntries(fs, file, log);
+  const { entries, isIntact } = await readEntries(fs, file, log);
   const durable = new DurableFile({ fs, file });
   const limitedLog = new RateLimitedLog({ log, timers });
-  const inTurn = createMutex();
-  let lines = isWhole ? entries.length : Number.POSITIVE_INFINITY;
+  const withLock = createMutex();
+  let lines = isIntact ? entries.length : Number.POSITIVE_INFINITY;
 
   const write = async (added: readonly Entry[], all: readonly Entry[]): Promise<void> => {
     try {
@@ -64,8 +64,8 @@ export async function openEventFile(options: EventFileOptions): Promise<EventFil
   };
   return {
     entries,
-    append: (added, all) => void inTurn(() => write(added, all())),
-    close: () => inTurn(() => Promise.resolve()),
+    append: (added, all) => void withLock(() => write(added, all())),
+    close: () => withLock(() => Promise.resolve()),
   };
 }
 
@@ -76,7 +76,7 @@ function textOf(entries: readonly Entry[]): string {
 interface ReadFile {
   readonly entries: readonly Entry[];
   /** False if the file must be written anew before lines can be added. */
-  readonly isWhole: boolean;
+  readonly isIntact: boolean;
 }
 
 async function readEntries(fs: FileSystem, file: string, log: Pick<Log, 'warn'>): Promise<ReadFile> {
@@ -85,19 +85,19 @@ async function readEntries(fs: FileSystem, file: string, log: Pick<Log, 'warn'>)
     text = await fs.readText(file, READ_LIMIT_BYTES);
   } catch (err) {
     const isMissing = errorCode(err) === 'ENOENT';
-    if (!isMissing) await putAside(fs, file, log, err);
-    return { entries: [], isWhole: false };
+    if (!isMissing) await quarantine(fs, file, log, err);
+    return { entries: [], isIntact: false };
   }
   // A crash can cut the last line off in the middle.
   const lines = text.split('\n');
   const rest = lines.pop();
   const entries = lines.map(parseEntry).filter((entry) => entry !== null);
   const isReadable = entries.length === lines.length;
-  if (!isReadable) await putAside(fs, file, log, new Error(`${lines.length - entries.length} lines are damaged`));
-  return { entries, isWhole: isReadable && rest === '' };
+  if (!isReadable) await quarantine(fs, file, log, new Error(`${lines.length - entries.length} lines are damaged`));
+  return { entries, isIntact: isReadable && rest === '' };
 }
 
-async function putAside(fs: FileSystem, file: string, log: Pick<Log, 'warn'>, err: unknown): Promise<void> {
+async function quarantine(fs: FileSystem, file: string, log: Pick<Log, 'warn'>, err: unknown): Promise<void> {
   const kept = `${file}.damaged`;
   const moved = await fs.rename(file, kept).then(
     () => kept,

@@ -8,26 +8,6 @@ import { countSchema } from '../../platform/values/schemas.js';
 import { entrySchema, createEventList, type Entry, type EventList, type Known } from './event-list.js';
 import type { EventFile } from './event-file.js';
 
-/**
- * What happened to the groups of this monitor, as all their monitors report it. Each monitor keeps all events, and gets
- * those that it missed from the others.
- */
-export interface EventHistory {
-  /** Adds an event of this monitor. */
-  add(event: EventDocument): void;
-  /** The events of a group, oldest first. */
-  events(group: string): readonly EventDocument[];
-  /** The same as they came: a change of the table is there once for each monitor. In the order of their numbers. */
-  entries(group: string): readonly Entry[];
-  /** To be called when there is a new link to this monitor: asks it for the events that are missing here. */
-  greet(peer: MonitorId): void;
-  /** Takes a message of the history of another monitor. */
-  receive(from: MonitorId, group: string, body: unknown): void;
-  /** Calls back for every new event, also for those of other monitors. Returns a function that stops listening. */
-  listen(listener: (event: EventDocument) => void): () => void;
-  close(): Promise<void>;
-}
-
 export interface EventHistoryOptions {
   readonly file: EventFile;
   readonly monitor: MonitorId;
@@ -37,11 +17,6 @@ export interface EventHistoryOptions {
   readonly log: Pick<Log, 'warn'>;
   /** Sends to one monitor, or to all that are linked. */
   readonly send: (to: MonitorId | 'all', group: string, body: Message) => void;
-}
-
-/** Begins with the events that are on disk. */
-export function createEventHistory(options: EventHistoryOptions): EventHistory {
-  return new SharedLineage(options);
 }
 
 /** What two histories tell each other. */
@@ -65,16 +40,20 @@ const messageSchema: z.ZodMiniType<Message> = z.discriminatedUnion('kind', [
  */
 const DELAY_MS = 250;
 /** Characters of the entries in one message. More would delay the heartbeats on a slow line. */
-const PART_CHARACTERS = 16_384;
+const BATCH_CHARACTERS = 16_384;
 
-class SharedLineage implements EventHistory {
+/**
+ * What happened to the groups of this monitor, as all their monitors report it. Each monitor keeps all events, and gets
+ * those that it missed from the others.
+ */
+export class EventHistory {
   readonly #options: EventHistoryOptions;
   readonly #lists: ReadonlyMap<string, EventList>;
   readonly #listeners = new Set<(event: EventDocument) => void>();
   readonly #limitedLog;
   /** Entries that are not on disk yet, and of which the others have not heard. */
-  #fresh: Entry[] = [];
-  #cancelSpread: Cancel = () => undefined;
+  #unflushed: Entry[] = [];
+  #cancelFlush: Cancel = () => undefined;
 
   constructor(options: EventHistoryOptions) {
     this.#options = options;
@@ -83,24 +62,29 @@ class SharedLineage implements EventHistory {
     for (const entry of options.file.entries) this.#lists.get(entry.event.group)?.add(entry);
   }
 
+  /** Adds an event of this monitor. */
   add(event: EventDocument): void {
     const { monitor, nowUnixMs } = this.#options;
     const last = this.#lists.get(event.group)?.known()[monitor] ?? 0;
     this.#take({ number: Math.max(last + 1, nowUnixMs()), event });
   }
 
+  /** The events of a group, oldest first. */
   events(group: string): readonly EventDocument[] {
     return this.#lists.get(group)?.events() ?? [];
   }
 
+  /** The same as they came: a change of the table is there once for each monitor. In the order of their numbers. */
   entries(group: string): readonly Entry[] {
     return this.#lists.get(group)?.entries() ?? [];
   }
 
+  /** To be called when there is a new link to this monitor: asks it for the events that are missing here. */
   greet(peer: MonitorId): void {
-    for (const group of this.#lists.keys()) this.#tellKnown(peer, group);
+    for (const group of this.#lists.keys()) this.#sendKnown(peer, group);
   }
 
+  /** Takes a message of the history of another monitor. */
   receive(from: MonitorId, group: string, body: unknown): void {
     const list = this.#lists.get(group);
     // The other monitor may have more groups.
@@ -109,19 +93,20 @@ class SharedLineage implements EventHistory {
     if (!message.success) return this.#refuse(from);
     if (message.data.kind === 'entries') return this.#receiveEntries(from, group, message.data.entries);
     const { known } = message.data;
-    const entries = partAfter(list, known);
+    const entries = nextBatch(list, known);
     if (entries.length > 0) this.#options.send(from, group, { kind: 'entries', entries });
-    if (lacks(list.known(), known)) this.#tellKnown(from, group);
+    if (isBehind(list.known(), known)) this.#sendKnown(from, group);
   }
 
+  /** Calls back for every new event, also for those of other monitors. Returns a function that stops listening. */
   listen(listener: (event: EventDocument) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
   async close(): Promise<void> {
-    this.#cancelSpread();
-    this.#spread();
+    this.#cancelFlush();
+    this.#flush();
     await this.#options.file.close();
   }
 
@@ -133,7 +118,7 @@ class SharedLineage implements EventHistory {
       else if (this.#take(entry.data)) isNew = true;
     }
     // There may be more.
-    if (isNew) this.#tellKnown(from, group);
+    if (isNew) this.#sendKnown(from, group);
   }
 
   #refuse(peer: MonitorId): void {
@@ -143,38 +128,38 @@ class SharedLineage implements EventHistory {
   /** False if the event is known. */
   #take(entry: Entry): boolean {
     if (this.#lists.get(entry.event.group)?.add(entry) !== true) return false;
-    if (this.#fresh.length === 0) this.#cancelSpread = this.#options.timers.after(DELAY_MS, () => this.#spread());
-    this.#fresh.push(entry);
+    if (this.#unflushed.length === 0) this.#cancelFlush = this.#options.timers.after(DELAY_MS, () => this.#flush());
+    this.#unflushed.push(entry);
     for (const listener of this.#listeners) listener(entry.event);
     return true;
   }
 
-  #spread(): void {
-    if (this.#fresh.length === 0) return;
+  #flush(): void {
+    if (this.#unflushed.length === 0) return;
     const all = () => [...this.#lists.values()].flatMap((list) => list.entries());
-    this.#options.file.append(this.#fresh, all);
-    const groups = new Set(this.#fresh.map(({ event }) => event.group));
-    this.#fresh = [];
-    for (const group of groups) this.#tellKnown('all', group);
+    this.#options.file.append(this.#unflushed, all);
+    const groups = new Set(this.#unflushed.map(({ event }) => event.group));
+    this.#unflushed = [];
+    for (const group of groups) this.#sendKnown('all', group);
   }
 
-  #tellKnown(to: MonitorId | 'all', group: string): void {
+  #sendKnown(to: MonitorId | 'all', group: string): void {
     this.#options.send(to, group, { kind: 'known', known: this.#lists.get(group)?.known() ?? {} });
   }
 }
 
 /** The first entries that the other monitor does not know, as many as one message may have. */
-function partAfter(list: EventList, known: Known): readonly Entry[] {
+function nextBatch(list: EventList, known: Known): readonly Entry[] {
   const missing = list.entries().filter(({ number, event }) => number > (known[event.reported_by] ?? 0));
   let characters = 0;
-  const end = missing.findIndex((entry, place) => {
+  const end = missing.findIndex((entry, index) => {
     characters += JSON.stringify(entry).length;
-    return place > 0 && characters > PART_CHARACTERS;
+    return index > 0 && characters > BATCH_CHARACTERS;
   });
   return end === -1 ? missing : missing.slice(0, end);
 }
 
 /** Whether `others` has later events of any monitor. */
-function lacks(own: Known, others: Known): boolean {
+function isBehind(own: Known, others: Known): boolean {
   return Object.entries(others).some(([monitor, number]) => number > (own[monitor] ?? 0));
 }

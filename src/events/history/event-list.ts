@@ -57,15 +57,15 @@ const MAX_EVENTS = 4000;
 const MAX_MONITORS = 256;
 
 /** When the list is full, verbose events are evicted first. */
-export function createEventList(most = MAX_EVENTS): EventList {
+export function createEventList(max = MAX_EVENTS): EventList {
   const entries: Entry[] = [];
   const latest = new Map<string, number>();
   /** Kept until there is a new event, because the live page asks again and again. */
   let listed: readonly EventDocument[] | null = null;
   let details = 0;
-  const makeRoom = (): void => {
-    const place = details > most / 2 ? entries.findIndex(({ event }) => isVerbose(event.event)) : 0;
-    const [lost] = entries.splice(place, 1);
+  const evict = (): void => {
+    const index = details > max / 2 ? entries.findIndex(({ event }) => isVerbose(event.event)) : 0;
+    const [lost] = entries.splice(index, 1);
     if (lost !== undefined && isVerbose(lost.event.event)) details -= 1;
   };
   return {
@@ -77,16 +77,16 @@ export function createEventList(most = MAX_EVENTS): EventList {
       listed = null;
       entries.splice(entries.findLastIndex((other) => other.number <= number) + 1, 0, entry);
       if (isVerbose(event.event)) details += 1;
-      if (entries.length > most) makeRoom();
+      if (entries.length > max) evict();
       return true;
     },
-    events: () => (listed ??= withoutDoubles(entries)),
+    events: () => (listed ??= deduplicate(entries)),
     entries: () => entries,
     known: () => Object.fromEntries(latest),
   };
 }
 
-function withoutDoubles(entries: readonly Entry[]): readonly EventDocument[] {
+function deduplicate(entries: readonly Entry[]): readonly EventDocument[] {
   const first = new Map<string, EventDocument>();
   for (const { event } of entries) if (!first.has(event.id)) first.set(event.id, event);
   return [...first.values()].toSorted((a, b) => Number(a.at > b.at) - Number(a.at < b.at));

@@ -5,22 +5,22 @@ import { isRequestFor } from './timeline.js';
 
 /** The last failover after a loss of the master; null if none is known. The events are given oldest first. */
 export function lastFailover(events: readonly EventDocument[]): FailoverTimes | null {
-  const place = events.findLastIndex((event) => phasesOf(event) !== null);
-  const ended = events[place];
+  const index = events.findLastIndex((event) => phasesOf(event) !== null);
+  const ended = events[index];
   const phases = ended === undefined ? null : phasesOf(ended);
   if (ended === undefined || phases === null) return null;
   const sum = (isPart: (phase: string) => boolean): number =>
     phases.reduce((total, { phase, duration_ms: ms }) => total + (isPart(phase) ? ms : 0), 0);
-  const beganAtMs = Date.parse(ended.at) - sum(() => true);
-  const last = events.slice(0, place).findLast((event) => LOSS.some((name) => isFrom(ended, event, name)));
+  const startedAtMs = Date.parse(ended.at) - sum(() => true);
+  const last = events.slice(0, index).findLast((event) => LOSS.some((name) => isFrom(ended, event, name)));
   // An operator may have waited for a long time before the request.
-  const isAsked = events.slice(place).some((event) => isRequestFor(ended, event));
+  const isRequested = events.slice(index).some((event) => isRequestFor(ended, event));
   const down = last?.event === 'master-down' ? last : undefined;
   const silentMs = down?.data['silent_ms'];
-  const hasWaited = isAsked || down?.data['is_paused'] === true;
+  const hasWaited = isRequested || down?.data['is_paused'] === true;
   return {
     noticeMs: typeof silentMs === 'number' ? silentMs : null,
-    fenceMs: down === undefined || hasWaited ? null : Math.max(0, Math.round(beganAtMs - Date.parse(down.at))),
+    fenceMs: down === undefined || hasWaited ? null : Math.max(0, Math.round(startedAtMs - Date.parse(down.at))),
     voteMs: Math.round(sum((phase) => VOTE.has(phase))),
     promoteMs: Math.round(sum((phase) => !VOTE.has(phase))),
     addressMs: addressMs(events, ended),
@@ -58,7 +58,7 @@ function isFrom(other: EventDocument, { event, reported_by: by }: EventDocument,
 /** The monitor beside the new master opens the server, and then takes the addresses. */
 function addressMs(events: readonly EventDocument[], { epoch, version, master }: EventDocument): number | null {
   const later = events.filter((event) => event.epoch === epoch && event.version === version);
-  const opened = later.find(({ event, data }) => event === 'server-unfenced' && data['server'] === master);
-  const taken = opened && later.find((event) => isFrom(opened, event, 'address-acquired'));
-  return opened === undefined || taken === undefined ? null : Date.parse(taken.at) - Date.parse(opened.at);
+  const unfenced = later.find(({ event, data }) => event === 'server-unfenced' && data['server'] === master);
+  const taken = unfenced && later.find((event) => isFrom(unfenced, event, 'address-acquired'));
+  return unfenced === undefined || taken === undefined ? null : Date.parse(taken.at) - Date.parse(unfenced.at);
 }

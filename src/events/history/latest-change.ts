@@ -6,7 +6,7 @@ import { withoutRepetitions } from './timeline.js';
 import { eventNames } from '../../texts/events.js';
 
 /** These can occur several times before a leader is elected. */
-const BEGINNINGS = new Set(eventNames(({ progress }) => progress === 'start'));
+const STARTS = new Set(eventNames(({ progress }) => progress === 'start'));
 const STEPS = new Set(eventNames(({ progress }) => progress === 'step'));
 
 /** After these, another change begins with the choice or the promotion of a server: the leader needs no new election. */
@@ -14,7 +14,7 @@ const ENDS: ReadonlySet<string> = new Set(['master-changed', 'server-unfenced', 
 const CHOICES: ReadonlySet<string> = new Set(['successor-selected', 'promotion-started']);
 
 /** A pause or a change of members needs an election, too, and has none of these. */
-const MOVES: ReadonlySet<string> = new Set([...STEPS].filter((event) => event !== 'leader-elected'));
+const MASTER_CHANGES: ReadonlySet<string> = new Set([...STEPS].filter((event) => event !== 'leader-elected'));
 
 /** Steps of one change follow each other within this time, in ms. */
 const MAX_PAUSE_MS = 30_000;
@@ -22,26 +22,27 @@ const MAX_PAUSE_MS = 30_000;
 /** The steps of the latest failover or switchover, oldest first; empty before the first one. Pure. */
 export function latestChange(events: readonly EventDocument[]): readonly EventDocument[] {
   const old = redundantEvents(events);
-  const isStep = (each: EventDocument): boolean =>
-    (BEGINNINGS.has(each.event) || STEPS.has(each.event)) && !old.has(each);
+  const isStep = (each: EventDocument): boolean => (STARTS.has(each.event) || STEPS.has(each.event)) && !old.has(each);
   const changes: EventDocument[][] = [];
   for (const step of withoutRepetitions(events.filter(isStep))) {
     const change = changes.at(-1);
     if (change !== undefined && belongsTo(step, change.at(-1))) change.push(step);
     else changes.push([step]);
   }
-  return changes.findLast(isMove) ?? [];
+  return changes.findLast(changesMaster) ?? [];
 }
 
 /** Whether a step belongs to the same change as the one before it. */
 function belongsTo(step: EventDocument, earlier: EventDocument | undefined): boolean {
-  if (earlier === undefined || (BEGINNINGS.has(step.event) && !BEGINNINGS.has(earlier.event))) return false;
+  if (earlier === undefined || (STARTS.has(step.event) && !STARTS.has(earlier.event))) return false;
   if (CHOICES.has(step.event) && ENDS.has(earlier.event)) return false;
   return Date.parse(step.at) - Date.parse(earlier.at) <= MAX_PAUSE_MS;
 }
 
 /** Also an election after the loss of the master, of which nothing more is known yet. */
-function isMove(steps: readonly EventDocument[]): boolean {
+function changesMaster(steps: readonly EventDocument[]): boolean {
   const names = new Set(steps.map(({ event }) => event));
-  return steps.some(({ event }) => MOVES.has(event)) || (names.has('master-down') && names.has('election-started'));
+  return (
+    steps.some(({ event }) => MASTER_CHANGES.has(event)) || (names.has('master-down') && names.has('election-started'))
+  );
 }

@@ -2,7 +2,7 @@ import type { Evidence } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/event.js';
 import type { TimelineEntry } from '../../api/history.js';
 import { duration } from '../../platform/values/quantity.js';
-import { SAME_MS, isOlder, msBetween } from './timeline.js';
+import { DUPLICATE_WINDOW_MS, isOlder, msBetween } from './timeline.js';
 
 /**
  * The last time that the present master was down and kept its role, with the reason; null if that is not known. The
@@ -13,10 +13,10 @@ export function missedFailover(events: readonly EventDocument[]): TimelineEntry 
   const since = change === undefined ? events : events.filter((event) => !isOlder(event, change));
   const last = since.findLast(isLossOfMaster);
   if (last === undefined) return null;
-  const around = since.filter((event) => event.at >= last.at || msBetween(event, last) < SAME_MS);
+  const around = since.filter((event) => event.at >= last.at || msBetween(event, last) < DUPLICATE_WINDOW_MS);
   const first = around.find(isLossOfMaster) ?? last;
   const { id, at, event } = first;
-  const what = isKeptClosed(around) ? 'took no writes' : 'was down';
+  const what = wasOnlyFenced(around) ? 'took no writes' : 'was down';
   const reason = reasonIn(around, pauseAt(events, first));
   return { id, at, event, text: `${last.master} ${what}, and stayed the master`, details: [reason] };
 }
@@ -26,28 +26,28 @@ function isLossOfMaster({ event, data, master }: EventDocument): boolean {
 }
 
 /** Whether the master ran all the time, and only its own monitor kept it from taking writes. */
-function isKeptClosed(events: readonly EventDocument[]): boolean {
-  return events.filter(isLossOfMaster).every(({ data }) => CLOSED.has(String(data['evidence'])));
+function wasOnlyFenced(events: readonly EventDocument[]): boolean {
+  return events.filter(isLossOfMaster).every(({ data }) => FENCED.has(String(data['evidence'])));
 }
 
-const CLOSED: ReadonlySet<string> = new Set<Evidence>(['fenced', 'not-opened']);
+const FENCED: ReadonlySet<string> = new Set<Evidence>(['fenced', 'unfence-failed']);
 
 /** Why nobody took the place of the master. The strongest reason comes first. */
 function reasonIn(events: readonly EventDocument[], pause: EventDocument | undefined): string {
-  const hindrance = HINDRANCES.map((name) => events.findLast(({ event }) => event === name)).find(
+  const blocker = BLOCKERS.map((name) => events.findLast(({ event }) => event === name)).find(
     (event) => event !== undefined,
   );
-  if (hindrance !== undefined) return hindrance.text;
+  if (blocker !== undefined) return blocker.text;
   const isAgreed = events.some(({ event }) => event === 'master-down');
   if (isAgreed && pause !== undefined) return pause.text;
   if (events.some(({ event }) => event === 'master-up')) return 'it was up again before a monitor was elected';
-  if (isAgreed) return 'no other server has taken its place yet';
-  if (isKeptClosed(events)) return 'the monitor on its host had no lease, because it heard too few other monitors';
-  const finders = new Set(events.filter(isLossOfMaster).map((event) => event.reported_by));
-  return `only ${[...finders].join(' and ')} found it down, fewer than the quorum`;
+  if (isAgreed) return 'no other server has taken its index yet';
+  if (wasOnlyFenced(events)) return 'the monitor on its host had no lease, because it heard too few other monitors';
+  const reporters = new Set(events.filter(isLossOfMaster).map((event) => event.reported_by));
+  return `only ${[...reporters].join(' and ')} found it down, fewer than the quorum`;
 }
 
-const HINDRANCES = ['no-successor', 'power-fence-failed', 'promotion-failed', 'election-lost'] as const;
+const BLOCKERS = ['no-successor', 'power-fence-failed', 'promotion-failed', 'election-lost'] as const;
 
 /** The request for the pause in which the master was lost. */
 function pauseAt(events: readonly EventDocument[], loss: EventDocument): EventDocument | undefined {

@@ -15,7 +15,7 @@ const MISTAKES: ReadonlySet<string> = new Set<ErrorCode>([
   'E_USAGE',
   'E_HOST_NAME',
   'E_UNKNOWN_SERVER',
-  'E_DOUBLED_SERVER',
+  'E_DUPLICATE_SERVER',
   'E_MISSING_SERVER',
   'E_NO_DIVERGED_WRITES',
 ]);

@@ -8,7 +8,7 @@ import { durationText } from '../../platform/values/measure-text.js';
 import { isNotable, redundantEvents } from './relevance.js';
 
 /** If several monitors report the same within this time, in ms, it is shown once. */
-export const SAME_MS = 10_000;
+export const DUPLICATE_WINDOW_MS = 10_000;
 
 /** Events that are shown only where they explain another one. */
 const EXPLANATIONS: ReadonlySet<string> = new Set(['master-down', 'master-up', 'failover-ended', 'successor-selected']);
@@ -18,7 +18,7 @@ export function timelineOf(events: readonly EventDocument[]): readonly TimelineE
   const changes = events.filter(isMasterChange).toSorted(byVersion);
   const eras = erasOf(events, changes);
   const explanations = new Map(
-    changes.map((change, place) => [change, explanationOf(change, eras[place] ?? [], eras[place + 1] ?? [])]),
+    changes.map((change, index) => [change, explanationOf(change, eras[index] ?? [], eras[index + 1] ?? [])]),
   );
   const used = new Set([...explanations.values()].flat());
   const old = redundantEvents(events);
@@ -60,7 +60,9 @@ export function withoutRepetitions(
     const times = reported.get(reportOf(event)) ?? [];
     reported.set(reportOf(event), times);
     // If a monitor reports the same again, it has happened again.
-    const same = times.findLast(({ first, by }) => !by.has(event.reported_by) && msBetween(first, event) < SAME_MS);
+    const same = times.findLast(
+      ({ first, by }) => !by.has(event.reported_by) && msBetween(first, event) < DUPLICATE_WINDOW_MS,
+    );
     if (same === undefined) times.push({ first: event, by: new Set([event.reported_by]) });
     else same.by.add(event.reported_by);
     return same === undefined;
@@ -90,7 +92,7 @@ function erasOf(
 ): readonly (readonly EventDocument[])[] {
   const sorted = events.toSorted(byVersion);
   const begins = [0, ...changes.map((change) => sorted.findIndex((event) => !isOlder(event, change)))];
-  return begins.map((begin, place) => sorted.slice(begin, begins[place + 1]));
+  return begins.map((begin, index) => sorted.slice(begin, begins[index + 1]));
 }
 
 function byVersion(a: EventDocument, b: EventDocument): number {
@@ -127,7 +129,7 @@ function explanationOf(
 
 /** A master that has just been restarted may still lose its role for that. An older failure is no reason. */
 function isLongOver(down: EventDocument | undefined, up: EventDocument | undefined, change: EventDocument): boolean {
-  return down !== undefined && up !== undefined && up.at >= down.at && msBetween(up, change) > SAME_MS;
+  return down !== undefined && up !== undefined && up.at >= down.at && msBetween(up, change) > DUPLICATE_WINDOW_MS;
 }
 
 const summarySchema = z.object({ failover: z.object({ cause: z.string() }) });
@@ -138,9 +140,9 @@ function causeOf(ended: EventDocument | undefined): string | undefined {
 }
 
 /** Requests that give the master's role to another server. */
-const MOVES = /failover|order$/i;
+const MASTER_CHANGES = /failover|order$/i;
 /** The clocks of two hosts may differ by this, in ms. */
-const CLOCKS_MS = 1000;
+const CLOCK_SKEW_MS = 1000;
 
 /** Whether the request was being carried out when the master changed. It is reported when it has ended. */
 export function isRequestFor(change: EventDocument, { event, at, data, reported_by }: EventDocument): boolean {
@@ -148,9 +150,9 @@ export function isRequestFor(change: EventDocument, { event, at, data, reported_
   const request = String(data['request']);
   const isDrainOfFormer =
     request.endsWith('/drain') && splitAddress(reported_by).host === splitAddress(String(change.data['former'])).host;
-  if (!MOVES.test(request) && !isDrainOfFormer) return false;
+  if (!MASTER_CHANGES.test(request) && !isDrainOfFormer) return false;
   const sinceChangeMs = Date.parse(at) - Date.parse(change.at);
-  return sinceChangeMs >= -CLOCKS_MS && sinceChangeMs <= Number(data['duration_ms']) + CLOCKS_MS;
+  return sinceChangeMs >= -CLOCK_SKEW_MS && sinceChangeMs <= Number(data['duration_ms']) + CLOCK_SKEW_MS;
 }
 
 /** Whether the first event belongs to an earlier table. */

@@ -2,7 +2,7 @@ import type { NotificationConfig } from '../../config/notifications.js';
 import { isNotable } from '../history/relevance.js';
 import type { RunCommand } from '../../platform/processes/run-command.js';
 import type { Timers } from '../../platform/timers.js';
-import type { Carrier, Channel } from './channels/channel.js';
+import type { Transport, Channel } from './channels/channel.js';
 import { createAmqp } from './channels/amqp.js';
 import { createMail } from './channels/mail.js';
 import { createProgram } from './channels/program.js';
@@ -34,6 +34,6 @@ export function createChannels({ config, ...options }: ChannelsOptions): readonl
   ].filter((channel) => channel !== null);
 }
 
-function filtered(carrier: Carrier, names: readonly string[]): Channel {
-  return { ...carrier, wants: (event) => (names.length === 0 ? isNotable(event) : names.includes(event.event)) };
+function filtered(transport: Transport, names: readonly string[]): Channel {
+  return { ...transport, wants: (event) => (names.length === 0 ? isNotable(event) : names.includes(event.event)) };
 }

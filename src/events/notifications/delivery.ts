@@ -9,21 +9,6 @@ import { messageOf, problemText, type Channel } from './channels/channel.js';
 import { merged, review, withDone, type Done } from './pending.js';
 import { createSenders, type Attempts, type Senders } from './senders.js';
 
-/** Sends the events of one group on one channel: each at least once, in order, and by one monitor for all. */
-export interface Delivery {
-  /** To be called after new events. */
-  wake(): void;
-  /** Takes the report of another monitor that has the same channel. */
-  learn(from: MonitorId, report: Report): void;
-  /** To be called when a monitor has a new link: it may not have the channel any more. */
-  forget(monitor: MonitorId): void;
-  report(): Report;
-  state(): ChannelDocument;
-  /** For the table of the group: who cannot send. */
-  notes(): readonly Note[];
-  close(): void;
-}
-
 /** What a monitor tells the others about a channel. */
 export interface Report extends Attempts {
   readonly done: Done;
@@ -53,18 +38,14 @@ const ARRIVAL_MS = 1000;
 /** While there are always new events, the wait is doubled after each sending, up to this time, in ms. */
 const MAX_WAIT_MS = 600_000;
 /** Pause after a failed attempt, in ms. Each further failure doubles it. */
-const RETRY_MS = { least: 1000, most: 60_000 };
+const RETRY_MS = { min: 1000, max: 60_000 };
 /** After so many failures another monitor sends. */
 const FAILURES_TO_PASS_ON = 3;
 /** While events wait for another monitor, this one looks again after this time, in ms. */
-const LOOK_AGAIN_MS = 5000;
+const POLL_MS = 5000;
 
-/** Sends nothing in the first seconds. */
-export function createDelivery(options: DeliveryOptions): Delivery {
-  return new ChannelDelivery(options);
-}
-
-class ChannelDelivery implements Delivery {
+/** Sends the events of one group on one channel: each at least once, in order, and by one monitor for all. */
+export class Delivery {
   readonly #options: DeliveryOptions;
   readonly #senders: Senders;
   #done: Done;
@@ -89,18 +70,21 @@ class ChannelDelivery implements Delivery {
     });
     this.#done = done ?? { upTo: {}, since: nowUnixMs() };
     this.#collectMs = channel.collectMs;
-    this.#after(SETTLE_MS, () => this.#look());
+    this.#after(SETTLE_MS, () => this.#poll());
   }
 
+  /** To be called after new events. */
   wake(): void {
     this.#after(this.#collectMs, () => this.#gather());
   }
 
+  /** Takes the report of another monitor that has the same channel. */
   learn(from: MonitorId, { done, ...attempts }: Report): void {
     this.#senders.note(from, attempts);
     if (!this.#options.channel.isLocal) this.#done = merged(this.#done, done);
   }
 
+  /** To be called when a monitor has a new link: it may not have the channel any more. */
   forget(monitor: MonitorId): void {
     this.#senders.forget(monitor);
   }
@@ -121,6 +105,7 @@ class ChannelDelivery implements Delivery {
     };
   }
 
+  /** For the table of the group: who cannot send. */
   notes(): readonly Note[] {
     const failing = this.#senders.failing();
     return failing === null ? [] : [{ kind: 'channelFailing', channel: this.#options.channel.name, ...failing }];
@@ -142,23 +127,23 @@ class ChannelDelivery implements Delivery {
   #gather(): void {
     const { group, history } = this.#options;
     this.#readyUpTo = history.entries(group).at(-1)?.number ?? 0;
-    this.#after(ARRIVAL_MS, () => this.#look());
+    this.#after(ARRIVAL_MS, () => this.#poll());
   }
 
-  #look(): void {
+  #poll(): void {
     const { channel, self } = this.#options;
-    const pending = this.#pending(channel.maxTogether);
+    const pending = this.#pending(channel.maxBatchSize);
     const [first, ...others] = pending.filter(({ number }) => number <= this.#readyUpTo);
     if (pending.length === 0) this.#collectMs = channel.collectMs;
     else if (first === undefined) this.#gather();
-    else if (!channel.isLocal && this.#senders.chosen() !== self) this.#after(LOOK_AGAIN_MS, () => this.#look());
+    else if (!channel.isLocal && this.#senders.chosen() !== self) this.#after(POLL_MS, () => this.#poll());
     else void this.#send([first, ...others]);
   }
 
-  #pending(most: number): readonly Entry[] {
+  #pending(max: number): readonly Entry[] {
     const { channel, group, history } = this.#options;
     const wants = (event: EventDocument): boolean => channel.wants(event);
-    const { pending, done } = review(history.entries(group), { done: this.#done, wants, most });
+    const { pending, done } = review(history.entries(group), { done: this.#done, wants, max });
     this.#done = done;
     return pending;
   }
@@ -172,7 +157,7 @@ class ChannelDelivery implements Delivery {
     const pauseMs = problem === null ? this.#succeed([first, ...others]) : this.#fail(problem);
     this.#senders.note(self, this.#attempts);
     onAttempt();
-    this.#after(pauseMs, () => this.#look());
+    this.#after(pauseMs, () => this.#poll());
   }
 
   /** Returns how long to wait before the next attempt, in ms. */
@@ -188,6 +173,6 @@ class ChannelDelivery implements Delivery {
   #fail(problem: string): number {
     this.#failures += 1;
     this.#attempts = { ...this.#attempts, problem, isFailing: this.#failures >= FAILURES_TO_PASS_ON };
-    return Math.min(RETRY_MS.least * 2 ** (this.#failures - 1), RETRY_MS.most);
+    return Math.min(RETRY_MS.min * 2 ** (this.#failures - 1), RETRY_MS.max);
   }
 }

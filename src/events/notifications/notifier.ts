@@ -8,7 +8,7 @@ import type { Log } from '../../platform/log.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import { textSchema, timeMsSchema } from '../../platform/values/schemas.js';
 import { messageOf, problemText, type Channel } from './channels/channel.js';
-import { createDelivery, type Delivery, type Report } from './delivery.js';
+import { Delivery, type Report } from './delivery.js';
 import { doneSchema, type ProgressFile } from './progress-file.js';
 
 /** Sends the events of all groups on all channels that are configured. */
@@ -60,7 +60,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
   const { channels, groups, history, file, log, send, timers } = options;
   const limitedLog = new RateLimitedLog({ log, timers });
   const start = (group: string, channel: Channel): Delivery => {
-    const delivery = createDelivery({
+    const delivery = new Delivery({
       ...options,
       group,
       channel,

@@ -1,7 +1,7 @@
 import type { EventDocument } from '../../api/event.js';
 import { isVerbose, redundantEvents } from '../history/relevance.js';
 import type { Entry, Known } from '../history/event-list.js';
-import { reportOf, SAME_MS } from '../history/timeline.js';
+import { reportOf, DUPLICATE_WINDOW_MS } from '../history/timeline.js';
 
 /** The events that a channel need not send any more: they were sent, or are not wanted. */
 export interface Done {
@@ -21,11 +21,11 @@ export interface ReviewOptions {
   readonly done: Done;
   readonly wants: (event: EventDocument) => boolean;
   /** Most events to look for. */
-  readonly most: number;
+  readonly max: number;
 }
 
 /** Finds the next events to send. If several monitors report the same, the first report counts. Pure. */
-export function review(entries: readonly Entry[], { done, wants, most }: ReviewOptions): Review {
+export function review(entries: readonly Entry[], { done, wants, max }: ReviewOptions): Review {
   const others = entries.filter((entry) => !isDone(entry, done));
   const [first] = others;
   if (first === undefined) return { pending: [], done };
@@ -34,7 +34,8 @@ export function review(entries: readonly Entry[], { done, wants, most }: ReviewO
   const isNew = createReports();
   // Only these can be the same as one of the others.
   for (const entry of entries) {
-    if (isDone(entry, done) && (ids.has(entry.event.id) || entry.number > first.number - SAME_MS)) isNew(entry);
+    if (isDone(entry, done) && (ids.has(entry.event.id) || entry.number > first.number - DUPLICATE_WINDOW_MS))
+      isNew(entry);
   }
   const pending: Entry[] = [];
   const passed: Entry[] = [];
@@ -42,7 +43,7 @@ export function review(entries: readonly Entry[], { done, wants, most }: ReviewO
     const isOld = done.upTo[entry.event.reported_by] === undefined && entry.number <= done.since;
     if (isNew(entry) && !isOld && !old.has(entry.event) && wants(entry.event)) pending.push(entry);
     else if (pending.length === 0) passed.push(entry);
-    if (pending.length >= most) break;
+    if (pending.length >= max) break;
   }
   return { pending, done: withDone(done, passed) };
 }
@@ -86,7 +87,9 @@ function createReports(): (entry: Entry) => boolean {
     const report = isVerbose(event.event) ? event.id : reportOf(event);
     const last = latest.get(report);
     const isRepeated =
-      last !== undefined && last.event.reported_by !== event.reported_by && Math.abs(number - last.number) < SAME_MS;
+      last !== undefined &&
+      last.event.reported_by !== event.reported_by &&
+      Math.abs(number - last.number) < DUPLICATE_WINDOW_MS;
     if (isRepeated) return false;
     ids.add(event.id);
     latest.set(report, entry);

@@ -33,7 +33,7 @@ export interface SendersOptions {
 }
 
 /** After this time a failure does not count any more, in ms. */
-const FORGIVEN_MS = 300_000;
+const FAILURE_EXPIRY_MS = 300_000;
 
 /** Has only this monitor at first. */
 export function createSenders({ self, isLocal, isLive, nowMs }: SendersOptions): Senders {
@@ -43,7 +43,7 @@ export function createSenders({ self, isLocal, isLive, nowMs }: SendersOptions):
   const present = () =>
     [...known]
       .filter(([monitor]) => monitor === self || isLive(monitor))
-      .map(([monitor, attempts]) => ({ monitor, isRecent: nowMs() - attempts.atMs < FORGIVEN_MS, ...attempts }))
+      .map(([monitor, attempts]) => ({ monitor, isRecent: nowMs() - attempts.atMs < FAILURE_EXPIRY_MS, ...attempts }))
       .toSorted((a, b) => (a.monitor < b.monitor ? -1 : 1));
   const chosen = (): MonitorId => {
     const senders = present();
@@ -56,8 +56,8 @@ export function createSenders({ self, isLocal, isLive, nowMs }: SendersOptions):
     chosen,
     lastSentUnixMs: () => Math.max(...present().map(({ lastSentUnixMs }) => lastSentUnixMs ?? 0)) || null,
     problem: () => {
-      const troubled = present().find(({ problem, isRecent }) => problem !== null && isRecent);
-      return troubled === undefined ? null : `${troubled.monitor}: ${troubled.problem}`;
+      const failed = present().find(({ problem, isRecent }) => problem !== null && isRecent);
+      return failed === undefined ? null : `${failed.monitor}: ${failed.problem}`;
     },
     failing: () => {
       // This is asked for every snapshot of the group, and nearly always nobody fails.

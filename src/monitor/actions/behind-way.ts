@@ -28,7 +28,7 @@ export function behindWay(engine: WatchedEngine, way: Way): WatchedEngine {
           const ways = Promise.all(steps.map((step) => step.probe(LIMIT_PART * timeoutMs)));
           const result = await target.probe(LIMIT_PART * timeoutMs);
           const isKnown = result.kind === 'answered' || (await ways).some(({ kind }) => kind === 'answered');
-          return isKnown ? result : { kind: 'faulty', fault: 'no-way', detail };
+          return isKnown ? result : { kind: 'faulty', fault: 'no-route', detail };
         },
         onConnectionLost: (listener) => target.onConnectionLost(listener),
         close: async () => void (await Promise.all([target, ...steps].map((each) => each.close()))),

@@ -1,6 +1,12 @@
 import { dirname, join } from 'node:path';
 import type { Change, GroupSnapshot, Input, Preview, PreviewedChange, ServerId } from '../../../sentinel/index.js';
-import { ledObstacle, ownServers, serversObstacle, type HostDocument, type HostGroupDocument } from '../../api/host.js';
+import {
+  ledObstacle,
+  localServers,
+  serversObstacle,
+  type HostDocument,
+  type HostGroupDocument,
+} from '../../api/host.js';
 import type { DrainClaim, HostControl } from '../../api/supervisor.js';
 import type { GroupConfig, MonitorConfig } from '../../config/config.js';
 import type { Steering } from '../../engines/contract/engine.js';
@@ -108,7 +114,7 @@ export class HostSteering implements HostControl {
     const group = this.#options.groups.get(config.name);
     if (group === undefined) return { ...named, leads: false, obstacle: STARTING };
     const snapshot = group.snapshot();
-    const own = ownServers(snapshot).map(({ server }) => server);
+    const own = localServers(snapshot).map(({ server }) => server);
     const isMaster = own.some((server) => server === snapshot.master);
     if (!config.isWatched) {
       const obstacle = ledObstacle(snapshot, minServers(config, snapshot)) ?? (isMaster ? whyNoMove(group) : null);
@@ -124,7 +130,7 @@ export class HostSteering implements HostControl {
 
   #steerOwn(name: string, verb: 'drain' | 'undrain'): Promise<Answer> {
     const group = this.#options.groups.get(name);
-    const [own] = group === undefined ? [] : ownServers(group.snapshot());
+    const [own] = group === undefined ? [] : localServers(group.snapshot());
     const steering = group?.steering;
     if (own === undefined || steering === undefined) return Promise.resolve({ isDone: true, text: NOTHING });
     return this.#steer(name, () => steering[verb](own.server));
@@ -168,7 +174,7 @@ function minServers(
 /** As the first of the order it would count as failed after its restart. */
 function ownLast(snapshot: GroupSnapshot): ServerId[] | null {
   const { order, master, servers } = snapshot;
-  const own = ownServers(snapshot).find(({ server }) => server === order[0])?.server;
+  const own = localServers(snapshot).find(({ server }) => server === order[0])?.server;
   const isWell = (server: string): boolean => servers.some((each) => each.server === server && isServing(each));
   const rank = (server: string): number => (server === own ? 3 : server === master ? 0 : isWell(server) ? 1 : 2);
   return own === undefined ? null : order.toSorted((a, b) => rank(a) - rank(b));

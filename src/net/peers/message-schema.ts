@@ -66,7 +66,7 @@ const evidence: z.ZodMiniType<Evidence> = z.enum([
   'silent',
   'loading',
   'fenced',
-  'not-opened',
+  'unfence-failed',
   'role-mismatch',
   'crash-loop',
 ]);
@@ -83,7 +83,7 @@ const fault: z.ZodMiniType<Fault> = z.enum([
   'paused',
   'maintenance',
   'bad-script',
-  'no-way',
+  'no-route',
 ]);
 const divergence: z.ZodMiniType<SaveProgress> = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('underway'), percent: z.nullable(count) }),
@@ -114,7 +114,7 @@ const view: z.ZodMiniType<View> = z.object({
 /** Whether the value is a valid view in a heartbeat. */
 export const isViewSchema = (value: unknown): boolean => view.safeParse(value).success;
 const addressNote: z.ZodMiniType<VirtualAddressNote> = z.object({
-  kind: z.enum(['virtualAddressProblem', 'virtualAddressDoubt', 'virtualAddressIncident']),
+  kind: z.enum(['virtualAddressProblem', 'virtualAddressWarning', 'virtualAddressIncident']),
   host: text,
   reason: text,
 });

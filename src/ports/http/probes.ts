@@ -4,12 +4,12 @@ import type { Request, RequestHandler, Response } from 'express';
 import type { GroupSnapshot } from '../../../sentinel/index.js';
 import {
   probeDocument,
-  findOwnServer,
+  findLocalServer,
   isLinkedReplica,
   isMaster,
   isRunning,
-  takesWrites,
-  type OwnServer,
+  acceptsWrites,
+  type LocalServer,
 } from '../../api/probe.js';
 import { findSnapshot, type Supervisor } from '../../api/supervisor.js';
 import { Gate } from './gate/gate.js';
@@ -36,33 +36,33 @@ type ProbePath = (typeof PROBE_PATHS)[number];
 /** One handler for each probe. The role probes are those of Patroni, the ping paths those of NetSpyGlass. */
 export function createProbes(supervisor: Supervisor): Readonly<Record<ProbePath, RequestHandler>> {
   const answer = createAnswering(supervisor);
-  const probe = (test: (own: OwnServer | null, maxLagBytes: number | null) => boolean): RequestHandler => {
+  const probe = (test: (own: LocalServer | null, maxLagBytes: number | null) => boolean): RequestHandler => {
     return (request, response) => {
       const { group, maxLagBytes } = readProbeQuery(queryOf(request));
       answer(request, response, group ?? supervisor.groupNames()[0] ?? '', (snapshot) => {
-        const own = findOwnServer(snapshot);
+        const own = findLocalServer(snapshot);
         return { status: test(own, maxLagBytes) ? 200 : 503, body: probeDocument(snapshot, own) };
       });
     };
   };
-  const probeServer = (test: (own: OwnServer, maxLagBytes: number | null) => boolean): RequestHandler =>
+  const probeServer = (test: (own: LocalServer, maxLagBytes: number | null) => boolean): RequestHandler =>
     probe((own, maxLagBytes) => own !== null && test(own, maxLagBytes));
   const ping = (standbyStatus: 200 | 503): RequestHandler => {
     return (request, response) => {
       const group = groupAt(supervisor, String(request.params['netid']));
       answer(request, response, group, (snapshot) => {
-        const word = pingWord(findOwnServer(snapshot));
+        const word = pingWord(findLocalServer(snapshot));
         return { status: { ok: 200, standby: standbyStatus, down: 503 }[word], body: word };
       });
     };
   };
   return {
-    '/primary': probeServer(takesWrites),
-    '/master': probeServer(takesWrites),
-    '/read-write': probeServer(takesWrites),
+    '/primary': probeServer(acceptsWrites),
+    '/master': probeServer(acceptsWrites),
+    '/read-write': probeServer(acceptsWrites),
     '/replica': probeServer(isLinkedReplica),
     '/read-only': probeServer((own, maxLagBytes) => isMaster(own) || isLinkedReplica(own, maxLagBytes)),
-    '/readiness': probeServer((own, maxLagBytes) => takesWrites(own) || isLinkedReplica(own, maxLagBytes)),
+    '/readiness': probeServer((own, maxLagBytes) => acceptsWrites(own) || isLinkedReplica(own, maxLagBytes)),
     '/health': probeServer(isRunning),
     // An answer is proof enough: requests and the monitor's own work share one thread.
     '/liveness': probe(() => true),
@@ -77,9 +77,9 @@ function groupAt(supervisor: Supervisor, netid: string): string {
   return names.includes(netid) ? netid : (names.find((_, place) => String(place + 1) === netid) ?? netid);
 }
 
-function pingWord(own: OwnServer | null): 'ok' | 'standby' | 'down' {
+function pingWord(own: LocalServer | null): 'ok' | 'standby' | 'down' {
   if (own === null || !isRunning(own)) return 'down';
-  return takesWrites(own) ? 'ok' : 'standby';
+  return acceptsWrites(own) ? 'ok' : 'standby';
 }
 
 type Judge = (snapshot: GroupSnapshot) => { readonly status: number; readonly body: object | string };

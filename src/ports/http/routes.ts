@@ -349,7 +349,7 @@ async function previewChange({ supervisor, caches, group, snapshot, request }: G
   if (preview.kind === 'answered') {
     return factDocument(preview.outcome, resultOf(answerOf(preview.outcome, supervisor.forecast(group)?.servers)).text);
   }
-  const key = `${group} ${preview.master}${preview.kind === 'move' ? ` ${preview.former}` : ''}`;
+  const key = `${group} ${preview.master}${preview.kind === 'switchover' ? ` ${preview.former}` : ''}`;
   const cautions = preview.kind === 'newOrder' ? [] : await caches.cautions.get(key);
   return factDocument(preview, previewText(preview, cautions));
 }

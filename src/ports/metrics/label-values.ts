@@ -15,7 +15,7 @@ export const OUTCOMES = namesOf<FailoverSummary['outcome']>({
   done: 1,
   'no-good-replica': 1,
   'not-elected': 1,
-  'went-back': 1,
+  'rolled-back': 1,
   deposed: 1,
 });
 export const PHASES = namesOf<'election' | Exclude<LeadershipState, 'idle' | 'looking' | 'campaigning' | 'leading'>>({

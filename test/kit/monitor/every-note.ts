@@ -22,7 +22,7 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   noQuorum: { counts: [{ voters: 3, needed: 2, usable: 1, missing: [monitor] }], firstStart: null },
   writesRefused: { master: server, stop: { cause: 'no-lease' }, successor: null },
   syncLost: { master: server, linked: 0, needed: 1 },
-  strangers: { master: server, replicas: [server] },
+  unmanagedReplicas: { master: server, replicas: [server] },
   monitorAbsent: { monitor },
   monitorIgnored: { monitor, epoch: epoch(900_000_000) },
   monitorMuted: { monitor, cause: { kind: 'diskStuck' } },
@@ -46,9 +46,9 @@ const NOTES: { readonly [K in Note['kind']]: Omit<NoteOf<K>, 'kind'> } = {
   serverFaulty: { server, detail: 'NOAUTH', seenBy: monitor },
   divergedWritesNotSaved: { server, monitor, reason: 'the disk is full' },
   channelFailing: { channel: 'webhook 10.0.0.9', monitor, reason: 'no answer' },
-  doubleIdentity: { monitor, names: ['ts01', 'ts02'] },
+  duplicateIdentity: { monitor, names: ['ts01', 'ts02'] },
   virtualAddressProblem: onHost,
-  virtualAddressDoubt: onHost,
+  virtualAddressWarning: onHost,
   virtualAddressIncident: onHost,
 };
 

@@ -33,10 +33,10 @@ const FAULTS = namesOf<Fault>({
   paused: 1,
   maintenance: 1,
   'bad-script': 1,
-  'no-way': 1,
+  'no-route': 1,
 });
 /** A server that is only fenced is neither down nor suspect. */
-const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'not-opened'>>({
+const DOUBTS = namesOf<Exclude<Evidence, 'fenced' | 'unfence-failed'>>({
   refused: 1,
   silent: 1,
   loading: 1,
@@ -47,8 +47,8 @@ const STOPS: Readonly<Record<WriteStop['cause'], WriteStop>> = {
   'no-lease': { cause: 'no-lease' },
   loading: { cause: 'loading' },
   fenced: { cause: 'fenced' },
-  rights: { cause: 'rights', reason: 'NOPERM' },
-  'not-opened': { cause: 'not-opened', reason: 'ENOSPC' },
+  'no-permission': { cause: 'no-permission', reason: 'NOPERM' },
+  'unfence-failed': { cause: 'unfence-failed', reason: 'ENOSPC' },
   'cannot-save': { cause: 'cannot-save' },
   'memory-full': { cause: 'memory-full' },
   locked: { cause: 'locked' },

@@ -103,7 +103,7 @@ describe('the live page', () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'correct horse battery' });
     const [former, master] = sampleSnapshot().order;
-    bed.supervisor.preview = () => ({ kind: 'move', former: former!, master: master!, timeoutMs: 2000 });
+    bed.supervisor.preview = () => ({ kind: 'switchover', former: former!, master: master!, timeoutMs: 2000 });
     await open();
     await page.click('summary');
     await page.click('text=Make 10.0.0.6 the master');

@@ -10,7 +10,7 @@ import { ts } from './ts-bed.js';
 
 const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
   ['E_UNKNOWN_SERVER', 64],
-  ['E_DOUBLED_SERVER', 64],
+  ['E_DUPLICATE_SERVER', 64],
   ['E_MISSING_SERVER', 64],
   ['E_BUSY', 1],
   ['E_NO_REPLICA', 1],
@@ -19,7 +19,7 @@ const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
   ['E_NOT_READY', 1],
   ['E_NOT_MEMBER', 1],
   ['E_ONLY_WATCHED', 1],
-  ['E_WENT_BACK', 1],
+  ['E_ROLLED_BACK', 1],
   ['E_NO_QUORUM', 2],
   ['E_NO_MASTER', 2],
   ['E_TIMEOUT', 3],

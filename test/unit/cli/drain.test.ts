@@ -25,7 +25,7 @@ describe('ts drain', () => {
   }
 
   it('repeats a move that a late answer has undone', async () => {
-    const { exitCode } = await drain({ isDone: false, code: 'E_WENT_BACK', text: 'too late' });
+    const { exitCode } = await drain({ isDone: false, code: 'E_ROLLED_BACK', text: 'too late' });
     expect([exitCode, marks]).to.deep.equal([0, [true]]);
   });
 

@@ -41,7 +41,7 @@ Server    Role     Master    Replicas            Status    Last Changed    Lag
   });
 
   for (const [state, changes, expected] of [
-    ['degraded', { notes: [{ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'eth0 is down' }] }, 1],
+    ['degraded', { notes: [{ kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'eth0 is down' }] }, 1],
     ['without quorum', { hasQuorum: false }, 2],
     ['without a master', { master: null }, 2],
   ] as const) {

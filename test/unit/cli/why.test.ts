@@ -56,7 +56,7 @@ total       2.7 s      -
   });
 
   it('prints the notes of the group, and exits as ts show server does', async () => {
-    const notes = [{ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'eth0 is down' }] as const;
+    const notes = [{ kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'eth0 is down' }] as const;
     bed.supervisor.snapshots = [sampleSnapshot({ notes }), sampleSnapshot({ group: 'billing', hasQuorum: false })];
     const { exitCode, stdout } = await ts(asked);
     expect(stdout).to.match(/^Group: telemetry\n[^]*\nOn 10\.0\.0\.5 eth0 is down\.\n[^]*\n\nGroup: billing\n/);

@@ -6,8 +6,8 @@ import { M, S } from '../../kit/worlds/lab.js';
 
 const PROSPECTS: readonly (readonly [string, ServerProspect])[] = [
   ['is the master', { server: S(5), kind: 'isMaster' }],
-  ['would take over', { server: S(6), kind: 'successor', place: 1 }],
-  ['is number 2 in line', { server: S(6), kind: 'successor', place: 2 }],
+  ['would take over', { server: S(6), kind: 'successor', rank: 1 }],
+  ['is number 2 in line', { server: S(6), kind: 'successor', rank: 2 }],
   ['cannot take over: it does not answer', { server: S(6), kind: 'excluded', unfit: 'unreachable' }],
   [
     'cannot take over: only the monitor on its host could promote it, and that one is absent or cannot',
@@ -69,7 +69,7 @@ describe('the forecast in words', () => {
 const ROWS: readonly (readonly [string, Parameters<typeof previewText>[0]])[] = [
   [
     '10.0.0.6:6379 would become the master in the place of 10.0.0.5:6379. No write would be taken until it has caught up, and none would be lost. After 2 s the move would be undone.',
-    { kind: 'move', former: S(5), master: S(6), timeoutMs: 2000 },
+    { kind: 'switchover', former: S(5), master: S(6), timeoutMs: 2000 },
   ],
   [
     '10.0.0.6:6379 would be promoted in the place of 10.0.0.5:6379, which is down. It lacks 3.2 MB of the writes: they would be lost.',

@@ -13,12 +13,12 @@ describe('the answer to a request', () => {
   ];
   const rows: readonly (readonly [Outcome, string, string])[] = [
     [
-      { kind: 'masterMoved', master: S(6), former: S(5), followers: [S(5), S(7)] },
+      { kind: 'masterSwitched', master: S(6), former: S(5), followers: [S(5), S(7)] },
       'done',
       '10.0.0.6:6379 is the master now (was 10.0.0.5:6379); 10.0.0.5:6379, 10.0.0.7:6379 follow it.',
     ],
     [
-      { kind: 'masterMoved', master: S(6), former: null, followers: [S(7)] },
+      { kind: 'masterSwitched', master: S(6), former: null, followers: [S(7)] },
       'done',
       '10.0.0.6:6379 is the master now; 10.0.0.7:6379 follows it.',
     ],
@@ -34,8 +34,8 @@ describe('the answer to a request', () => {
       'another request is being carried out: to add 10.0.0.8',
     ],
     ...setbacks.map(([setback, text]): readonly [Outcome, string, string] => [
-      { kind: 'wentBack', master: S(5), setback },
-      'E_WENT_BACK',
+      { kind: 'rolledBack', master: S(5), setback },
+      'E_ROLLED_BACK',
       `${text}; 10.0.0.5:6379 stays the master, nothing was lost`,
     ]),
     [

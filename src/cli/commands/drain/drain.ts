@@ -31,7 +31,7 @@ interface UndrainOptions extends ChangeOptions {
 export const PASSING = [
   'E_BUSY',
   'E_TIMEOUT',
-  'E_WENT_BACK',
+  'E_ROLLED_BACK',
   'E_UNSAFE',
   'E_NOT_ELIGIBLE',
   'E_NO_REPLICA',

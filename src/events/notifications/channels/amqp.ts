@@ -1,5 +1,5 @@
 import { within, type Timers } from '../../../platform/timers.js';
-import { targetOf, type Batch, type Carrier } from './channel.js';
+import { targetOf, type Batch, type Transport } from './channel.js';
 
 export interface AmqpOptions {
   /** `amqp://` or `amqps://`, with the virtual host as its path. */
@@ -12,19 +12,19 @@ export interface AmqpOptions {
 
 /** How long the broker may take for all, in ms. */
 const TIMEOUT_MS = 10_000;
-const MAX_TOGETHER = 500;
+const MAX_BATCH_SIZE = 500;
 
 /**
  * Publishes events to a durable topic exchange, with the routing key `GROUP.EVENT`. An event is sent when the broker has
  * confirmed it. Events are rare, so each batch gets a connection of its own.
  */
-export function createAmqp(options: AmqpOptions): Carrier {
+export function createAmqp(options: AmqpOptions): Transport {
   const { url, exchange, timers } = options;
   return {
     name: `amqp ${new URL(url).host} ${exchange}`,
     isLocal: false,
     collectMs: 0,
-    maxTogether: MAX_TOGETHER,
+    maxBatchSize: MAX_BATCH_SIZE,
     send: (events) => {
       const onTimeout = (): Promise<never> => Promise.reject(new Error(`the broker took longer than ${TIMEOUT_MS} ms`));
       return within({ timers, timeoutMs: TIMEOUT_MS, work: publish(events, options), onTimeout });

@@ -6,12 +6,12 @@ import { printable } from '../../../platform/values/printable.js';
 import { unescape } from 'node:querystring';
 
 /** A way on which events leave Quorate, such as AMQP or mail. */
-export interface Channel extends Carrier {
+export interface Channel extends Transport {
   wants(event: EventDocument): boolean;
 }
 
 /** What one kind of channel does with the events that it gets. It holds nothing open between two sendings. */
-export interface Carrier {
+export interface Transport {
   /** For people, and the same on all monitors that have this channel: `mail to ops@example.org`. Without secrets. */
   readonly name: string;
   /** Whether every monitor uses the channel for itself. Otherwise one monitor does it for all. */
@@ -19,7 +19,7 @@ export interface Carrier {
   /** How long to wait for further events, so that they are sent together, in ms. In a flood the wait grows. */
   readonly collectMs: number;
   /** Most events that are sent together. */
-  readonly maxTogether: number;
+  readonly maxBatchSize: number;
   /** Resolves when the other side has taken the events. Ends within its own timeout. */
   send(events: Batch): Promise<void>;
 }
@@ -52,11 +52,11 @@ export interface Target {
 }
 
 /** `usualPort` is for a URL without a port. */
-export function targetOf(url: string, usualPort: number): Target {
+export function targetOf(url: string, defaultPort: number): Target {
   const { hostname, port, username } = new URL(url);
   return {
     host: hostname.replace(/^\[|\]$/g, ''),
-    port: Number(port) || usualPort,
+    port: Number(port) || defaultPort,
     user: unescape(username) || null,
   };
 }

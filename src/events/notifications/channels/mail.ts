@@ -1,4 +1,4 @@
-import { targetOf, type Batch, type Carrier } from './channel.js';
+import { targetOf, type Batch, type Transport } from './channel.js';
 
 export interface MailOptions {
   /** `smtp://` encrypts if the server can do it (STARTTLS), `smtps://` always. */
@@ -17,14 +17,14 @@ const MAX_LINES = 200;
 const TIMEOUT_MS = 15_000;
 
 /** Sends events as plain text. In a flood there is one mail for many events. */
-export function createMail({ url, password, from, to }: MailOptions): Carrier {
+export function createMail({ url, password, from, to }: MailOptions): Transport {
   const isSecure = url.startsWith('smtps:');
   const { host, port, user } = targetOf(url, isSecure ? 465 : 25);
   return {
     name: `mail ${to.join(', ')}`,
     isLocal: false,
     collectMs: COLLECT_MS,
-    maxTogether: Number.POSITIVE_INFINITY,
+    maxBatchSize: Number.POSITIVE_INFINITY,
     send: async (events) => {
       // Loaded when the first mail is sent: most monitors never need it.
       const { createTransport } = await import('nodemailer');

@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
-import { targetOf, type Carrier } from './channel.js';
+import { targetOf, type Transport } from './channel.js';
 
 export interface SyslogOptions {
   /** `udp://HOST:PORT`. */
@@ -9,18 +9,18 @@ export interface SyslogOptions {
   readonly hostName: string;
 }
 
-const USUAL_PORT = 514;
+const DEFAULT_PORT = 514;
 /** Facility `daemon`, severity `notice` (RFC 5424, section 6.2.1). */
 const PRIORITY = 3 * 8 + 5;
 
 /** Sends each event to a syslog server, over UDP in the form of RFC 5424. Nobody confirms them. */
-export function createSyslog({ url, hostName }: SyslogOptions): Carrier {
-  const { host, port } = targetOf(url, USUAL_PORT);
+export function createSyslog({ url, hostName }: SyslogOptions): Transport {
+  const { host, port } = targetOf(url, DEFAULT_PORT);
   return {
     name: `syslog ${host}`,
     isLocal: false,
     collectMs: 0,
-    maxTogether: 1,
+    maxBatchSize: 1,
     send: ([{ at, event, group, text }]) =>
       new Promise((resolve, reject) => {
         const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');

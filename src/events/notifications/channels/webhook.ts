@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import type { Carrier } from './channel.js';
+import type { Transport } from './channel.js';
 
 export interface WebhookOptions {
   readonly url: string;
@@ -12,13 +12,13 @@ export interface WebhookOptions {
 const TIMEOUT_MS = 10_000;
 
 /** Sends each event as a POST request. Any answer of 2xx means that it has arrived. */
-export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Carrier {
+export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Transport {
   return {
     // The rest of the URL is often secret.
     name: `webhook ${new URL(url).host}`,
     isLocal: false,
     collectMs: 0,
-    maxTogether: 1,
+    maxBatchSize: 1,
     send: async ([event]) => {
       const body = JSON.stringify(event);
       const key = secret();

@@ -7,7 +7,7 @@ import { NOW_UNIX_MS, sampleSnapshot, sampleServer } from '../../../kit/monitor/
 const ids = (...hosts: string[]) => hosts.map((host) => serverId(`${host}:6379`));
 const documentOf = (changes: Partial<GroupSnapshot>) =>
   groupDocument({ snapshot: sampleSnapshot(changes), engine: 'redis', nowUnixMs: NOW_UNIX_MS });
-const doubt = (reason: string): Note => ({ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason });
+const doubt = (reason: string): Note => ({ kind: 'virtualAddressWarning', host: '10.0.0.5', reason });
 const tableOf = (changes: Partial<GroupSnapshot>) => renderServerTable(documentOf(changes));
 
 /** The table with one server, which has this status. */

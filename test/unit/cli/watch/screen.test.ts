@@ -26,7 +26,7 @@ function troubled(status: Status): Partial<GroupSnapshot> {
       sampleServer({ server: master!, status }),
       ...replicas.map((server) => sampleServer({ server, role: 'replica' })),
     ],
-    notes: [{ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'eth0 is down' }],
+    notes: [{ kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'eth0 is down' }],
   };
 }
 
@@ -195,7 +195,7 @@ other keys: back
   });
 
   it('does not let other programs steer the terminal', () => {
-    const notes = [{ kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'bad\u001B[2J' }] as const;
+    const notes = [{ kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'bad\u001B[2J' }] as const;
     expect(drawn(watching({ notes }))).to.include('On 10.0.0.5 bad?[2J.');
   });
 });

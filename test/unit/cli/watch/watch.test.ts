@@ -71,7 +71,7 @@ describe('ts watch', () => {
   /** Asks to move the master, and waits for what that would do. */
   async function askToMove({ type, screen }: ReturnType<typeof createTerminal>): Promise<void> {
     const [master, former] = ['10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
-    beds[0]!.supervisor.preview = () => ({ kind: 'move', master: master!, former: former!, timeoutMs: 5000 });
+    beds[0]!.supervisor.preview = () => ({ kind: 'switchover', master: master!, former: former!, timeoutMs: 5000 });
     type('m');
     await waitFor('the preview', () => screen().includes('10.0.0.6:6379 would become the master'));
     expect(beds[0]!.supervisor.requests).to.deep.equal([]);

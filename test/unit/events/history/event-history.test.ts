@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { MonitorId } from '../../../../sentinel/index.js';
-import { createEventHistory, type EventHistory } from '../../../../src/events/history/event-history.js';
+import { EventHistory } from '../../../../src/events/history/event-history.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { M } from '../../../kit/worlds/lab.js';
 import { entry } from './entries.js';
@@ -26,7 +26,7 @@ function createCluster(hosts: readonly number[]) {
     const log = { warn: (_fields: object, text: string) => void logged.push(text) };
     histories.set(
       M(n),
-      createEventHistory({ file, monitor: M(n), groups: ['g'], timers, nowUnixMs: () => timers.nowMs(), log, send }),
+      new EventHistory({ file, monitor: M(n), groups: ['g'], timers, nowUnixMs: () => timers.nowMs(), log, send }),
     );
   }
   const of = (n: number): EventHistory => {

@@ -1,6 +1,6 @@
 import type { MonitorId } from '../../../../sentinel/index.js';
 import type { EventDocument } from '../../../../src/api/event.js';
-import { createEventHistory, type EventHistory } from '../../../../src/events/history/event-history.js';
+import { EventHistory } from '../../../../src/events/history/event-history.js';
 import type { Entry } from '../../../../src/events/history/event-list.js';
 import type { Channel } from '../../../../src/events/notifications/channels/channel.js';
 import { createNotifier, type Notifier } from '../../../../src/events/notifications/notifier.js';
@@ -47,7 +47,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
     name: 'test',
     isLocal: false,
     collectMs: 0,
-    maxTogether: 1,
+    maxBatchSize: 1,
     wants: () => true,
     send: async (events) => {
       if (walledOff.has(n)) throw new Error('no route');
@@ -62,7 +62,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
       if (monitors.has(n)) disks.set(n, { ...disk, ...disks.get(n), ...changed });
     };
     const common = { self: M(n), monitor: M(n), groups: ['g'], timers, nowUnixMs: () => timers.nowMs(), log };
-    const history = createEventHistory({
+    const history = new EventHistory({
       ...common,
       file: {
         entries: disk.entries,

@@ -146,7 +146,7 @@ describe('events that are sent', () => {
     const batches: number[] = [];
     const { happen, pass } = await begin({
       collectMs: 10_000,
-      maxTogether: Number.POSITIVE_INFINITY,
+      maxBatchSize: Number.POSITIVE_INFINITY,
       send: async ({ length }) => void batches.push(length),
     });
     for (let second = 0; second < 300; second += 1) {

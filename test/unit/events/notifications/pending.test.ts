@@ -69,7 +69,7 @@ describe('the events that wait for a channel', () => {
   ];
   for (const [title, entries, done, pending] of CASES) {
     it(title, () => {
-      const found = review(entries, { done, wants: isWanted, most: 10 });
+      const found = review(entries, { done, wants: isWanted, max: 10 });
       expect(found.pending.map(({ number }) => number)).to.deep.equal(pending);
     });
   }
@@ -77,9 +77,9 @@ describe('the events that wait for a channel', () => {
   it('are not found again when what was sent before has left the history', () => {
     const entries = [entry(5, 1, CHANGE), entry(6, 2, CHANGE), entry(7, 3, { event: 'lease-taken' })];
     const sent = withDone(NOTHING, entries.slice(0, 1));
-    const { done } = review(entries, { done: sent, wants: isWanted, most: 10 });
+    const { done } = review(entries, { done: sent, wants: isWanted, max: 10 });
     expect(done.upTo).to.deep.equal({ [M(5)]: 1, [M(6)]: 2, [M(7)]: 3 });
-    expect(review(entries.slice(1), { done, wants: isWanted, most: 10 }).pending).to.deep.equal([]);
+    expect(review(entries.slice(1), { done, wants: isWanted, max: 10 }).pending).to.deep.equal([]);
   });
 
   it('are those that no monitor has sent', () => {

@@ -38,7 +38,7 @@ const groupState = fc.record({
 });
 const view = fc.record({
   server,
-  evidence: orNull(fc.constantFrom('refused', 'silent', 'loading', 'fenced', 'not-opened', 'role-mismatch')),
+  evidence: orNull(fc.constantFrom('refused', 'silent', 'loading', 'fenced', 'unfence-failed', 'role-mismatch')),
   isDown: fc.boolean(),
   role: orNull(fc.constantFrom('master', 'replica')),
   follows: orNull(server),
@@ -65,20 +65,20 @@ const change = fc.oneof(
   fc.record({ kind: fc.constant('remove'), ...member }),
 );
 const addressNote = fc.record({
-  kind: fc.constantFrom('virtualAddressProblem', 'virtualAddressDoubt', 'virtualAddressIncident'),
+  kind: fc.constantFrom('virtualAddressProblem', 'virtualAddressWarning', 'virtualAddressIncident'),
   host: text,
   reason: text,
 });
 const muted = fc.oneof(
   fc.record({ kind: fc.constant('diskFailed'), reason: text }),
-  fc.record({ kind: fc.constantFrom('diskStuck', 'noMemory', 'notMember') }),
+  fc.record({ kind: fc.constantFrom('diskStuck', 'noState', 'notMember') }),
 );
 const leftMs = timeMs;
 const refusal = fc.oneof(
   fc.record({ kind: fc.constant('muted'), cause: muted }),
   fc.record({ kind: fc.constant('notVoter'), candidate: monitor }),
   fc.record({ kind: fc.constant('epochPromised'), epoch: anEpoch, to: orNull(monitor) }),
-  fc.record({ kind: fc.constantFrom('masterOpen', 'masterUp', 'masterDown'), master: server }),
+  fc.record({ kind: fc.constantFrom('masterUnfenced', 'masterUp', 'masterDown'), master: server }),
   fc.record({ kind: fc.constant('leasePromised'), localMonitor: monitor, leftMs }),
   fc.record({ kind: fc.constantFrom('leaseForgotten', 'masterUnfenceable'), leftMs }),
   fc.record({ kind: fc.constant('busy') }),
@@ -91,7 +91,7 @@ const outcome = fc.oneof(
     refusals: fc.array(fc.record({ voter: monitor, refusal }), { maxLength: 3 }),
   }),
   fc.record({
-    kind: fc.constant('masterMoved'),
+    kind: fc.constant('masterSwitched'),
     master: server,
     former: orNull(server),
     followers: fc.array(server, { maxLength: 5 }),

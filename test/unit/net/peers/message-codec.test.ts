@@ -150,7 +150,7 @@ describe('peers/message-codec', () => {
   }
 
   it('keeps the first 64 views, and leaves out notes that are too long or malformed', () => {
-    const note = { kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'short' };
+    const note = { kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'short' };
     const damaged = {
       ...HEARTBEAT,
       views: Array(65).fill(VIEW),

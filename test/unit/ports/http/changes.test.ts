@@ -10,7 +10,7 @@ const FAILOVER = '/api/v1/groups/telemetry/failover';
 const order = { method: 'PUT', body: { order: ['10.0.0.6', '10.0.0.5:6379', '10.0.0.7'] } };
 const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
   ['E_UNKNOWN_SERVER', 400],
-  ['E_DOUBLED_SERVER', 400],
+  ['E_DUPLICATE_SERVER', 400],
   ['E_MISSING_SERVER', 400],
   ['E_BUSY', 409],
   ['E_NO_REPLICA', 409],
@@ -19,7 +19,7 @@ const REFUSALS: readonly (readonly [RefusalCode, number])[] = [
   ['E_NOT_READY', 409],
   ['E_NOT_MEMBER', 421],
   ['E_ONLY_WATCHED', 409],
-  ['E_WENT_BACK', 409],
+  ['E_ROLLED_BACK', 409],
   ['E_NO_QUORUM', 503],
   ['E_NO_MASTER', 503],
   ['E_TIMEOUT', 504],

@@ -40,9 +40,9 @@ describe('the forecasts over HTTP', () => {
     const { state } = Lab.well({ self: 5 });
     bed.supervisor.preview = (_group, change) => previewOf(state, change);
     const best = await ask(bed, PREVIEW);
-    expect(best.json).to.deep.include({ kind: 'move', former: S(5), master: S(6) });
+    expect(best.json).to.deep.include({ kind: 'switchover', former: S(5), master: S(6) });
     const chosen = await ask(bed, `${PREVIEW}?order=10.0.0.7,10.0.0.5,10.0.0.6:6379`);
-    expect(chosen.json).to.deep.include({ kind: 'move', former: S(5), master: S(7) });
+    expect(chosen.json).to.deep.include({ kind: 'switchover', former: S(5), master: S(7) });
     const settled = await ask(bed, `${PREVIEW}?order=10.0.0.5,10.0.0.6,10.0.0.7`);
     expect(settled.json).to.deep.include({ kind: 'order-set', is_new: false });
     expect(bed.supervisor.requests).to.deep.equal([]);

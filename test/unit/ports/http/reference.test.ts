@@ -41,7 +41,7 @@ const FORECASTS: Readonly<Record<Kind, 1>> = {
   paused: 1,
   backoff: 1,
   quorumLost: 1,
-  move: 1,
+  switchover: 1,
   promotion: 1,
   forcedPromotion: 1,
   reset: 1,

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { E, Lab, M, S, beatOf, groupStateOf } from '../../../kit/worlds/lab.js';
 
 describe('a monitor without memory', () => {
-  const blankBeat = { promised: E(0), version: null, muted: { kind: 'noMemory' } } as const;
+  const blankBeat = { promised: E(0), version: null, muted: { kind: 'noState' } } as const;
 
   it('votes again after it has heard enough monitors and earlier elections have ended, and promises their highest epoch', () => {
     const lab = new Lab({ record: null });

@@ -55,7 +55,7 @@ describe('a request to change members', () => {
   });
 
   const unready: readonly [string, Parameters<typeof newcomer>[1], string][] = [
-    ['has no memory yet', { muted: { kind: 'noMemory' } }, 'cannot vote'],
+    ['has no memory yet', { muted: { kind: 'noState' } }, 'cannot vote'],
     ['has the group state of another group', { version: 9 }, 'group state of another group'],
     ['has replicas of its own', { replicas: [S(9)] }, 'replicas of its own'],
   ];

@@ -19,7 +19,7 @@ function stuck(): Lab {
 
 describe('an operator’s request', () => {
   const rows: readonly [string, () => Lab, Change, string, string][] = [
-    ['a server twice', well, order(6, 6, 7), 'E_DOUBLED_SERVER', '10.0.0.6:6379 is named twice'],
+    ['a server twice', well, order(6, 6, 7), 'E_DUPLICATE_SERVER', '10.0.0.6:6379 is named twice'],
     ['a server of no group', well, order(6, 5, 9), 'E_UNKNOWN_SERVER', '10.0.0.9:6379 is not a server of this group'],
     ['a server left out', well, order(6, 5), 'E_MISSING_SERVER', 'missing: 10.0.0.7:6379'],
     ['no order at all', well, order(), 'E_MISSING_SERVER', 'missing: 10.0.0.5:6379, 10.0.0.6:6379'],

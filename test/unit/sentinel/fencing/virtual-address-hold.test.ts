@@ -181,20 +181,20 @@ describe('the virtual addresses of a group', () => {
 
   it('cause a note while something is wrong with them on this host, and one event', () => {
     const text = 'k.conf is not the file that was made';
-    const lab = holder().feed({ kind: 'virtualAddressDoubt', text }).feed({ kind: 'virtualAddressDoubt', text });
+    const lab = holder().feed({ kind: 'virtualAddressWarning', text }).feed({ kind: 'virtualAddressWarning', text });
     expect(lab.emitted().filter((name) => name === 'addressWarning')).to.have.length(1);
     lab.passWell(61_000);
     expect(virtualAddressNotes(lab)).to.deep.equal(['On 10.0.0.5 k.conf is not the file that was made.']);
-    lab.feed({ kind: 'virtualAddressDoubt', text: null });
+    lab.feed({ kind: 'virtualAddressWarning', text: null });
     expect(lab.emitted()).to.include('addressWarningCleared');
     expect(virtualAddressNotes(lab)).to.deep.equal([]);
   });
 
   it('cause the same note on every monitor, whichever host has the problem', () => {
-    const lab = holder().feed({ kind: 'virtualAddressDoubt', text: 'eth0 is down' });
+    const lab = holder().feed({ kind: 'virtualAddressWarning', text: 'eth0 is down' });
     const [sent] = lab.sent('heartbeat').slice(-1);
     expect(sent?.virtualAddressNotes).to.deep.equal([
-      { kind: 'virtualAddressDoubt', host: '10.0.0.5', reason: 'eth0 is down' },
+      { kind: 'virtualAddressWarning', host: '10.0.0.5', reason: 'eth0 is down' },
     ]);
     const other = Lab.well({ self: 6, settings: { lease, hasVirtualAddress: true } });
     other.meet({ virtualAddressNotes: sent?.virtualAddressNotes ?? [] }, {});
@@ -243,7 +243,7 @@ describe('the virtual addresses of a group', () => {
     for (const n of [6, 7]) stored(lab, n);
     lab.see(5, reportOf('master', { isFenced: false })).pass(1100);
     expect(lab.state.record.groupState).to.include({ phase: 'stable', master: S(5) });
-    expect(lab.answer()).to.include({ isDone: false, code: 'E_WENT_BACK' });
+    expect(lab.answer()).to.include({ isDone: false, code: 'E_ROLLED_BACK' });
   });
 });
 

@@ -140,7 +140,7 @@ describe('a local monitor and the lease', () => {
     expect(lab.state.guard.state).to.equal('fencing');
     lab.take();
     lab.hear(7, candidacy);
-    expect(lab.sent('vote').at(-1)?.refusal).to.deep.equal({ kind: 'masterOpen', master: S(5) });
+    expect(lab.sent('vote').at(-1)?.refusal).to.deep.equal({ kind: 'masterUnfenced', master: S(5) });
     expect(lab.state.leadership.state).to.equal('idle');
     lab.feed({ kind: 'performed', action: 'fence', server: S(5), result: { isDone: true, position: null } });
     lab.hear(7, { ...candidacy, epoch: E(3) });

@@ -79,7 +79,7 @@ describe('members', () => {
     expect(usableVoters(lab.state)).to.deep.equal([M(6), M(7)]);
     expect(mutedReason(lab.state, M(5))).to.deep.equal({ kind: 'diskFailed', reason: 'ENOSPC' });
     const blank = new Lab({ record: null });
-    expect(mutedReason(blank.state, M(6))).to.deep.equal({ kind: 'noMemory' });
+    expect(mutedReason(blank.state, M(6))).to.deep.equal({ kind: 'noState' });
   });
 
   it('a monitor that cannot write to its disk cannot lead, even if the group has a quorum', () => {

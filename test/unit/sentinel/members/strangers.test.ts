@@ -17,7 +17,7 @@ describe('replicas of the master that are no members', () => {
       const lab = Lab.well({ self: 5, settings: { lease, minHealthyReplicas } });
       lab.see(5, reportOf('master', { replicas: named.map(S), countedReplicas: counted.map(S) }));
       expect(requiredReplicas(lab.state)).to.equal(required);
-      const told = notesOf(lab.state).flatMap((note) => (note.kind === 'strangers' ? note.replicas : []));
+      const told = notesOf(lab.state).flatMap((note) => (note.kind === 'unmanagedReplicas' ? note.replicas : []));
       expect(told).to.deep.equal(strangers.map(S));
     });
   }

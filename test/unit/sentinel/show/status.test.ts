@@ -71,7 +71,7 @@ describe('the status of a server', () => {
     ['down (role-mismatch)', 5, () => told({ isDown: true, evidence: 'role-mismatch' })],
     ['down (crash-loop)', 5, () => told({ isDown: true, evidence: 'crash-loop' })],
     ['suspect (crash-loop)', 5, () => Lab.well().meet({ givenUp: 'crash-loop' })],
-    ['refuses writes (not opened)', 5, () => Lab.well({ settings: { lease } }).meet({ openFailure: 'ENOSPC' })],
+    ['refuses writes (unfence failed)', 5, () => Lab.well({ settings: { lease } }).meet({ openFailure: 'ENOSPC' })],
     ['refuses writes (fenced)', 5, () => told({ role: 'master', evidence: 'fenced' })],
     ['refuses writes (no lease)', 5, () => Lab.well({ settings: { lease } })],
     [
@@ -79,7 +79,7 @@ describe('the status of a server', () => {
       5,
       () => Lab.well({ settings: { lease } }).meet({ views: [viewOf(S(5), { role: 'master', evidence: 'loading' })] }),
     ],
-    ['refuses writes (rights)', 5, () => Lab.well({ settings: { lease } }).meet({ obstacle: 'NOPERM' })],
+    ['refuses writes (no permission)', 5, () => Lab.well({ settings: { lease } }).meet({ obstacle: 'NOPERM' })],
     ['refuses writes (cannot save)', 5, () => told({ role: 'master', refusal: 'cannot-save' })],
     ['refuses writes (locked)', 5, () => told({ role: 'master', refusal: 'locked' })],
     ['refuses writes (stalled)', 5, () => told({ role: 'master', refusal: 'stalled' })],
@@ -92,7 +92,7 @@ describe('the status of a server', () => {
     ['sync lost', 5, () => Lab.well().see(5, reportOf('master', { shortage: { linked: 0, needed: 1, isSync: true } }))],
     ['failed', 5, replaced],
     ['takeover', 6, replaced],
-    ...(['unhealthy', 'paused', 'maintenance', 'bad-script', 'no-way'] as const).map(
+    ...(['unhealthy', 'paused', 'maintenance', 'bad-script', 'no-route'] as const).map(
       (fault): [string, number, () => Lab] => [fault.replace('-', ' '), 7, () => faulty(fault)],
     ),
     ['no agent', 7, () => faulty('no-agent')],
