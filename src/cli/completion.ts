@@ -3,7 +3,7 @@
 import { AppError } from '../platform/errors.js';
 import { flagsOf, type Definition } from './commands/definition.js';
 
-/** The completion script for a shell, made from the list of commands. Throws AppError E_USAGE for another shell. */
+/** Throws E_USAGE for an unsupported shell. */
 export function renderCompletion(shell: string, definitions: readonly Definition[], program = 'ts'): string {
   if (shell === 'bash') return bashScript(program, definitions);
   if (shell === 'zsh') return zshScript(program, definitions);
@@ -21,7 +21,7 @@ ${wordsFunctions(program, definitions)}complete -o default -F _${program} ${prog
 `;
 }
 
-/** In a directory of \`fpath\` the file itself is the function, and its first run must complete already. */
+/** When autoloaded from `fpath`, the file is the function body, so its first invocation must also complete. */
 function zshScript(program: string, definitions: readonly Definition[]): string {
   return `#compdef ${program}
 _${program}() {
@@ -31,7 +31,7 @@ ${wordsFunctions(program, definitions)}if [ "$funcstack[1]" = _${program} ]; the
 `;
 }
 
-/** Shell functions that print the words that may follow: from a fixed list, or from the answer of a monitor. */
+/** Shell functions that print the candidates, either from a fixed list or by querying a monitor. */
 function wordsFunctions(program: string, definitions: readonly Definition[]): string {
   const cases = nextWords(program, definitions).map(
     ([given, command]) => `    "${given}"${given === '' ? '' : '*'}) ${command} ;;\n`,
@@ -50,10 +50,7 @@ _${program}_ask() {
 `;
 }
 
-/**
- * The words typed so far, and the shell command that prints what may follow. The longest come first, because a shell
- * takes the first match.
- */
+/** Maps typed prefixes to commands that print candidates. Longest first, because `case` takes the first match. */
 function nextWords(
   program: string,
   definitions: readonly Definition[],

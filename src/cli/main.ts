@@ -8,9 +8,7 @@ import { printableLines } from '../platform/values/printable.js';
 import { createProgram } from './program.js';
 import { readVersion } from '../platform/files/package-file.js';
 
-/**
- * The program `ts`: runs one command line (without the program's own name); returns the exit code and never rejects.
- */
+/** `argv` excludes the program name. Returns the exit code and never rejects. */
 export async function runTs(argv: readonly string[], io: Io): Promise<number> {
   let exitCode: number = EXIT.ok;
   try {

@@ -6,7 +6,7 @@ import { GLOBAL_OPTIONS, usageOf, type Definition } from './commands/definition.
 import { renderFamilyHelp, renderHelp } from './help.js';
 import { removalError } from './removed.js';
 import { COMMANDS } from './sections.js';
-import { CHANGE_GOES_ON, type Io } from './terminal/io.js';
+import { CHANGE_INTERRUPTED, type Io } from './terminal/io.js';
 import { readColorChoice } from './terminal/style.js';
 
 export interface ProgramOptions {
@@ -39,7 +39,7 @@ export function createProgram({ io, argv, version, onDone }: ProgramOptions): Co
     command.action(async () => {
       const options = command.opts();
       const isImmediate = options['at'] === undefined && options['dryRun'] !== true;
-      if (definition.isChange === true && isImmediate) io.setLastWords?.(CHANGE_GOES_ON);
+      if (definition.isChange === true && isImmediate) io.setInterruptMessage?.(CHANGE_INTERRUPTED);
       onDone(await definition.run(io, { ...options, ...program.opts() }, ...command.processedArgs));
     });
   }

@@ -22,9 +22,9 @@ const REPLACEMENTS: readonly (readonly [removed: string, replacement: string])[]
 ];
 
 /** Explains a rejected command line, given without its global options; null if it uses nothing that was removed. */
-export function removalError(program: string, words: readonly string[]): AppError | null {
-  const isGiven = (word: string, index: number): boolean =>
-    word.startsWith('--') ? words.some((each) => each.split('=')[0] === word) : words[index] === word;
+export function removalError(program: string, args: readonly string[]): AppError | null {
+  const isGiven = (arg: string, index: number): boolean =>
+    arg.startsWith('--') ? args.some((each) => each.split('=')[0] === arg) : args[index] === arg;
   const found = REPLACEMENTS.find(([removed]) => removed.split(' ').every(isGiven));
   if (found === undefined) return null;
   const [removed, replacement] = found;

@@ -6,7 +6,7 @@ import { defineCommand, type Definition, type Entry } from './commands/definitio
 import { HISTORY_COMMANDS } from './commands/history.js';
 import { MAINTENANCE_COMMANDS } from './commands/maintain.js';
 import { MEMBER_COMMANDS } from './commands/members.js';
-import { MOVE_COMMANDS } from './commands/move.js';
+import { MASTER_COMMANDS } from './commands/master.js';
 import { SHOW } from './commands/show.js';
 import { TOOL_COMMANDS } from './commands/tools.js';
 import { renderCompletion } from './completion.js';
@@ -28,7 +28,7 @@ const COMPLETION = defineCommand({
 
 export const SECTIONS: Readonly<Record<string, readonly Entry[]>> = {
   Look: [SHOW, WATCH, ...HISTORY_COMMANDS, CHECK],
-  'Move the master': MOVE_COMMANDS,
+  'Move the master': MASTER_COMMANDS,
   Maintain: MAINTENANCE_COMMANDS,
   'Set up': MEMBER_COMMANDS,
   Tools: [...TOOL_COMMANDS, COMPLETION],

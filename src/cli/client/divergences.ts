@@ -2,35 +2,34 @@
 
 import { AppError } from '../../platform/errors.js';
 import type { Manifest } from '../../host/lost-and-found/manifest.js';
-import { askEveryMonitor } from './every-monitor.js';
+import { withAllMonitors } from './all-monitors.js';
 import type { Io } from '../terminal/io.js';
 import type { GroupOptions } from './session.js';
-import { groupPath } from './questions.js';
+import { groupPath } from './requests.js';
 import { lostDocumentSchema } from '../../api/lost.js';
 
-/** The lost histories that the monitors of a group have kept. */
 export interface Divergences {
   /** Newest first. */
   readonly found: readonly { readonly monitor: string; readonly entry: Manifest }[];
-  /** Monitors that did not answer, and why: they may have more. */
+  /** Monitors that did not respond, and may store more. */
   readonly silent: readonly { readonly monitor: string; readonly reason: string }[];
 }
 
-/** Asks every monitor: a history is only on the host that kept it. */
+/** Queries every monitor, because each stores only the diverged writes of its own host. */
 export async function findDivergences(io: Io, options: GroupOptions): Promise<Divergences> {
-  const said = await askEveryMonitor(io, options, (client, group) =>
+  const responses = await withAllMonitors(io, options, (client, group) =>
     client.get(`${groupPath(group)}/lost`, lostDocumentSchema),
   );
-  const found = said.flatMap(({ monitor, answer }) =>
-    answer instanceof AppError ? [] : answer.lost.map((entry) => ({ monitor, entry })),
+  const found = responses.flatMap(({ monitor, response }) =>
+    response instanceof AppError ? [] : response.lost.map((entry) => ({ monitor, entry })),
   );
-  const silent = said.flatMap(({ monitor, answer }) =>
-    answer instanceof AppError ? [{ monitor, reason: answer.message }] : [],
+  const silent = responses.flatMap(({ monitor, response }) =>
+    response instanceof AppError ? [{ monitor, reason: response.message }] : [],
   );
   return { found: found.toSorted((a, b) => (a.entry.taken_at < b.entry.taken_at ? 1 : -1)), silent };
 }
 
-/** The history with that id. Throws AppError E_NO_DIVERGED_WRITES, which names the monitors that did not answer. */
+/** Throws E_NO_DIVERGED_WRITES, naming any monitors that did not respond. */
 export async function findDivergence(io: Io, options: GroupOptions, id: string): Promise<Divergences['found'][number]> {
   const { found, silent } = await findDivergences(io, options);
   const one = found.find(({ entry }) => entry.id === id);

@@ -1,15 +1,16 @@
+// Resolves an address from the command line to a server and its group.
+
 import { splitAddress, parseAddress } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import type { GroupDocument } from '../../api/group.js';
 import type { ServerDocument } from '../../api/server.js';
 
-/** A server, and the group that it belongs to. */
 export interface Found {
   readonly group: GroupDocument;
   readonly server: ServerDocument;
 }
 
-/** The server that a user means. The port may be left out. Throws AppError E_UNKNOWN_SERVER or E_HOST_NAME. */
+/** The port is optional. Throws E_UNKNOWN_SERVER or E_HOST_NAME. */
 export function findServer(groups: readonly GroupDocument[], address: string): Found {
   const { host, port } = parseAddress(address);
   const found = groups.flatMap((group) =>

@@ -1,3 +1,5 @@
+// Reads the few settings that `ts` needs from the local quorate.yaml, without validating the rest of the file.
+
 import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
@@ -6,18 +8,17 @@ import { parseSecrets } from '../../platform/secrets.js';
 import { isOwnAddress, ownInterfaces } from '../../platform/endpoint/own-address.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
-/** What `ts` takes from this host's quorate.yaml; only the daemon checks the whole file. */
 export interface HostConfig {
-  /** This host's own monitor first, then its peers. */
+  /** The local monitor first, then its peers. */
   readonly monitors: readonly Address[];
   readonly secretFile: string | null;
-  /** Null where the monitors speak no TLS. Without `caFile` the authorities of the system count. */
+  /** Null if TLS is off. Without `caFile`, the system's CAs are trusted. */
   readonly tls: { readonly caFile: string | null } | null;
 }
 
 export const DEFAULT_CONFIG_FILE = '/etc/quorate/quorate.yaml';
 
-/** Reads the file; null when this user cannot read it. Throws AppError E_CONFIG when it has mistakes. */
+/** Returns null if the file is unreadable. Throws E_CONFIG if it is invalid. */
 export async function readHostConfig(file: string): Promise<HostConfig | null> {
   const content = await readIfPossible(file);
   if (content === null) return null;
@@ -35,8 +36,8 @@ export async function readHostConfig(file: string): Promise<HostConfig | null> {
   }
 }
 
-/** What `ts run` needs. It reads no secret, so it can run as the user of an application. Throws AppError. */
-export async function readGroupPlace(file: string, name: string): Promise<{ dataDir: string; engine: string }> {
+/** Reads no secrets, so that `ts run` works under an application's user account. */
+export async function readRunConfig(file: string, name: string): Promise<{ dataDir: string; engine: string }> {
   const { parseDocument } = await import('yaml');
   const content = await readIfPossible(file);
   if (content === null)
@@ -58,14 +59,14 @@ export async function readGroupPlace(file: string, name: string): Promise<{ data
   };
 }
 
-/** The secrets in the file that the configuration names; none where this user may not read it. */
+/** Returns an empty list if the user cannot read the secret file. */
 export async function readSecrets(config: HostConfig | null): Promise<readonly string[]> {
   const secretFile = config?.secretFile ?? null;
   return parseSecrets((secretFile === null ? null : await readIfPossible(secretFile)) ?? '');
 }
 
-/** The authority that the configuration names; null where the monitors speak no TLS. */
-export async function readAuthority(config: HostConfig | null): Promise<{ readonly ca: string | null } | null> {
+/** Returns null if TLS is off. */
+export async function readCa(config: HostConfig | null): Promise<{ readonly ca: string | null } | null> {
   const tls = config?.tls ?? null;
   return tls === null ? null : { ca: tls.caFile === null ? null : await readIfPossible(tls.caFile) };
 }
@@ -93,7 +94,7 @@ function hostConfig(document: unknown, directory: string): HostConfig {
   };
 }
 
-/** Peers are written with their RESP port or without a port; their HTTP port is assumed to be the same as here. */
+/** Peers are listed with their RESP port, or none. Their HTTP port is assumed to match the local one. */
 function withHttpPort(address: string, port: number): Address {
   return { host: parseMonitorAddress(address).host, port };
 }

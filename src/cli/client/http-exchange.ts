@@ -1,37 +1,37 @@
+// Performs one HTTP request, and distinguishes failures that are safe to retry from those with an unknown outcome.
+
 import { Agent, request as startRequest, type ClientRequest, type IncomingMessage } from 'node:http';
 import { joinAddress, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError, errorCode } from '../../platform/errors.js';
 import type { Timers } from '../../platform/timers.js';
 
-/** One question to one monitor. */
 export interface Exchange {
   readonly monitor: Address;
   readonly method: 'GET' | 'PUT' | 'POST';
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** Null for a request that changes nothing. */
+  /** Null for a read-only request. */
   readonly payload: string | null;
-  /** How long the answer may take once the monitor is reached, in ms; without it 2 s for both. */
+  /** Response timeout, counted from connection. If null, connecting and responding share the default timeout. */
   readonly timeoutMs: number | null;
-  /** `ca`: the authority that signs the monitors' certificates, null for those of the system. Null: no TLS. */
+  /** Null if TLS is off. A null `ca` selects the system's CAs. */
   readonly tls: { readonly ca: string | null } | null;
   readonly agent: Agent;
   readonly timers: Timers;
 }
 
-/** The answer, with any status. */
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly text: string;
-  /** Address and port of the monitor that answered. */
+  /** The remote address and port of the connection. */
   readonly from: string;
 }
 
-/** Limit for a connection, and for the answer to a request that changes nothing. */
-const ANSWER_TIMEOUT_MS = 2000;
-const BODY_LIMIT_BYTES = 16 * 1024 * 1024;
+/** Applies to connecting, and to the response to a read-only request. */
+const RESPONSE_TIMEOUT_MS = 2000;
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
 
-/** One connection for many questions. TLS is loaded only if it is used, because that takes time at each start. */
+/** Reuses one connection. TLS is loaded on demand because it slows down startup. */
 export async function createAgent(tls: Exchange['tls']): Promise<Agent> {
   const options = { keepAlive: true, maxSockets: 1 };
   if (tls === null) return new Agent(options);
@@ -40,19 +40,18 @@ export async function createAgent(tls: Exchange['tls']): Promise<Agent> {
 }
 
 /**
- * One request and its whole answer. Rejects with AppError E_UNREACHABLE when certainly nothing was changed, and with
- * E_TIMEOUT when a change was sent but its result is not known.
+ * Rejects with E_UNREACHABLE if nothing can have changed, or E_TIMEOUT if a change was sent and its outcome is unknown.
  */
-export function exchange(question: Exchange): Promise<Answer> {
-  const { monitor, method, path, headers, payload, timeoutMs, tls, agent, timers } = question;
+export function exchange(options: Exchange): Promise<HttpResponse> {
+  const { monitor, method, path, headers, payload, timeoutMs, tls, agent, timers } = options;
   const isChange = payload !== null;
   let isSent = false;
-  return new Promise<Answer>((resolve, reject) => {
+  return new Promise<HttpResponse>((resolve, reject) => {
     const protocol = tls === null ? 'http:' : 'https:';
     const request = startRequest({ ...monitor, protocol, agent, method, path, headers });
     const endAfter = (ms: number) =>
       timers.after(ms, () => request.destroy(new Error(`no answer within ${ms / 1000}s`)));
-    let cancel = endAfter(ANSWER_TIMEOUT_MS);
+    let cancel = endAfter(RESPONSE_TIMEOUT_MS);
     onConnected(request, tls === null ? 'connect' : 'secureConnect', () => {
       isSent = true;
       if (timeoutMs === null) return;
@@ -65,9 +64,9 @@ export function exchange(question: Exchange): Promise<Answer> {
     };
     request.on('error', fail);
     request.once('response', (response) => {
-      collect(response).then((answer) => {
+      collect(response).then((response) => {
         cancel();
-        resolve(answer);
+        resolve(response);
       }, fail);
     });
     request.end(payload ?? undefined);
@@ -81,13 +80,13 @@ function onConnected(request: ClientRequest, event: 'connect' | 'secureConnect',
   });
 }
 
-async function collect(response: IncomingMessage): Promise<Answer> {
+async function collect(response: IncomingMessage): Promise<HttpResponse> {
   const { remoteAddress = '', remotePort = 0 } = response.socket;
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > BODY_LIMIT_BYTES) throw new Error('the answer is larger than 16 MiB');
+    if (length > MAX_BODY_BYTES) throw new Error('the answer is larger than 16 MiB');
     chunks.push(chunk);
   }
   const text = Buffer.concat(chunks).toString('utf8');

@@ -1,10 +1,12 @@
+// Parses the HTTP address of a monitor.
+
 import { isIPv6 } from 'node:net';
 import { HTTP_PORT, readPort, splitGiven, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 
 /**
- * Reads `HOST`, `HOST:PORT`, `[IPv6]:PORT` or a bare IPv6 address. Host names are allowed here, because a slow lookup
- * does no harm. Throws AppError E_USAGE.
+ * Accepts `HOST`, `HOST:PORT`, `[IPv6]:PORT` or a bare IPv6 address. Host names are allowed because a slow lookup is
+ * harmless here. Throws E_USAGE.
  */
 export function parseMonitorAddress(given: string, defaultPort: number = HTTP_PORT): Address {
   const { host, port: digits } = splitGiven(given);

@@ -1,24 +1,23 @@
+// The identity and credentials of the user who runs `ts`.
+
 import { userInfo } from 'node:os';
 
-/** The user who asks, and what the user and the monitors need to authenticate each other. */
 export interface Operator {
-  /** For the log of the monitor. */
+  /** Recorded in the monitor's log. */
   readonly name: string;
-  /** Prove the right to make changes; empty when this user may not read them. */
+  /** Used to sign changes. Empty if the user cannot read them. */
   readonly secrets: readonly string[];
-  /**
-   * `ca`: the authority that signs the monitors, as PEM text; null for those of the system. Null: they speak no TLS.
-   */
+  /** Null if TLS is off. `ca` is PEM text, or null for the system's CAs. */
   readonly tls: { readonly ca: string | null } | null;
 }
 
-/** The user's name, also under sudo, in characters that are allowed in a header. */
+/** The invoking user, even under sudo, encoded for use in a header. */
 export function operatorName(env: Readonly<Record<string, string | undefined>>): string {
-  return encodeURIComponent(env['SUDO_USER'] ?? ownName()).slice(0, 128);
+  return encodeURIComponent(env['SUDO_USER'] ?? processUser()).slice(0, 128);
 }
 
-/** A process in a container may have a UID that belongs to no user. */
-function ownName(): string {
+/** In a container, the UID may have no passwd entry. */
+function processUser(): string {
   try {
     return userInfo().username;
   } catch {

@@ -1,32 +1,33 @@
+// Retries idempotent requests after transient errors.
+
 import { AppError, type ErrorCode } from '../../platform/errors.js';
 import { pause, systemTimers } from '../../platform/timers.js';
 import { printable } from '../../platform/values/printable.js';
 import type { Io } from '../terminal/io.js';
 
-/** Which refusals are tried again, and for how long. */
-export interface Patience {
-  /** The refusals that may pass. */
+export interface RetryPolicy {
+  /** The errors to treat as transient. */
   readonly codes: readonly ErrorCode[];
   readonly timeoutMs: number;
-  /** Between two attempts, in ms. */
+  /** Delay between attempts. */
   readonly everyMs?: number;
 }
 
-/** Repeats a request that is safe to repeat, and prints each new reason. After the limit it throws the last refusal. */
+/** Prints each new reason for waiting, and throws the last error on timeout. */
 export async function retry<T>(
   io: Io,
-  { codes, timeoutMs, everyMs = 500 }: Patience,
-  ask: () => Promise<T>,
+  { codes, timeoutMs, everyMs = 500 }: RetryPolicy,
+  request: () => Promise<T>,
 ): Promise<T> {
   const timers = io.timers ?? systemTimers;
   const untilMs = timers.nowMs() + timeoutMs;
-  for (let told = ''; ; await pause(timers, everyMs)) {
+  for (let printed = ''; ; await pause(timers, everyMs)) {
     try {
-      return await ask();
+      return await request();
     } catch (error) {
       if (!(error instanceof AppError) || !codes.includes(error.code) || timers.nowMs() >= untilMs) throw error;
-      if (error.message !== told) io.stderr.write(`waiting: ${printable(error.message.replace(/\s+/g, ' '))}\n`);
-      told = error.message;
+      if (error.message !== printed) io.stderr.write(`waiting: ${printable(error.message.replace(/\s+/g, ' '))}\n`);
+      printed = error.message;
     }
   }
 }

@@ -3,14 +3,13 @@
 import { joinAddress, HTTP_PORT, type Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { systemTimers } from '../../platform/timers.js';
-import { DEFAULT_CONFIG_FILE, readAuthority, readHostConfig, readSecrets, type HostConfig } from './host-config.js';
+import { DEFAULT_CONFIG_FILE, readCa, readHostConfig, readSecrets, type HostConfig } from './host-config.js';
 import type { Io } from '../terminal/io.js';
 import type { ColorChoice } from '../terminal/style.js';
 import { createMonitorClient, type MonitorClient } from './monitor-client.js';
 import { operatorName, type Operator } from './operator.js';
 import { parseMonitorAddress } from './monitor-address.js';
 
-/** The options that every command has. */
 export interface CommonOptions {
   readonly monitor?: readonly string[];
   readonly config?: string;
@@ -30,13 +29,13 @@ export interface ChangeOptions extends ShowOptions {
 }
 
 /**
- * Asks one monitor after another until one answers all questions. A refusal is an answer, unless the monitor says that
- * it is no member of the group. Rejects with AppError E_UNREACHABLE, which lists the monitors and what each one did.
+ * Tries `run` on each monitor in turn. A refusal is final unless the monitor is not a member of the group. If all fail,
+ * rejects with E_UNREACHABLE and the reason for each.
  */
-export async function askMonitors<T>(
+export async function withMonitor<T>(
   io: Io,
   options: CommonOptions,
-  questions: (client: MonitorClient) => Promise<T>,
+  run: (client: MonitorClient) => Promise<T>,
 ): Promise<T> {
   const config = await readNamedConfig(io, options);
   const operator = await readOperator(io, config);
@@ -45,9 +44,9 @@ export async function askMonitors<T>(
   for (const monitor of findMonitors(io, options, config)) {
     const client = createMonitorClient({ monitor, operator, timers: io.timers ?? systemTimers });
     try {
-      return await questions(client);
+      return await run(client);
     } catch (error) {
-      if (!isNoAnswer(error)) throw error;
+      if (!shouldTryNext(error)) throw error;
       if (error.code === 'E_NOT_MEMBER') misdirected = error;
       failures.push(`  ${joinAddress(monitor.host, monitor.port)}  ${error.message}`);
     } finally {
@@ -60,22 +59,22 @@ export async function askMonitors<T>(
   });
 }
 
-/** The monitors that `askMonitors` asks, in that order, as `--monitor` names them. */
+/** The monitors in the order that `withMonitor` tries them, in `--monitor` syntax. */
 export async function listMonitors(io: Io, options: CommonOptions): Promise<readonly string[]> {
   const monitors = findMonitors(io, options, await readNamedConfig(io, options));
   return monitors.map(({ host, port }) => joinAddress(host, port));
 }
 
-/** The user's name, secrets and authority, from the named configuration or from that of this host. */
+/** Reads the credentials from `--config` or the local configuration. */
 export async function findOperator(io: Io, options: CommonOptions): Promise<Operator> {
   return readOperator(io, await readNamedConfig(io, options));
 }
 
 async function readOperator(io: Io, config: HostConfig | null): Promise<Operator> {
-  return { name: operatorName(io.env), secrets: await readSecrets(config), tls: await readAuthority(config) };
+  return { name: operatorName(io.env), secrets: await readSecrets(config), tls: await readCa(config) };
 }
 
-function isNoAnswer(error: unknown): error is AppError {
+function shouldTryNext(error: unknown): error is AppError {
   return error instanceof AppError && ['E_UNREACHABLE', 'E_BAD_ANSWER', 'E_NOT_MEMBER'].includes(error.code);
 }
 
@@ -87,9 +86,7 @@ async function readNamedConfig(io: Io, { config: named }: CommonOptions): Promis
   });
 }
 
-/**
- * The monitors on the command line; else those of the environment, else of this host's configuration, else this host.
- */
+/** In order of precedence: the command line, the environment, the local configuration, localhost. */
 function findMonitors(io: Io, options: CommonOptions, config: HostConfig | null): readonly Address[] {
   const inEnvironment = (io.env['QUORATE_MONITOR'] ?? '').split(',').map((item) => item.trim());
   const named = options.monitor ?? inEnvironment.filter((item) => item !== '');

@@ -1,8 +1,8 @@
 // The `check` commands: diagnostics whose exit code is their verdict.
 
 import { AppError, EXIT } from '../../platform/errors.js';
-import { askMonitors } from '../client/session.js';
-import { askGroupNames, askNotificationTest, askGroups } from '../client/questions.js';
+import { withMonitor } from '../client/session.js';
+import { resolveGroupNames, testNotifications, fetchGroups } from '../client/requests.js';
 import { printable } from '../../platform/values/printable.js';
 import type { GroupDocument } from '../../api/group.js';
 import { defineCommand, GROUP, JSON_OUTPUT, type Family } from './definition.js';
@@ -18,7 +18,7 @@ export const CHECK: Family = {
       example: 'check quorum',
       options: { ...GROUP, ...JSON_OUTPUT },
       async run(io, options) {
-        const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
+        const groups = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
         const results = groups.map((each) => ({
           group: each.group,
           has_quorum: each.has_quorum,
@@ -68,9 +68,9 @@ export const CHECK: Family = {
       example: 'check notifications',
       options: { ...GROUP, ...JSON_OUTPUT },
       async run(io, options) {
-        const { monitor, tests } = await askMonitors(io, options, async (client) => {
-          const [group = ''] = await askGroupNames(client, options.group);
-          return askNotificationTest(client, group);
+        const { monitor, tests } = await withMonitor(io, options, async (client) => {
+          const [group = ''] = await resolveGroupNames(client, options.group);
+          return testNotifications(client, group);
         });
         if (tests.length === 0) {
           throw new AppError('E_USAGE', `${monitor} sends events nowhere`, {

@@ -1,8 +1,8 @@
 // The commands that explain what happened to a group: `why` and `history`.
 
 import { EXIT } from '../../platform/errors.js';
-import { askMonitors } from '../client/session.js';
-import { askGroupNames, askHistory, askEvents, askGroups, askWhy } from '../client/questions.js';
+import { withMonitor } from '../client/session.js';
+import { resolveGroupNames, fetchHistory, fetchEvents, fetchGroups, fetchWhy } from '../client/requests.js';
 import { renderHistory, renderEvent, renderWhy } from '../tables/history-table.js';
 import type { Io } from '../terminal/io.js';
 import { renderJson } from '../terminal/json-output.js';
@@ -31,10 +31,10 @@ export const HISTORY_COMMANDS: readonly Entry[] = [
     example: 'why',
     options: { ...GROUP, ...JSON_OUTPUT },
     async run(io, options) {
-      const groups = await askMonitors(io, options, async (client) => {
-        const documents = await askGroups(client, options.group);
+      const groups = await withMonitor(io, options, async (client) => {
+        const documents = await fetchGroups(client, options.group);
         return Promise.all(
-          documents.map(async ({ group, state, notes }) => ({ state, notes, ...(await askWhy(client, group)) })),
+          documents.map(async ({ group, state, notes }) => ({ state, notes, ...(await fetchWhy(client, group)) })),
         );
       });
       const texts = groups.map(
@@ -54,11 +54,10 @@ export const HISTORY_COMMANDS: readonly Entry[] = [
   }),
 ];
 
-/** The changes of each group, with their reasons. */
 async function showHistory(io: Io, options: HistoryOptions): Promise<number> {
-  const groups = await askMonitors(io, options, async (client) => {
-    const names = await askGroupNames(client, options.group);
-    return Promise.all(names.map((group) => askHistory(client, group, options.last)));
+  const groups = await withMonitor(io, options, async (client) => {
+    const names = await resolveGroupNames(client, options.group);
+    return Promise.all(names.map((group) => fetchHistory(client, group, options.last)));
   });
   if (options.json === true) {
     io.stdout.write(renderJson({ groups }));
@@ -72,13 +71,12 @@ async function showHistory(io: Io, options: HistoryOptions): Promise<number> {
   return EXIT.ok;
 }
 
-/** How often `--follow` asks for new events, in ms. */
+/** Polling interval of `--follow`. */
 const INTERVAL_MS = 1000;
 
-/** Events that `--follow` asks for. If all of them are new, it asks for ten times as many. */
-const USUAL_EVENTS = 100;
+/** Events fetched per poll. If all of them are new, the poll is repeated with ten times as many. */
+const BATCH_SIZE = 100;
 
-/** Every event of each group, one line each. */
 async function showLog(io: Io, options: HistoryOptions): Promise<number> {
   const known = new Set<string>();
   const print = (events: readonly EventDocument[]): void => {
@@ -86,45 +84,45 @@ async function showLog(io: Io, options: HistoryOptions): Promise<number> {
       io.stdout.write(`${options.json === true ? JSON.stringify(event) : printable(renderEvent(event))}\n`);
     }
   };
-  const readEvents = async (askGroup: AskGroup): Promise<readonly EventDocument[]> => {
-    const groups = await askMonitors(io, options, async (client) => {
-      const names = await askGroupNames(client, options.group);
-      return Promise.all(names.map((group) => askGroup(client, group)));
+  const readEvents = async (fetchGroup: FetchEvents): Promise<readonly EventDocument[]> => {
+    const groups = await withMonitor(io, options, async (client) => {
+      const names = await resolveGroupNames(client, options.group);
+      return Promise.all(names.map((group) => fetchGroup(client, group)));
     });
     return groups.flat();
   };
-  print(await readEvents((client, group) => askFirst({ client, group, known }, options)));
+  print(await readEvents((client, group) => fetchInitial({ client, group, known }, options)));
   while (options.follow === true) {
     await pause(io.timers ?? systemTimers, INTERVAL_MS);
-    const events = await readEvents((client, group) => askNew({ client, group, known }));
+    const events = await readEvents((client, group) => fetchNew({ client, group, known }));
     for (const { id } of events) known.add(id);
     print(events);
   }
   return EXIT.ok;
 }
 
-type AskGroup = (client: MonitorClient, group: string) => Promise<readonly EventDocument[]>;
+type FetchEvents = (client: MonitorClient, group: string) => Promise<readonly EventDocument[]>;
 
-interface Question {
+interface Query {
   readonly client: MonitorClient;
   readonly group: string;
-  /** The ids of the events that are not new. */
+  /** IDs of the events seen so far. */
   readonly known: Set<string>;
 }
 
-/** The last events, as many as the operator wants. If only a few are wanted, those before them are not new either. */
-async function askFirst({ client, group, known }: Question, { last, follow }: HistoryOptions) {
+/** With `--follow`, fetches at least a full batch so that the first poll does not mistake older events for new ones. */
+async function fetchInitial({ client, group, known }: Query, { last, follow }: HistoryOptions) {
   const isFew = follow === true && last !== undefined && /^[1-9]\d?$/.test(last);
-  const { events } = await askEvents(client, group, isFew ? String(USUAL_EVENTS) : last);
+  const { events } = await fetchEvents(client, group, isFew ? String(BATCH_SIZE) : last);
   for (const { id } of events) known.add(id);
   return isFew ? events.slice(-Number(last)) : events;
 }
 
-async function askNew({ client, group, known }: Question): Promise<readonly EventDocument[]> {
-  for (let most = USUAL_EVENTS; ; most *= 10) {
-    const { events } = await askEvents(client, group, String(most));
+async function fetchNew({ client, group, known }: Query): Promise<readonly EventDocument[]> {
+  for (let count = BATCH_SIZE; ; count *= 10) {
+    const { events } = await fetchEvents(client, group, String(count));
     const firstKnown = events.findIndex(({ id }) => known.has(id));
-    if (firstKnown !== -1 || events.length < most) {
+    if (firstKnown !== -1 || events.length < count) {
       return events.slice(Math.max(0, firstKnown)).filter(({ id }) => !known.has(id));
     }
   }

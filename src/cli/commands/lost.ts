@@ -1,11 +1,11 @@
 // The `lost` commands manage diverged writes: those that a former master accepted but its successor never received.
 
 import { AppError, EXIT } from '../../platform/errors.js';
-import { askEveryMonitor } from '../client/every-monitor.js';
+import { withAllMonitors } from '../client/all-monitors.js';
 import type { Io } from '../terminal/io.js';
 import { findDivergence, findDivergences } from '../client/divergences.js';
-import { askMonitors, type ChangeOptions } from '../client/session.js';
-import { groupPath, askGroups } from '../client/questions.js';
+import { withMonitor, type ChangeOptions } from '../client/session.js';
+import { groupPath, fetchGroups } from '../client/requests.js';
 import { doneDocumentSchema } from '../../api/change.js';
 import { renderJson, renderDone } from '../terminal/json-output.js';
 import { styleOf } from '../terminal/style.js';
@@ -70,14 +70,14 @@ export const LOST: Family = {
           io.stdout.write(renderDone(`${id} would be deleted from ${monitor}.`, options));
           return EXIT.ok;
         }
-        const said = await askEveryMonitor(io, options, async (client, group) => {
+        const responses = await withAllMonitors(io, options, async (client, group) => {
           if (client.monitor.host !== monitor) return null;
           const path = `${groupPath(group)}/lost/${encodeURIComponent(id)}/drop`;
           return client.change('POST', path, { body: {}, read: doneDocumentSchema });
         });
-        for (const { answer } of said) {
-          if (answer instanceof AppError) throw answer;
-          if (answer !== null) io.stdout.write(renderDone(answer.text, options));
+        for (const { response } of responses) {
+          if (response instanceof AppError) throw response;
+          if (response !== null) io.stdout.write(renderDone(response.text, options));
         }
         return EXIT.ok;
       },
@@ -106,19 +106,22 @@ export async function discard(
       hint: `To confirm: ts lost discard ${server} --yes`,
     });
   }
-  const said = await askEveryMonitor(io, options, (client, group) =>
+  const responses = await withAllMonitors(io, options, (client, group) =>
     client.change('POST', `${groupPath(group)}/lost/discard`, { body: { server }, read: doneDocumentSchema }),
   );
-  const failures = said.flatMap(({ answer }) => (answer instanceof AppError ? answer : []));
-  const texts = said.flatMap(({ answer }) => (answer instanceof AppError ? [] : answer.text));
+  const failures = responses.flatMap(({ response }) => (response instanceof AppError ? response : []));
+  const texts = responses.flatMap(({ response }) => (response instanceof AppError ? [] : response.text));
   const worst = failures.find(({ code }) => code !== 'E_NO_DIVERGED_WRITES') ?? failures[0];
-  if (failures.length === said.length && worst !== undefined) throw worst;
+  if (failures.length === responses.length && worst !== undefined) throw worst;
   io.stdout.write(renderDone(texts.join('\n'), options));
   return EXIT.ok;
 }
 
 async function previewDiscard(io: Io, options: ChangeOptions, address: string): Promise<number> {
-  const { server } = findServer(await askMonitors(io, options, (client) => askGroups(client, options.group)), address);
+  const { server } = findServer(
+    await withMonitor(io, options, (client) => fetchGroups(client, options.group)),
+    address,
+  );
   if (server.status.kind !== 'diverged-writes-not-saved')
     throw new AppError('E_NO_DIVERGED_WRITES', `${address} has no unsaved diverged writes`);
   io.stdout.write(

@@ -1,8 +1,8 @@
 // The commands for planned maintenance and for recovery.
 
 import { EXIT } from '../../platform/errors.js';
-import { askMonitors } from '../client/session.js';
-import { askOnlyGroup, groupPath } from '../client/questions.js';
+import { withMonitor } from '../client/session.js';
+import { resolveGroup, groupPath } from '../client/requests.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry } from './definition.js';
 import { renderDone } from '../terminal/json-output.js';
 import { LOST } from './lost.js';
@@ -54,8 +54,8 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
     isChange: true,
     async run(io, options) {
       const { post } = await import('./drain/drain.js');
-      const done = await askMonitors(io, options, async (client) =>
-        post(client, `${groupPath(await askOnlyGroup(client, options.group))}/rebalance`),
+      const done = await withMonitor(io, options, async (client) =>
+        post(client, `${groupPath(await resolveGroup(client, options.group))}/rebalance`),
       );
       io.stdout.write(renderDone(done, options));
       return EXIT.ok;

@@ -4,8 +4,8 @@ import { EXIT, AppError } from '../../platform/errors.js';
 import { parseAddress, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Io } from '../terminal/io.js';
 import { renderDone } from '../terminal/json-output.js';
-import { askMonitors, type ShowOptions } from '../client/session.js';
-import { askAddMember, askOnlyGroup, askRemoveMember, askGroups } from '../client/questions.js';
+import { withMonitor, type ShowOptions } from '../client/session.js';
+import { requestAddMember, resolveGroup, requestRemoveMember, fetchGroups } from '../client/requests.js';
 import type { GroupDocument } from '../../api/group.js';
 import { pause, systemTimers, type Timers } from '../../platform/timers.js';
 import type { MonitorClient } from '../client/monitor-client.js';
@@ -50,8 +50,8 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         completes: 'servers',
         async run(io, options, address) {
           parseAddress(address);
-          const text = await askMonitors(io, options, async (client) =>
-            askRemoveMember(client, await askOnlyGroup(client, options.group), address),
+          const text = await withMonitor(io, options, async (client) =>
+            requestRemoveMember(client, await resolveGroup(client, options.group), address),
           );
           io.stdout.write(renderDone(text, options));
           return EXIT.ok;
@@ -78,14 +78,14 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
             throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Name two hosts.' });
           const waitMs = readWait(options.timeout);
           const timers = io.timers ?? systemTimers;
-          const text = await askMonitors(io, options, async (client) => {
-            const name = await askOnlyGroup(client, options.group);
+          const text = await withMonitor(io, options, async (client) => {
+            const name = await resolveGroup(client, options.group);
             const step = { client, name, timers, untilMs: timers.nowMs() + waitMs };
-            const before = await askGroup(step);
+            const before = await fetchGroup(step);
             refuseMaster(before, oldHost);
             await addInItsPlace(step, before, { oldHost, newAddress: next });
             await waitForCopy(step, newHost);
-            return askRemoveMember(client, name, former);
+            return requestRemoveMember(client, name, former);
           });
           io.stdout.write(renderDone(text, options));
           return EXIT.ok;
@@ -95,20 +95,17 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
   },
 ];
 
-/** `ts add host ADDRESS`, `ts add arbiter ADDRESS`: adds a host to the group, with its server or without one. */
 async function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: ShowOptions): Promise<number> {
   parseAddress(address);
-  const text = await askMonitors(io, options, async (client) =>
-    askAddMember(client, await askOnlyGroup(client, options.group), { [kind]: address }),
+  const text = await withMonitor(io, options, async (client) =>
+    requestAddMember(client, await resolveGroup(client, options.group), { [kind]: address }),
   );
   io.stdout.write(renderDone(text, options));
   return EXIT.ok;
 }
 
-/** Time between two checks of the new server's copy of the data, in ms. */
 const LOOK_MS = 500;
 
-/** How long to wait for that copy, in ms, unless `--timeout` says otherwise. */
 const WAIT_MS = 600_000;
 
 interface Step {
@@ -127,7 +124,7 @@ function refuseMaster({ servers }: GroupDocument, host: string): void {
   });
 }
 
-/** An arbiter is replaced by an arbiter, a server by one in the same place of the order. */
+/** An arbiter replaces an arbiter; a server takes its predecessor's rank in the order. */
 async function addInItsPlace(
   { client, name }: Step,
   { servers, monitors, former }: GroupDocument,
@@ -141,15 +138,15 @@ async function addInItsPlace(
       hint: `Its monitors are ${monitors.map(({ monitor }) => monitor).join(', ')}.`,
     });
   }
-  // The old host is gone already: an interrupted replacement is being repeated, and the new host was added before.
+  // The old host was already removed by an earlier attempt, which had added the new one.
   if (server === undefined && !isArbiter) return;
-  const place = server === undefined ? {} : { before: joinAddress(server.host, server.port) };
-  await askAddMember(client, name, isArbiter ? { arbiter: newAddress } : { host: newAddress, ...place });
+  const index = server === undefined ? {} : { before: joinAddress(server.host, server.port) };
+  await requestAddMember(client, name, isArbiter ? { arbiter: newAddress } : { host: newAddress, ...index });
 }
 
 async function waitForCopy(step: Step, host: string): Promise<void> {
   for (;;) {
-    const server = (await askGroup(step)).servers.find((each) => each.host === host);
+    const server = (await fetchGroup(step)).servers.find((each) => each.host === host);
     if (server === undefined || server.is_ok) return;
     if (step.timers.nowMs() >= step.untilMs) {
       throw new AppError('E_TIMEOUT', `${host} is a member now, but not ready: ${server.status.text}`, {
@@ -160,8 +157,8 @@ async function waitForCopy(step: Step, host: string): Promise<void> {
   }
 }
 
-async function askGroup({ client, name }: Step): Promise<GroupDocument> {
-  const [group] = await askGroups(client, name);
+async function fetchGroup({ client, name }: Step): Promise<GroupDocument> {
+  const [group] = await fetchGroups(client, name);
   if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor shows no group', {});
   return group;
 }

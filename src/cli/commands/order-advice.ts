@@ -6,18 +6,18 @@ import type { GroupDocument } from '../../api/group.js';
 import type { ServerDocument } from '../../api/server.js';
 
 /**
- * The advice for an order that a monitor refused. An order can only name servers of the group, but operators often try
- * to add a new server with it. Null when the group does not explain the refusal.
+ * Operators often try to add a server by listing it in the order. Returns null if the group document does not explain
+ * the refusal.
  */
 export function orderAdvice(group: GroupDocument, given: readonly string[], refusal: AppError): AppError | null {
   const unknown = given.filter((address) => group.servers.every((server) => !isAt(address, server)));
   const missing = group.servers.filter((server) => given.every((address) => !isAt(address, server)));
-  if (unknown.length > 0) return strangers(group, unknown, missing);
+  if (unknown.length > 0) return unknownServers(group, unknown, missing);
   if (missing.length > 0) return incomplete(given, missing);
-  return refusal.code === 'E_NOT_ELIGIBLE' ? stillCopying(group, given, refusal) : null;
+  return refusal.code === 'E_NOT_ELIGIBLE' ? stillSyncing(group, given, refusal) : null;
 }
 
-function strangers(
+function unknownServers(
   { servers }: GroupDocument,
   unknown: readonly string[],
   missing: readonly ServerDocument[],
@@ -26,7 +26,7 @@ function strangers(
   const [next = ''] = unknown;
   const [former] = missing;
   const fail = (hint: string): AppError => new AppError('E_UNKNOWN_SERVER', message, { hint });
-  // A host has only one server of a group: a second one there cannot be added.
+  // A host can run only one server per group, so adding this one is not an option.
   if (unknown.some((address) => servers.some(({ host }) => host === parseAddress(address).host))) {
     return fail(`The servers are ${servers.map(({ server }) => server).join(', ')}.`);
   }
@@ -50,7 +50,7 @@ function incomplete(given: readonly string[], missing: readonly ServerDocument[]
   );
 }
 
-function stillCopying({ servers }: GroupDocument, [first = '']: readonly string[], refusal: AppError): AppError | null {
+function stillSyncing({ servers }: GroupDocument, [first = '']: readonly string[], refusal: AppError): AppError | null {
   const server = servers.find((each) => isAt(first, each));
   if (server?.evidence.some((each) => each.is_syncing) !== true) return null;
   return new AppError(refusal.code, refusal.message, {

@@ -1,8 +1,14 @@
 // The `show` commands: read-only views of the current state.
 
 import { EXIT, AppError } from '../../platform/errors.js';
-import { askMonitors, type ShowOptions } from '../client/session.js';
-import { askGroupNames, askNotifications, askGroups, askVirtualAddresses, askGroupList } from '../client/questions.js';
+import { withMonitor, type ShowOptions } from '../client/session.js';
+import {
+  resolveGroupNames,
+  fetchNotifications,
+  fetchGroups,
+  fetchVirtualAddresses,
+  fetchGroupList,
+} from '../client/requests.js';
 import {
   renderChannelTables,
   renderPauses,
@@ -34,7 +40,7 @@ export const SHOW: Family = {
       options: { ...GROUP, '--wide': 'include the replication lag', ...JSON_OUTPUT },
       completes: 'servers',
       async run(io, options, address) {
-        const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
+        const groups = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
         if (address !== undefined) return showOne(io, findServer(groups, address), options);
         const style = { ...styleOf(io, options), isWide: options.wide === true };
         io.stdout.write(options.json === true ? renderJson({ groups }) : renderServerTables(groups, style));
@@ -47,7 +53,7 @@ export const SHOW: Family = {
       example: 'show group',
       options: { ...GROUP, ...JSON_OUTPUT },
       async run(io, options) {
-        const all = await askMonitors(io, options, askGroupList);
+        const all = await withMonitor(io, options, fetchGroupList);
         const groups = all.filter(({ group }) => options.group === undefined || group === options.group);
         if (groups.length === 0 && options.group !== undefined) {
           throw new AppError('E_UNKNOWN_GROUP', `there is no group "${options.group}"`, {
@@ -67,7 +73,7 @@ export const SHOW: Family = {
       example: 'show monitor --json',
       options: { ...GROUP, ...JSON_OUTPUT },
       async run(io, options) {
-        const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
+        const groups = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
         const content = {
           groups: groups.map(({ group, state, monitors, asked }) => ({ group, state, monitors, asked })),
         };
@@ -85,7 +91,7 @@ export const SHOW: Family = {
       example: 'show lease',
       options: { ...GROUP, ...JSON_OUTPUT },
       async run(io, options) {
-        const groups = await askMonitors(io, options, (client) => askGroups(client, options.group));
+        const groups = await withMonitor(io, options, (client) => fetchGroups(client, options.group));
         const content = {
           groups: groups.map(({ group, state, master, lease, asked }) => ({ group, state, master, lease, asked })),
         };
@@ -103,17 +109,19 @@ export const SHOW: Family = {
       example: 'show address',
       options: { ...GROUP, ...JSON_OUTPUT },
       async run(io, options) {
-        const { groups, port } = await askMonitors(io, options, async (client) => ({
-          groups: await askGroups(client, options.group),
+        const { groups, port } = await withMonitor(io, options, async (client) => ({
+          groups: await fetchGroups(client, options.group),
           port: client.monitor.port,
         }));
         const views = await Promise.all(
           groups.map(async ({ group, monitors, servers }) => {
             const names = monitors.map(({ monitor }) => monitor);
-            const answers = await Promise.all(names.map((name) => askOne(io, { ...options, group, name, port })));
+            const answers = await Promise.all(
+              names.map((name) => fetchAddressesFrom(io, { ...options, group, name, port })),
+            );
             const known = answers.filter((answer) => answer !== null);
-            if (known.length === 0) throw nobodyAnswers(group, port);
-            const silent = names.filter((_, place) => answers[place] === null);
+            if (known.length === 0) throw unreachable(group, port);
+            const silent = names.filter((_, index) => answers[index] === null);
             return virtualAddressViews({ answers: known, silent, servers: servers.map(({ server }) => server) });
           }),
         );
@@ -132,50 +140,53 @@ export const SHOW: Family = {
       example: 'show notifications',
       options: { ...GROUP, ...JSON_OUTPUT },
       async run(io, options) {
-        const groups = await askMonitors(io, options, async (client) => {
-          const names = await askGroupNames(client, options.group);
-          return Promise.all(names.map((group) => askNotifications(client, group)));
+        const groups = await withMonitor(io, options, async (client) => {
+          const names = await resolveGroupNames(client, options.group);
+          return Promise.all(names.map((group) => fetchNotifications(client, group)));
         });
         io.stdout.write(
           options.json === true ? renderJson({ groups }) : renderChannelTables(groups, styleOf(io, options)),
         );
-        const isWell = groups.every(({ channels }) => channels.every(({ problem }) => problem === null));
-        return isWell ? EXIT.ok : EXIT.degraded;
+        const isHealthy = groups.every(({ channels }) => channels.every(({ problem }) => problem === null));
+        return isHealthy ? EXIT.ok : EXIT.degraded;
       },
     }),
   ],
 };
 
-interface Question extends ShowOptions {
+interface Query extends ShowOptions {
   readonly group: string;
   readonly name: string;
   readonly port: number;
 }
 
-/** Null where the monitor does not answer. */
-async function askOne(io: Io, { group, name, port, ...options }: Question): Promise<VirtualAddressesDocument | null> {
+/** Returns null if the monitor is unreachable. */
+async function fetchAddressesFrom(
+  io: Io,
+  { group, name, port, ...options }: Query,
+): Promise<VirtualAddressesDocument | null> {
   const monitor = [joinAddress(splitAddress(name).host, port)];
   try {
-    return await askMonitors(io, { ...options, monitor }, (client) => askVirtualAddresses(client, group));
+    return await withMonitor(io, { ...options, monitor }, (client) => fetchVirtualAddresses(client, group));
   } catch (error) {
     if (error instanceof AppError && error.code === 'E_UNREACHABLE') return null;
     throw error;
   }
 }
 
-function nobodyAnswers(group: string, port: number): AppError {
+function unreachable(group: string, port: number): AppError {
   return new AppError('E_UNREACHABLE', `no monitor of ${group} answers on port ${port}`, {
     hint: 'All monitors must have the same http_port.',
   });
 }
 
-/** A group in a pause is never `ok`. */
+/** A paused group is never `ok`, so healthy groups need no request. */
 async function showPauses(io: Io, options: ShowOptions, groups: readonly GroupSummary[]): Promise<void> {
-  const unwell = groups.filter(({ state }) => state !== 'ok');
-  if (unwell.length === 0) return;
-  const documents = await askMonitors(io, options, async (client) => {
+  const unhealthy = groups.filter(({ state }) => state !== 'ok');
+  if (unhealthy.length === 0) return;
+  const documents = await withMonitor(io, options, async (client) => {
     const answers = [];
-    for (const { group } of unwell) answers.push(...(await askGroups(client, group)));
+    for (const { group } of unhealthy) answers.push(...(await fetchGroups(client, group)));
     return answers;
   });
   io.stdout.write(renderPauses(documents));

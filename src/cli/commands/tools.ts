@@ -4,7 +4,7 @@ import * as z from 'zod/mini';
 import { AppError, EXIT } from '../../platform/errors.js';
 import { parseJson } from '../../platform/json.js';
 import type { MonitorClient } from '../client/monitor-client.js';
-import { askMonitors } from '../client/session.js';
+import { withMonitor } from '../client/session.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, type Entry } from './definition.js';
 
 export const TOOL_COMMANDS: readonly Entry[] = [
@@ -78,8 +78,8 @@ export const TOOL_COMMANDS: readonly Entry[] = [
     async run(io, options, method, path) {
       if (!path.startsWith('/'))
         throw usage(`"${path}" is not a path`, 'It begins with a slash, as in /api/v1/groups.');
-      const ask = questionOf(method.toUpperCase(), path, options.data);
-      io.stdout.write(`${JSON.stringify(await askMonitors(io, options, ask), null, 2)}\n`);
+      const request = requestOf(method.toUpperCase(), path, options.data);
+      io.stdout.write(`${JSON.stringify(await withMonitor(io, options, request), null, 2)}\n`);
       return EXIT.ok;
     },
   }),
@@ -102,7 +102,7 @@ export const TOOL_COMMANDS: readonly Entry[] = [
   }),
 ];
 
-function questionOf(
+function requestOf(
   method: string,
   path: string,
   data: string | undefined,

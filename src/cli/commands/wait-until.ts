@@ -7,8 +7,8 @@ import { localTime } from '../../platform/values/times.js';
 import type { Io } from '../terminal/io.js';
 
 /**
- * Reads `03:00`, the next time that the clock of this host shows it, or a time in ISO 8601; into Unix time in ms. Throws
- * AppError E_USAGE, also for a time that has passed.
+ * Parses `03:00` (its next occurrence in local time) or an ISO 8601 time into Unix milliseconds. Throws E_USAGE for an
+ * invalid or past time.
  */
 export function readTime(text: string, nowUnixMs: number): number {
   const [, hours, minutes] = /^(\d\d):(\d\d)$/.exec(text) ?? [];
@@ -20,7 +20,7 @@ export function readTime(text: string, nowUnixMs: number): number {
   });
 }
 
-/** NaN for anything else. Without a time zone it is the time of this host. */
+/** Returns NaN if invalid. The time zone defaults to the local one. */
 function readIsoTime(text: string): number {
   const [, date = '', day] = /^(\d{4}-\d\d-(\d\d))T\d\d:\d\d/.exec(text) ?? [];
   // Date turns 30 February into a day in March.
@@ -35,7 +35,7 @@ function nextTime(hours: number, minutes: number, nowUnixMs: number): number {
   return time.getTime();
 }
 
-/** Waits in the foreground. A terminal shows how much time is left. */
+/** Shows a countdown on a terminal. */
 export async function waitUntil({ stderr, timers = systemTimers }: Io, atUnixMs: number): Promise<void> {
   const endMs = timers.nowMs() + atUnixMs - Date.now();
   const isTerminal = stderr.columns !== undefined;

@@ -1,8 +1,10 @@
+// Formats elapsed time for table cells.
+
 const MINUTE = 60;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 
-/** An age as the tables show it, in its two largest units: `55s`, `14m:10s`, `3h:02m`, `2d:04h`; `-` where unknown. */
+/** Uses the two largest units: `55s`, `14m:10s`, `3h:02m`, `2d:04h`; `-` if unknown. */
 export function formatAge(seconds: number | null): string {
   if (seconds === null || !Number.isFinite(seconds)) return '-';
   const whole = Math.max(0, Math.floor(seconds));

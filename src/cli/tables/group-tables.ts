@@ -9,9 +9,9 @@ import type { GroupSummary, GroupDocument, MonitorDocument } from '../../api/gro
 import { formatAge } from './age.js';
 import { stateColor } from './state-color.js';
 
-const GROUP_HEADS = ['Group', 'Engine', 'State', 'Master', 'Servers', 'Monitors', 'Epoch', 'Last Changed'];
+const GROUP_HEADERS = ['Group', 'Engine', 'State', 'Master', 'Servers', 'Monitors', 'Epoch', 'Last Changed'];
 
-/** What `ts show group` prints; counts have the form `healthy/all`. */
+/** Counts have the form `healthy/total`. */
 export function renderGroupTable(groups: readonly GroupSummary[], style?: Style): string {
   const rows = groups.map((group) => [
     group.group,
@@ -23,12 +23,11 @@ export function renderGroupTable(groups: readonly GroupSummary[], style?: Style)
     String(group.epoch),
     formatAge(group.last_changed_seconds),
   ]);
-  return renderTextTable(GROUP_HEADS, rows, style);
+  return renderTextTable(GROUP_HEADERS, rows, style);
 }
 
-const MONITOR_HEADS = ['Monitor', 'Live', 'Votes', 'Promised', 'Voted For', 'Last Heard'];
+const MONITOR_HEADERS = ['Monitor', 'Live', 'Votes', 'Promised', 'Voted For', 'Last Heard'];
 
-/** What `ts show monitor` prints: the monitors of each group, as the monitor that answers knows them. */
 export function renderMonitorTables(groups: readonly GroupDocument[], style?: Style): string {
   if (groups.length === 1) return groups.map((group) => renderMonitorTable(group, style)).join('');
   return groups.map((group) => `Group: ${printable(group.group)}\n${renderMonitorTable(group, style)}`).join('\n');
@@ -36,13 +35,13 @@ export function renderMonitorTables(groups: readonly GroupDocument[], style?: St
 
 function renderMonitorTable({ monitors, asked }: GroupDocument, style?: Style): string {
   return renderTextTable(
-    MONITOR_HEADS,
+    MONITOR_HEADERS,
     monitors.map((monitor) => monitorRow(monitor, asked.monitor)),
     style,
   );
 }
 
-/** Whether a silent monitor would vote is not known. */
+/** It is unknown whether an unreachable monitor would vote. */
 function votesText({ is_live, muted }: MonitorDocument): string {
   if (!is_live) return '-';
   return muted === null ? 'yes' : `no (${muted.text})`;
@@ -59,7 +58,7 @@ function monitorRow(monitor: MonitorDocument, asked: string): readonly Cell[] {
   ];
 }
 
-/** The pauses of automatic failovers, to stand below a table that has no notes; pure. */
+/** Printed below tables that do not show notes. */
 export function renderPauses(groups: readonly GroupDocument[]): string {
   const lines = groups.flatMap(({ group, notes }) =>
     notes.filter(({ kind }) => kind === 'paused').map(({ text }) => printable(`${group}: ${text}`)),
@@ -67,11 +66,10 @@ export function renderPauses(groups: readonly GroupDocument[]): string {
   return lines.length === 0 ? '' : `\n${lines.join('\n')}\n`;
 }
 
-const LEASE_HEADS = ['Group', 'Master', 'Local monitor', 'Lease', 'Promised By'];
+const LEASE_HEADERS = ['Group', 'Master', 'Local monitor', 'Lease', 'Promised By'];
 
-/** What `ts show lease` prints: one row per group, as the monitor that answers last heard it. */
 export function renderLeaseTables(groups: readonly GroupDocument[], style?: Style): string {
-  return renderTextTable(LEASE_HEADS, groups.map(leaseRow), style);
+  return renderTextTable(LEASE_HEADERS, groups.map(leaseRow), style);
 }
 
 function leaseRow({ group, master, lease }: GroupDocument): readonly Cell[] {
@@ -80,7 +78,6 @@ function leaseRow({ group, master, lease }: GroupDocument): readonly Cell[] {
   return [group, master ?? '-', lease.local_monitor ?? '-', held, promisesText(lease)];
 }
 
-/** Whether the master may take writes, and for how much longer. */
 export function leaseText({ is_on, held_ms }: GroupDocument['lease']): string {
   if (!is_on) return 'off';
   return held_ms === null ? 'none' : `held, ${held_ms}ms left`;
@@ -93,9 +90,8 @@ function promisesText({ is_on, local_monitor: localMonitor, needed, promises }: 
   return `${names === '' ? 'nobody' : names}; ${needed} needed`;
 }
 
-const CHANNEL_HEADS = ['Channel', 'Waiting', 'Sent By', 'Last Sent', 'Problem'];
+const CHANNEL_HEADERS = ['Channel', 'Waiting', 'Sent By', 'Last Sent', 'Problem'];
 
-/** What `ts show notifications` prints: a table for each group. */
 export function renderChannelTables(groups: readonly NotificationsDocument[], style?: Style): string {
   const tables = groups.map(({ group, channels }) => {
     const heading = groups.length === 1 ? '' : `Group: ${printable(group)}\n`;
@@ -107,7 +103,7 @@ export function renderChannelTables(groups: readonly NotificationsDocument[], st
       problem === null ? '-' : ({ text: problem, color: 'red' } as const),
     ]);
     return (
-      heading + (rows.length === 0 ? 'Events are not sent anywhere.\n' : renderTextTable(CHANNEL_HEADS, rows, style))
+      heading + (rows.length === 0 ? 'Events are not sent anywhere.\n' : renderTextTable(CHANNEL_HEADERS, rows, style))
     );
   });
   return tables.join('\n');

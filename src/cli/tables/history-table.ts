@@ -10,7 +10,6 @@ import type { GroupDocument } from '../../api/group.js';
 import { durationText } from '../../platform/values/measure-text.js';
 import { printable } from '../../platform/values/printable.js';
 
-/** What `ts history` prints: what happened to a group, and below each new master the reasons. */
 export function renderHistory(history: readonly TimelineEntry[], style?: Style): string {
   if (history.length === 0) return 'Nothing has happened yet.\n';
   const rows = history.flatMap(({ at, text, details }) => [
@@ -20,13 +19,12 @@ export function renderHistory(history: readonly TimelineEntry[], style?: Style):
   return renderTextTable(['Time', 'What Happened'], rows, style);
 }
 
-/** One line of `ts history --all`. Several steps of a failover happen in one second, so it has milliseconds. */
+/** Includes milliseconds, because several steps of a failover occur within one second. */
 export function renderEvent({ at, event, text }: EventDocument): string {
   const time = new Date(at);
   return `${localTime(time)}.${String(time.getMilliseconds()).padStart(3, '0')}  ${event}  ${text}`;
 }
 
-/** What `ts why` prints: what happened, what is wrong, and what would happen; pure. */
 export function renderWhy(why: WhyDocument & Pick<GroupDocument, 'notes'>, style?: Style): string {
   const { history, notes, servers, hosts, budget } = why;
   const parts = [
@@ -50,15 +48,15 @@ export function renderWhy(why: WhyDocument & Pick<GroupDocument, 'notes'>, style
 
 const ONLY_WATCHED = 'The servers elect their master themselves, so Quorate cannot say what would happen.\n';
 
-function table(heads: readonly string[], rows: readonly (readonly string[])[], style?: Style): string {
-  return rows.length === 0 ? '' : renderTextTable(heads, rows, style);
+function table(headers: readonly string[], rows: readonly (readonly string[])[], style?: Style): string {
+  return rows.length === 0 ? '' : renderTextTable(headers, rows, style);
 }
 
 function renderBudget(budget: WhyDocument['budget']): readonly (readonly string[])[] {
   if (budget.length === 0) return [];
   const shown = (ms: number | null): string => (ms === null ? '-' : durationText(ms));
   const sum = (times: readonly (number | null)[]): number => times.reduce<number>((total, ms) => total + (ms ?? 0), 0);
-  // The lease runs out while the monitors notice the loss.
+  // Lease expiry overlaps with failure detection.
   const waits = budget.filter(({ part }) => part === 'notice' || part === 'fence');
   const totalMs = sum(budget.map((each) => each.max_ms)) - Math.min(...waits.map((each) => each.max_ms ?? 0));
   const lastMs = waits.some((each) => each.last_ms === null) ? null : sum(budget.map((each) => each.last_ms));

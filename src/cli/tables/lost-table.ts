@@ -1,3 +1,5 @@
+// Renders the saved diverged writes for `ts lost list` and `ts lost show`.
+
 import type { Manifest } from '../../host/lost-and-found/manifest.js';
 import type { Style } from '../terminal/style.js';
 import { sizeText } from '../../platform/values/measure-text.js';
@@ -5,17 +7,16 @@ import { localTime } from '../../platform/values/times.js';
 import { renderFields, renderTextTable } from './text-table.js';
 import { printable } from '../../platform/values/printable.js';
 
-/** The server has no column: its address is the end of the id. */
-const HEADS = ['Id', 'On Host', 'Lost Writes', 'Size', 'Expires'];
+/** There is no server column, because the ID ends with the server's address. */
+const HEADERS = ['Id', 'On Host', 'Lost Writes', 'Size', 'Expires'];
 
-/** What `ts lost list` prints: one row per lineage, newest first. */
 export function renderLostTable(
   found: readonly { readonly monitor: string; readonly entry: Manifest }[],
   style?: Style,
 ): string {
   if (found.length === 0) return 'Nothing was kept.\n';
   return renderTextTable(
-    HEADS,
+    HEADERS,
     found.map(({ monitor, entry }) => [
       entry.id,
       monitor,
@@ -27,7 +28,6 @@ export function renderLostTable(
   );
 }
 
-/** What `ts lost show` prints: all of one lineage, and its files. */
 export function renderLostDetail(monitor: string, entry: Manifest): string {
   const { position, fork, master } = entry;
   const fields: readonly (readonly [string, string])[] = [

@@ -11,37 +11,35 @@ import type { Style } from '../terminal/style.js';
 import { statusColor } from './state-color.js';
 import { renderTextTable, renderFields, type Cell } from './text-table.js';
 
-/** Scripts compare this table: its columns never change. */
-const HEADS = ['Server', 'Role', 'Master', 'Replicas', 'Status', 'Last Changed'] as const;
+/** Scripts depend on these columns; never change them. */
+const HEADERS = ['Server', 'Role', 'Master', 'Replicas', 'Status', 'Last Changed'] as const;
 
-/** All columns that the table of servers can have. */
-export const WIDE_HEADS: readonly ServerHead[] = [...HEADS, 'Lag'];
-export type ServerHead = (typeof HEADS)[number] | 'Lag';
+export const WIDE_HEADERS: readonly ServerHeader[] = [...HEADERS, 'Lag'];
+export type ServerHeader = (typeof HEADERS)[number] | 'Lag';
 
 export interface ServerTableOptions extends Style {
-  /** With a last column that shows how far each replica is behind its master. */
+  /** Adds the replication lag column. */
   readonly isWide?: boolean;
 }
 
-/** The table of `ts show server`: one group, or several with their names above; pure. */
+/** Tables are headed by the group name only if there are several. */
 export function renderServerTables(groups: readonly GroupDocument[], options?: ServerTableOptions): string {
   if (groups.length === 1) return groups.map((group) => renderServerTable(group, options)).join('');
   return groups.map((group) => `Group: ${printable(group.group)}\n${renderServerTable(group, options)}`).join('\n');
 }
 
-/** The master/replica table of one group, rows by address, and below it what the operator should know. */
+/** Rows are sorted by address and followed by the notes. */
 export function renderServerTable(
   { servers, notes, summary }: GroupDocument,
   options: ServerTableOptions = {},
 ): string {
-  const heads = options.isWide === true ? WIDE_HEADS : HEADS;
-  const rows = serversByAddress(servers).map((server) => serverRow(server, heads));
-  const table = renderTextTable(heads, rows, options);
+  const headers = options.isWide === true ? WIDE_HEADERS : HEADERS;
+  const rows = serversByAddress(servers).map((server) => serverRow(server, headers));
+  const table = renderTextTable(headers, rows, options);
   const lines = [summary ?? [], notes.map(({ text }) => text)].flat();
   return lines.length === 0 ? table : `${table}\n${lines.map((line) => `${printable(line)}\n`).join('')}`;
 }
 
-/** The servers in the order of the rows. */
 export function serversByAddress(servers: readonly ServerDocument[]): readonly ServerDocument[] {
   return servers.toSorted((a, b) => compareAddresses(idOf(a), idOf(b)));
 }
@@ -50,9 +48,8 @@ function idOf({ host, port }: ServerDocument): string {
   return joinAddress(host, port);
 }
 
-/** The cells of a server below these heads. */
-export function serverRow(server: ServerDocument, heads: readonly ServerHead[]): readonly Cell[] {
-  const cells: Readonly<Record<ServerHead, Cell>> = {
+export function serverRow(server: ServerDocument, headers: readonly ServerHeader[]): readonly Cell[] {
+  const cells: Readonly<Record<ServerHeader, Cell>> = {
     Server: server.server,
     Role: server.role_label ?? server.role ?? '-',
     Master: server.master ?? '-',
@@ -61,14 +58,14 @@ export function serverRow(server: ServerDocument, heads: readonly ServerHead[]):
     'Last Changed': formatAge(server.last_changed_seconds),
     Lag: server.lag_bytes === null ? '-' : sizeText(server.lag_bytes),
   };
-  return heads.map((head) => cells[head]);
+  return headers.map((head) => cells[head]);
 }
 
-/** What `ts show server ADDRESS` prints: all that is known of one server, and what each monitor sees of it; pure. */
+/** The server's details, followed by each monitor's view of it. */
 export function renderServerDetail(group: GroupDocument, server: ServerDocument, style?: Style): string {
   const text = renderFields(detailLines(group, server));
-  const heads = ['Monitor', 'Sees', 'Down', 'Role', 'Last answer'];
-  return `${text}\n${renderTextTable(heads, server.evidence.map(renderEvidence), style)}`;
+  const headers = ['Monitor', 'Sees', 'Down', 'Role', 'Last answer'];
+  return `${text}\n${renderTextTable(headers, server.evidence.map(renderEvidence), style)}`;
 }
 
 function detailLines(group: GroupDocument, server: ServerDocument): readonly (readonly [string, string])[] {

@@ -1,8 +1,9 @@
+// Maps group and server statuses to colours.
+
 import type { ServerDocument } from '../../api/server.js';
 import type { GroupStatus } from '../../api/group-status.js';
 import type { Color } from '../terminal/style.js';
 
-/** The colour of a group's state. */
 export function stateColor(state: GroupStatus): Color {
   return STATE_COLORS[state];
 }
@@ -15,7 +16,6 @@ const STATE_COLORS: Readonly<Record<GroupStatus, Color>> = {
   'no-master': 'red',
 };
 
-/** The colour of a server's status. */
 export function statusColor({ is_ok, status }: ServerDocument): Color {
   if (is_ok) return 'green';
   if (status['label'] === 'inactive') return 'gray';

@@ -5,46 +5,45 @@ import { printable } from '../../platform/values/printable.js';
 import { paint, type Color, type Style } from '../terminal/style.js';
 import { wrapText } from '../terminal/wrap.js';
 
-/** A text, or a text with the colour that it has where colours are wanted. */
+/** The colour applies only if the style enables colours. */
 export type Cell = string | { readonly text: string; readonly color: Color };
 
-/** The lines of a table, without newlines. */
+/** Lines have no trailing newline. */
 export interface TableLines {
   readonly head: readonly string[];
-  /** One row of the table may need several lines. */
+  /** A row may span several lines. */
   readonly rows: readonly (readonly string[])[];
 }
 
-/** Blanks that are added to each head, so that it stands apart from the next column where there is room. */
-const HEAD_PADDING = 2;
+/** Extra width for each header, if space permits. */
+const HEADER_PADDING = 2;
 const GAP = '  ';
 
 /**
- * Heads, a line of dashes as wide as each column, and the rows: left aligned, two blanks between columns, no blanks at
- * the ends of lines. Every line ends with a newline. If the table is wider than the style allows, cells go on in the
- * next line, broken between words. If words are too long for that, each cell gets a line of its own, after its head.
+ * Columns are left-aligned and two spaces apart, without trailing whitespace. If the table is too wide, cells are
+ * word-wrapped; if it still does not fit, each row becomes a list of `header: value` lines.
  */
-export function renderTextTable(heads: readonly string[], rows: readonly (readonly Cell[])[], style?: Style): string {
-  const lines = layOutTable(heads, rows, style);
+export function renderTextTable(headers: readonly string[], rows: readonly (readonly Cell[])[], style?: Style): string {
+  const lines = layOutTable(headers, rows, style);
   return [...lines.head, ...lines.rows.flat()].map((line) => `${line}\n`).join('');
 }
 
-/** The lines of the same table, for a caller that places its rows itself. */
+/** Like `renderTextTable`, for callers that position the rows themselves. */
 export function layOutTable(
-  heads: readonly string[],
+  headers: readonly string[],
   rows: readonly (readonly Cell[])[],
   { width = Number.POSITIVE_INFINITY, hasColor = false }: Style = {},
 ): TableLines {
   const cells = rows.map((row) => row.map((cell) => printableCell(cell, hasColor)));
-  const natural = heads.map((head, column) =>
-    Math.max(stringWidth(head) + HEAD_PADDING, ...cells.map((row) => stringWidth(textOf(row[column])))),
+  const natural = headers.map((head, column) =>
+    Math.max(stringWidth(head) + HEADER_PADDING, ...cells.map((row) => stringWidth(textOf(row[column])))),
   );
-  const room = width - GAP.length * (heads.length - 1);
-  const widths = sum(natural) <= room ? natural : narrowed([heads, ...cells], room);
-  if (sum(widths) > room) return { head: [], rows: renderLists(heads, cells, width) };
+  const space = width - GAP.length * (headers.length - 1);
+  const widths = sum(natural) <= space ? natural : narrowed([headers, ...cells], space);
+  if (sum(widths) > space) return { head: [], rows: renderLists(headers, cells, width) };
   const dashes = widths.map((each) => '-'.repeat(each));
   return {
-    head: [heads, dashes].flatMap((row) => renderRow(row, widths)),
+    head: [headers, dashes].flatMap((row) => renderRow(row, widths)),
     rows: cells.map((row) => renderRow(row, widths)),
   };
 }
@@ -58,15 +57,15 @@ function textOf(cell: Cell = ''): string {
   return typeof cell === 'string' ? cell : cell.text;
 }
 
-/** Narrows the widest column first, down to its longest word. Nothing is cut off, even without enough room. */
-function narrowed(rows: readonly (readonly Cell[])[], room: number): readonly number[] {
+/** Shrinks the widest column first, down to its longest word. Never truncates, so the result may not fit. */
+function narrowed(rows: readonly (readonly Cell[])[], space: number): readonly number[] {
   const columns = (rows[0] ?? []).map((_, column) => rows.map((row) => textOf(row[column])));
   const widths = columns.map((cells) => Math.max(...cells.map((cell) => stringWidth(cell))));
-  const least = columns.map((cells) =>
+  const minWidths = columns.map((cells) =>
     Math.max(...cells.flatMap((cell) => cell.split(' ').map((word) => stringWidth(word)))),
   );
-  for (let excess = sum(widths) - room; excess > 0; excess--) {
-    const spare = widths.map((each, column) => (each > (least[column] ?? 0) ? each : 0));
+  for (let excess = sum(widths) - space; excess > 0; excess--) {
+    const spare = widths.map((each, column) => (each > (minWidths[column] ?? 0) ? each : 0));
     const widest = Math.max(...spare);
     if (widest === 0) break;
     widths[spare.lastIndexOf(widest)] = widest - 1;
@@ -74,17 +73,17 @@ function narrowed(rows: readonly (readonly Cell[])[], room: number): readonly nu
   return widths;
 }
 
-/** Each row as a list of its cells, with an empty line between two rows. */
+/** One `header: value` line per cell, with a blank line between rows. */
 function renderLists(
-  heads: readonly string[],
+  headers: readonly string[],
   rows: readonly (readonly Cell[])[],
   width: number,
 ): readonly (readonly string[])[] {
-  const names = heads.map((head) => `${head}:`);
+  const names = headers.map((head) => `${head}:`);
   const nameWidth = Math.max(...names.map((name) => stringWidth(name)));
   const widths = [nameWidth, width - nameWidth - GAP.length];
-  return rows.map((row, place) => [
-    ...(place === 0 ? [] : ['']),
+  return rows.map((row, index) => [
+    ...(index === 0 ? [] : ['']),
     ...row.flatMap((cell, column) => renderRow([names[column] ?? '', cell], widths)),
   ]);
 }
@@ -110,7 +109,7 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, each) => total + each, 0);
 }
 
-/** All about one thing: a name and a value on each line, with the values aligned. */
+/** One `name: value` line per field, with the values aligned. */
 export function renderFields(fields: readonly (readonly [name: string, value: string])[]): string {
   const width = Math.max(...fields.map(([name]) => name.length)) + 3;
   return fields.map(([name, value]) => `${`${name}:`.padEnd(width)}${printable(value)}\n`).join('');

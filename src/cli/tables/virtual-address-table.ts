@@ -1,16 +1,17 @@
+// Merges every host's report on the virtual addresses, and renders `ts show address`.
+
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import type { VirtualAddressDocument, VirtualAddressesDocument } from '../../api/virtual-addresses.js';
 import type { Style } from '../terminal/style.js';
 import { formatAge } from './age.js';
 import { renderTextTable } from './text-table.js';
 
-/** One virtual address, from the answers of all hosts. */
 export interface VirtualAddressView {
   readonly group: string;
   readonly address: string;
-  /** The host that should have it; null when there is no master. */
+  /** The expected holder; null if there is no master. */
   readonly should_be_at: string | null;
-  /** Every host that has it. */
+  /** The actual holders. */
   readonly is_at: readonly string[];
   readonly held_seconds: number | null;
   readonly kernel_seconds: number | null;
@@ -20,33 +21,36 @@ export interface VirtualAddressView {
   readonly problems: readonly string[];
 }
 
-/** The answers of the hosts of a group. */
-export interface VirtualAddressAnswers {
+export interface VirtualAddressResponses {
   readonly answers: readonly VirtualAddressesDocument[];
-  /** Monitors that did not answer. */
+  /** Monitors that did not respond. */
   readonly silent: readonly string[];
-  /** Servers of the group: a monitor beside one must know the addresses, an arbiter need not. */
+  /** Hosts with a server must have the addresses configured; arbiters need not. */
   readonly servers: readonly string[];
 }
 
-/** What the answers of all hosts say about each address; a host that did not answer is a problem. */
+/** A host that did not respond counts as a problem for every address. */
 export function virtualAddressViews({
   answers,
   silent,
   servers,
-}: VirtualAddressAnswers): readonly VirtualAddressView[] {
+}: VirtualAddressResponses): readonly VirtualAddressView[] {
   const all = new Set(answers.flatMap(({ addresses }) => addresses.map(({ address }) => address)));
   const views = [...all].map((address) => viewOf(address, answers));
   const missing = silent.map((monitor) => `${monitor} does not answer: whether its host has the address is not known`);
   const hosts = new Set(servers.map((server) => splitAddress(server).host));
   return views.map((view) => {
-    const more = [...ignorant(view.address, answers, hosts), ...missing];
+    const more = [...unconfiguredHosts(view.address, answers, hosts), ...missing];
     return { ...view, is_ok: view.is_ok && more.length === 0, problems: [...view.problems, ...more] };
   });
 }
 
-/** Hosts whose file lacks the address. Otherwise nobody would notice before the master moves there. */
-function ignorant(address: string, answers: readonly VirtualAddressesDocument[], hosts: ReadonlySet<string>): string[] {
+/** A missing setting would otherwise go unnoticed until that host's server becomes master. */
+function unconfiguredHosts(
+  address: string,
+  answers: readonly VirtualAddressesDocument[],
+  hosts: ReadonlySet<string>,
+): string[] {
   const without = answers.filter(({ addresses }) => addresses.every((each) => each.address !== address));
   const names = without.map(({ monitor }) => splitAddress(monitor).host).filter((host) => hosts.has(host));
   return names.map((host) => `${host} does not know it: write the same virtual_addresses into its quorate.yaml`);
@@ -54,9 +58,8 @@ function ignorant(address: string, answers: readonly VirtualAddressesDocument[],
 
 const NONE =
   'There is no virtual address. To have one, add virtual_addresses to a group in quorate.yaml on every host and restart the monitors.\n';
-const HEADS = ['Group', 'Address', 'Should Be At', 'Is At', 'Since', 'Kernel Lease', 'Confirmed By'];
+const HEADERS = ['Group', 'Address', 'Should Be At', 'Is At', 'Since', 'Kernel Lease', 'Confirmed By'];
 
-/** What `ts show address` prints: one row per address, and the problems below. */
 export function renderVirtualAddressTable(views: readonly VirtualAddressView[], style?: Style): string {
   if (views.length === 0) return NONE;
   const rows = views.map((view) => [
@@ -69,42 +72,44 @@ export function renderVirtualAddressTable(views: readonly VirtualAddressView[], 
     view.confirmed_by.length === 0 ? 'nobody' : view.confirmed_by.join(', '),
   ]);
   const problems = views.flatMap(({ address, problems: texts }) => texts.map((text) => `! ${address}: ${text}\n`));
-  return `${renderTextTable(HEADS, rows, style)}${problems.length === 0 ? '' : `\n${problems.join('')}`}`;
+  return `${renderTextTable(HEADERS, rows, style)}${problems.length === 0 ? '' : `\n${problems.join('')}`}`;
 }
 
-interface Word {
+interface HostReport {
   readonly host: string;
-  readonly said: VirtualAddressDocument;
+  readonly report: VirtualAddressDocument;
 }
 
 function viewOf(address: string, answers: readonly VirtualAddressesDocument[]): VirtualAddressView {
-  const words = answers.flatMap(({ monitor, addresses }): readonly Word[] =>
-    addresses.filter((each) => each.address === address).map((said) => ({ host: splitAddress(monitor).host, said })),
+  const reports = answers.flatMap(({ monitor, addresses }): readonly HostReport[] =>
+    addresses
+      .filter((each) => each.address === address)
+      .map((report) => ({ host: splitAddress(monitor).host, report })),
   );
   const localMonitor = answers.map((answer) => answer.local_monitor).find((each) => each !== null) ?? null;
   const shouldBeAt = localMonitor === null ? null : splitAddress(localMonitor).host;
-  const holders = words.filter(({ said }) => said.is_here);
+  const holders = reports.filter(({ report }) => report.is_here);
   const [holder] = holders;
   const isAt = holders.map(({ host }) => host);
-  const others = holder === undefined ? [] : words.filter(({ host }) => host !== holder.host);
-  const seen = others.filter(({ said }) => said.seen_at !== null && said.seen_at === holder?.said.seen_at);
+  const others = holder === undefined ? [] : reports.filter(({ host }) => host !== holder.host);
+  const seen = others.filter(({ report }) => report.seen_at !== null && report.seen_at === holder?.report.seen_at);
   const problems = [
-    ...(isAt.length > 1 ? [`${isAt.length} hosts have it: ${inWords(isAt)}`] : []),
-    ...words.flatMap(({ host, said }) => (said.problem === null ? [] : [`${host}: ${said.problem}`])),
+    ...(isAt.length > 1 ? [`${isAt.length} hosts have it: ${joinNames(isAt)}`] : []),
+    ...reports.flatMap(({ host, report }) => (report.problem === null ? [] : [`${host}: ${report.problem}`])),
   ];
   return {
     group: answers[0]?.group ?? '',
     address,
     should_be_at: shouldBeAt,
     is_at: isAt,
-    held_seconds: holder?.said.held_seconds ?? null,
-    kernel_seconds: holder?.said.kernel_seconds ?? null,
+    held_seconds: holder?.report.held_seconds ?? null,
+    kernel_seconds: holder?.report.kernel_seconds ?? null,
     confirmed_by: seen.map(({ host }) => host),
     is_ok: isAt.length === 1 && isAt[0] === shouldBeAt && problems.length === 0,
     problems,
   };
 }
 
-function inWords(names: readonly string[]): string {
+function joinNames(names: readonly string[]): string {
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`;
 }

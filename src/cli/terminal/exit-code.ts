@@ -1,7 +1,9 @@
+// Maps group statuses and errors to exit codes.
+
 import { EXIT, type ErrorCode } from '../../platform/errors.js';
 import type { GroupStatus } from '../../api/group-status.js';
 
-/** The exit code for the states of groups: the worst state counts. */
+/** The worst status determines the code. */
 export function exitCodeOf(states: readonly GroupStatus[]): number {
   return Math.max(EXIT.ok, ...states.map((state) => STATE_CODES[state]));
 }
@@ -14,7 +16,6 @@ const STATE_CODES: Readonly<Record<GroupStatus, number>> = {
   'no-master': EXIT.noQuorum,
 };
 
-/** The exit code for an error. */
 export function exitCodeOfError(code: ErrorCode): number {
   return ERROR_EXITS[code] ?? EXIT.failed;
 }

@@ -1,4 +1,6 @@
-/** The result of a change: its text, or the same as JSON. */
+// Formats command results, with or without `--json`.
+
+/** The result of a change. `done` is false for a dry run. */
 export function renderDone(
   text: string,
   { json, dryRun }: { readonly json?: boolean | undefined; readonly dryRun?: boolean | undefined },
@@ -6,7 +8,6 @@ export function renderDone(
   return json === true ? renderJson({ done: dryRun !== true, text }) : `${text}\n`;
 }
 
-/** Every `--json` output: indented, ended by a newline. */
 export function renderJson(content: object): string {
   return `${JSON.stringify(content, null, 2)}\n`;
 }

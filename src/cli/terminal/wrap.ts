@@ -1,6 +1,8 @@
+// Word wrapping by display width.
+
 import stringWidth from 'fast-string-width';
 
-/** Breaks a text between words into lines of at most `width` cells. A longer word has a line of its own. */
+/** A word longer than `width` overflows on a line of its own. */
 export function wrapText(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   for (const word of text.split(' ')) {
@@ -11,11 +13,11 @@ export function wrapText(text: string, width: number): readonly string[] {
   return lines;
 }
 
-/** The same for a full screen, where no line can be longer: a longer word is broken, too. */
+/** Like `wrapText`, but also breaks long words. */
 export function foldText(text: string, width: number): readonly string[] {
   return wrapText(text, width).flatMap((line) => {
     if (stringWidth(line) <= width) return [line];
     const count = Math.ceil(line.length / width);
-    return Array.from({ length: count }, (_, place) => line.slice(place * width, (place + 1) * width));
+    return Array.from({ length: count }, (_, index) => line.slice(index * width, (index + 1) * width));
   });
 }

@@ -1,90 +1,90 @@
+// The key bindings of `ts watch`, as pure state transitions.
+
 import type { ServerDocument } from '../../api/server.js';
 import { serversByAddress } from '../tables/server-table.js';
-import { discardDivergedWrites, moveMaster, pauseOrResume, type Act } from './act.js';
+import { discardDivergedWrites, moveMaster, pauseOrResume, type Action } from './action.js';
 import type { WatchState } from './watch-state.js';
 
-/** A key of the table. */
 interface Key {
-  /** As people read it. */
+  /** Display name. */
   readonly key: string;
-  /** As `pressKey` gets it. */
+  /** Names as passed to `pressKey`. */
   readonly names: readonly string[];
-  /** What it does, for the last line of the screen; null if that line does without it. */
-  readonly word: string | null;
-  /** The same for the page of help. */
+  /** Shown in the bottom line; null omits the key there. */
+  readonly label: string | null;
   readonly help: string;
   readonly press: (state: WatchState) => WatchState;
 }
 
-/** The most important ones first: a narrow screen names no others. */
+/** Most important first, because a narrow screen drops keys from the end. */
 export const KEYS: readonly Key[] = [
   {
     key: 'q',
     names: ['q'],
-    word: 'quit',
+    label: 'quit',
     help: 'quit; Ctrl-C does it, too',
     press: (state) => ({ ...state, isOver: true }),
   },
   {
     key: '?',
     names: ['?', 'h'],
-    word: 'help',
+    label: 'help',
     help: 'this page',
     press: (state) => ({ ...state, page: { kind: 'help', top: 0 } }),
   },
   {
     key: 'Enter',
     names: ['return'],
-    word: 'details',
+    label: 'details',
     help: 'show all about the selected server',
     press: showServer,
   },
   {
     key: 'm',
     names: ['m'],
-    word: 'move master',
+    label: 'move master',
     help: 'make the selected server the master; if it is the master, the best replica takes its place',
-    press: (state) => askFirst(state, (server) => moveMaster(state.seen.group, server)),
+    press: (state) => confirmForServer(state, (server) => moveMaster(state.snapshot.group, server)),
   },
   {
     key: 'p',
     names: ['p'],
-    word: 'pause failovers',
+    label: 'pause failovers',
     help: 'pause automatic failovers for 30 minutes, or end the pause',
-    press: (state) => ask(state, pauseOrResume(state.seen.group)),
+    press: (state) => confirm(state, pauseOrResume(state.snapshot.group)),
   },
-  { key: 'Tab', names: ['tab'], word: 'group', help: 'show the next group', press: nextGroup },
+  { key: 'Tab', names: ['tab'], label: 'group', help: 'show the next group', press: nextGroup },
   {
     key: 'g',
     names: ['g'],
-    word: 'discard',
+    label: 'discard',
     help: 'discard the writes of a server whose status is "history not kept"',
-    press: (state) => askFirst(state, (server) => discardDivergedWrites(state.seen.group, server)),
+    press: (state) => confirmForServer(state, (server) => discardDivergedWrites(state.snapshot.group, server)),
   },
   {
     key: 'f',
     names: ['f', 'space'],
-    word: null,
+    label: null,
     help: 'freeze the screen: stop asking the monitors, or go on',
     press: (state) => ({ ...state, isFrozen: !state.isFrozen }),
   },
   {
     key: 'Up',
     names: ['up', 'k'],
-    word: null,
+    label: null,
     help: 'select the line above',
     press: (state) => moveCursor(state, -1),
   },
   {
     key: 'Down',
     names: ['down', 'j'],
-    word: null,
+    label: null,
     help: 'select the line below',
     press: (state) => moveCursor(state, 1),
   },
 ];
 
-/** What a key does; pure. A confirmed change is then in `running`, and whoever calls this starts it. */
+/** A confirmed action is placed in `running`; the caller must start it. */
 export function pressKey(before: WatchState, key: string): WatchState {
   const state = { ...before, message: '' };
   const { page } = state;
@@ -93,13 +93,13 @@ export function pressKey(before: WatchState, key: string): WatchState {
   if (key === 'up') return { ...state, page: { ...page, top: Math.max(0, page.top - 1) } };
   if (key === 'down') return { ...state, page: { ...page, top: page.top + 1 } };
   const table = { ...state, page: { kind: 'table' } } as const;
-  if (page.kind !== 'act') return table;
+  if (page.kind !== 'action') return table;
   if (key !== 'y') return { ...table, message: 'Nothing was changed.' };
-  return page.effect === null ? state : { ...table, running: page.act };
+  return page.effect === null ? state : { ...table, running: page.action };
 }
 
-function selectedServer({ seen, cursor }: WatchState): ServerDocument | null {
-  return serversByAddress(seen.group.servers)[cursor] ?? null;
+function selectedServer({ snapshot, cursor }: WatchState): ServerDocument | null {
+  return serversByAddress(snapshot.group.servers)[cursor] ?? null;
 }
 
 function showServer(state: WatchState): WatchState {
@@ -107,27 +107,27 @@ function showServer(state: WatchState): WatchState {
   return server === null ? state : { ...state, page: { kind: 'server', server: server.server, top: 0 } };
 }
 
-function askFirst(state: WatchState, actOn: (server: ServerDocument) => Act | null): WatchState {
+function confirmForServer(state: WatchState, actionFor: (server: ServerDocument) => Action | null): WatchState {
   if (state.running !== null) return state;
   const server = selectedServer(state);
   if (server === null) return { ...state, message: 'Select a server first.' };
-  const act = actOn(server);
-  if (act === null) return { ...state, message: `${server.server} has nothing to discard.` };
-  return ask(state, act);
+  const action = actionFor(server);
+  if (action === null) return { ...state, message: `${server.server} has nothing to discard.` };
+  return confirm(state, action);
 }
 
-function ask(state: WatchState, act: Act): WatchState {
-  return state.running === null ? { ...state, page: { kind: 'act', act, effect: null, top: 0 } } : state;
+function confirm(state: WatchState, action: Action): WatchState {
+  return state.running === null ? { ...state, page: { kind: 'action', action, effect: null, top: 0 } } : state;
 }
 
 function nextGroup(state: WatchState): WatchState {
-  const names = state.seen.groups.map(({ group }) => group);
+  const names = state.snapshot.groups.map(({ group }) => group);
   const chosen = names[(names.indexOf(state.chosen) + 1) % names.length] ?? state.chosen;
   return { ...state, chosen, cursor: 0 };
 }
 
 function moveCursor(state: WatchState, by: number): WatchState {
-  const { group, history } = state.seen;
+  const { group, history } = state.snapshot;
   const last = group.servers.length + group.notes.length + history.length - 1;
   return { ...state, cursor: Math.min(Math.max(0, state.cursor + by), last) };
 }

@@ -1,65 +1,65 @@
+// Renders the main area of `ts watch`: the table, server details, help or a confirmation.
+
 import type { GroupDocument } from '../../api/group.js';
 import {
   renderServerDetail,
-  WIDE_HEADS,
+  WIDE_HEADERS,
   serverRow,
   serversByAddress,
-  type ServerHead,
+  type ServerHeader,
 } from '../tables/server-table.js';
 import { layOutTable, renderTextTable, type TableLines } from '../tables/text-table.js';
 import { printable, printableLines } from '../../platform/values/printable.js';
 import type { Style } from '../terminal/style.js';
 import { foldText } from '../terminal/wrap.js';
 import { localTime } from '../../platform/values/times.js';
-import type { Act } from './act.js';
+import type { Action } from './action.js';
 import { KEYS } from './keys.js';
 import type { WatchState } from './watch-state.js';
 
-/** The middle of the screen. */
 export interface PageLines {
-  /** Lines that stay where they are. */
+  /** Fixed lines. */
   readonly head: readonly string[];
-  /** Lines that are scrolled if they need more than their room. */
+  /** Scrollable lines. */
   readonly lines: readonly string[];
-  /** How many of them matter now. If some of these are hidden, the last line of the screen says so. */
+  /** The number of essential lines. The bottom line indicates if any of them are hidden. */
   readonly count: number;
-  /** Place of the first line to show, if there is room for that many. */
-  readonly firstLine: (room: number) => number;
+  /** Index of the first visible line, given the available height. */
+  readonly firstLine: (space: number) => number;
 }
 
-/** Draws the page that is open; pure. */
 export function renderPage(state: WatchState, style: Required<Style>): PageLines {
   const { page } = state;
   switch (page.kind) {
     case 'table':
       return renderTable(state, style);
     case 'server':
-      return textPage(renderServer(state.seen.group, page.server, style), style.width, page.top);
+      return textPage(renderServer(state.snapshot.group, page.server, style), style.width, page.top);
     case 'help':
       return textPage(renderHelp(style), style.width, page.top);
-    case 'act':
-      return textPage(renderAct(page.act, page.effect), style.width, page.top);
+    case 'action':
+      return textPage(renderAction(page.action, page.effect), style.width, page.top);
   }
 }
 
 const MARK = '> ';
 const NO_MARK = '  ';
 
-/** The servers, and below them the notes and the last changes. The selected one has a mark. */
+/** The servers, notes and recent history, with a marker on the selected item. */
 function renderTable(
-  { seen: { group, history }, cursor }: WatchState,
+  { snapshot: { group, history }, cursor }: WatchState,
   { width, hasColor }: Required<Style>,
 ): PageLines {
-  const room = width - MARK.length;
-  const table = layOutServers(group, { width: room, hasColor });
-  const notes = group.notes.map(({ text }) => ['', ...foldText(printable(text), room)]);
-  const changes = history.map(({ at, text }, place) => [
-    ...(place === 0 ? [''] : []),
-    ...foldText(printable(`${localTime(new Date(at))}  ${text}`), room),
+  const space = width - MARK.length;
+  const table = layOutServers(group, { width: space, hasColor });
+  const notes = group.notes.map(({ text }) => ['', ...foldText(printable(text), space)]);
+  const changes = history.map(({ at, text }, index) => [
+    ...(index === 0 ? [''] : []),
+    ...foldText(printable(`${localTime(new Date(at))}  ${text}`), space),
   ]);
   const items = [...table.rows, ...notes, ...changes];
-  const marked = items.map((lines, place) =>
-    lines.map((line) => (line === '' ? line : (place === cursor ? MARK : NO_MARK) + line)),
+  const marked = items.map((lines, index) =>
+    lines.map((line) => (line === '' ? line : (index === cursor ? MARK : NO_MARK) + line)),
   );
   return {
     head: table.head.map((line) => NO_MARK + line),
@@ -69,24 +69,24 @@ function renderTable(
   };
 }
 
-/** Columns that a narrow screen does without, the first one first. */
-const SPARE_HEADS: readonly ServerHead[] = ['Replicas', 'Master', 'Last Changed', 'Lag'];
+/** Columns to drop on a narrow screen, in this order. */
+const OPTIONAL_HEADERS: readonly ServerHeader[] = ['Replicas', 'Master', 'Last Changed', 'Lag'];
 
-/** As many columns as fit with one line for each server. If even the fewest do not fit, their cells are wrapped. */
+/** Drops columns until each server fits on one line, and wraps cells as a last resort. */
 function layOutServers({ servers }: GroupDocument, style: Style): TableLines {
-  const layOut = (heads: readonly ServerHead[]): TableLines =>
+  const layOut = (headers: readonly ServerHeader[]): TableLines =>
     layOutTable(
-      heads,
-      serversByAddress(servers).map((server) => serverRow(server, heads)),
+      headers,
+      serversByAddress(servers).map((server) => serverRow(server, headers)),
       style,
     );
-  let heads = WIDE_HEADS;
-  for (const spare of SPARE_HEADS) {
-    const table = layOut(heads);
+  let headers = WIDE_HEADERS;
+  for (const spare of OPTIONAL_HEADERS) {
+    const table = layOut(headers);
     if (table.rows.every((lines) => lines.length === 1)) return table;
-    heads = heads.filter((head) => head !== spare);
+    headers = headers.filter((head) => head !== spare);
   }
-  return layOut(heads);
+  return layOut(headers);
 }
 
 function textPage(text: string, width: number, top: number): PageLines {
@@ -107,6 +107,6 @@ function renderHelp(style: Style): string {
   return renderTextTable(['Key', 'What It Does'], rows, style);
 }
 
-function renderAct({ question, command }: Act, effect: string | null): string {
+function renderAction({ question, command }: Action, effect: string | null): string {
   return printableLines([question, effect ?? 'Asking what would happen ...', `The same as: ${command}`].join('\n\n'));
 }

@@ -1,3 +1,5 @@
+// Composes the screen of `ts watch` from the status lines, the current page and the key hints.
+
 import { formatAge } from '../tables/age.js';
 import { leaseText } from '../tables/group-tables.js';
 import { stateColor } from '../tables/state-color.js';
@@ -8,50 +10,46 @@ import { KEYS } from './keys.js';
 import { renderPage } from './pages.js';
 import type { WatchState } from './watch-state.js';
 
-/** What a screen depends on besides the state. */
 export interface ScreenOptions extends Required<Style> {
-  /** Number of lines. */
   readonly height: number;
-  /** Time since the last answer, in ms. */
+  /** Time since the last response. */
   readonly ageMs: number;
-  /** Whether the next answer should be there by now. */
+  /** Whether the next response is overdue. */
   readonly isLate: boolean;
 }
 
-/** What `ts watch` shows at one moment. */
 export interface Screen {
   readonly lines: readonly string[];
-  /** How many lines of the page are scrolled away: never more than needed. */
+  /** The scroll offset, clamped to the page. */
   readonly top: number;
 }
 
-/** The whole screen; pure. */
 export function renderScreen(state: WatchState, options: ScreenOptions): Screen {
   const { width, height } = options;
   const page = renderPage(state, options);
   const above = [...groupLines(state, options), ...sourceLines(state, options), '', ...page.head];
   const message = foldLines(messageText(state), width);
-  const room = Math.max(1, height - above.length - message.length - 1);
-  const top = Math.max(0, Math.min(page.firstLine(room), page.lines.length - room));
-  const shown = page.lines.slice(top, top + room);
-  const blanks = Array.from({ length: room - shown.length }, () => '');
-  const keys = keyLine(state, width, top + room < page.count);
+  const space = Math.max(1, height - above.length - message.length - 1);
+  const top = Math.max(0, Math.min(page.firstLine(space), page.lines.length - space));
+  const shown = page.lines.slice(top, top + space);
+  const blanks = Array.from({ length: space - shown.length }, () => '');
+  const keys = keyLine(state, width, top + space < page.count);
   return { lines: [...above, ...shown, ...blanks, ...message, keys].slice(0, height), top };
 }
 
-/** The group with its state, and every other group that is not well. */
-function groupLines({ seen }: WatchState, { width, hasColor }: ScreenOptions): readonly string[] {
-  const others = seen.groups.filter(({ group, state }) => group !== seen.group.group && state !== 'ok');
-  const states = [seen.group, ...others].map(
+/** The status of the current group and of every other unhealthy group. */
+function groupLines({ snapshot }: WatchState, { width, hasColor }: ScreenOptions): readonly string[] {
+  const others = snapshot.groups.filter(({ group, state }) => group !== snapshot.group.group && state !== 'ok');
+  const states = [snapshot.group, ...others].map(
     ({ group, state }) => `${printable(group)}: ${hasColor ? paint(state, stateColor(state)) : state}`,
   );
   return foldText(states.join('   '), width);
 }
 
-/** Who answered, or why the screen is old. */
+/** Which monitor responded, or why the data is stale. */
 function sourceLines(state: WatchState, { width, hasColor, ageMs, isLate }: ScreenOptions): readonly string[] {
   const age = formatAge(ageMs / 1000);
-  const { monitor, group } = state.seen;
+  const { monitor, group } = state.snapshot;
   const inColor = (text: string, color: Color) =>
     foldLines(text, width).map((line) => (hasColor ? paint(line, color) : line));
   if (state.isFrozen) return inColor(`FROZEN: this is ${age} old.`, 'yellow');
@@ -66,12 +64,12 @@ function messageText({ running, message }: WatchState): string {
   return running === null ? printableLines(message) : `Under way: ${running.command}`;
 }
 
-/** As many keys as there is room for. `isMore`: the page goes on below. */
+/** As many key hints as fit. `isMore`: the page continues below. */
 function keyLine({ page }: WatchState, width: number, isMore: boolean): string {
   const keys = isMore ? ['Down more'] : [];
-  if (page.kind === 'act') keys.push('y do it', 'other keys: no');
+  if (page.kind === 'action') keys.push('y do it', 'other keys: no');
   else if (page.kind !== 'table') keys.push('other keys: back');
-  else keys.push(...KEYS.flatMap(({ key, word }) => (word === null ? [] : [`${key} ${word}`])));
+  else keys.push(...KEYS.flatMap(({ key, label }) => (label === null ? [] : [`${key} ${label}`])));
   while (keys.join('  ').length > width) keys.pop();
   return keys.join('  ');
 }

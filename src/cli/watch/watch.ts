@@ -1,14 +1,17 @@
+// The main loop of `ts watch`: polls the monitors, handles keys and redraws the screen.
+
 import { joinAddress } from '../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../platform/errors.js';
-import { systemTimers, type Timers } from '../../platform/timers.js';
-import { askMonitors, listMonitors, type GroupOptions } from '../client/session.js';
-import { askGroupList, askGroups, askHistory } from '../client/questions.js';
-import { openFullScreen } from '../terminal/full-screen.js';
-import { CHANGE_GOES_ON, type Io } from '../terminal/io.js';
+import { systemTimers, pause, type Timers } from '../../platform/timers.js';
+import { withMonitor, listMonitors, type GroupOptions } from '../client/session.js';
+import { fetchGroupList, fetchGroups, fetchHistory } from '../client/requests.js';
+import { openFullScreen, type FullScreen } from '../terminal/full-screen.js';
+import { CHANGE_INTERRUPTED, type Io } from '../terminal/io.js';
 import { styleOf } from '../terminal/style.js';
-import type { Run } from './act.js';
-import { keepWatching } from './keep-watching.js';
-import type { Seen } from './watch-state.js';
+import type { Run, Action } from './action.js';
+import { initialState, applySnapshot, applyPreview, type Snapshot } from './watch-state.js';
+import { pressKey } from './keys.js';
+import { renderScreen } from './screen.js';
 
 interface WatchOptions extends GroupOptions {
   readonly interval: string | undefined;
@@ -17,7 +20,6 @@ interface WatchOptions extends GroupOptions {
 /** More than fit on most screens. */
 const MAX_CHANGES = '50';
 
-/** `ts watch`: the table of `ts show server` on the whole screen, kept up to date, with keys for the usual changes. */
 export async function watch(io: Io, options: WatchOptions): Promise<number> {
   const intervalMs = readInterval(options.interval ?? '1');
   const terminal = io.openTerminal?.() ?? null;
@@ -25,19 +27,19 @@ export async function watch(io: Io, options: WatchOptions): Promise<number> {
     throw new AppError('E_USAGE', 'ts watch needs a terminal', { hint: 'Without one, use ts show server.' });
   }
   const timers = io.timers ?? systemTimers;
-  const ask = await createQuestion(io, options, timers);
-  const first = await ask(options.group);
+  const poll = await createPoller(io, options, timers);
+  const first = await poll(options.group);
   const screen = openFullScreen(terminal);
-  const running = await keepWatching({
+  const running = await runLoop({
     screen,
     hasColor: styleOf(io, options).hasColor,
     timers,
     intervalMs,
     first,
-    ask,
+    poll,
     outputOf: (run, group) => outputOf(io, run, { ...options, group }),
   }).finally(() => screen.close());
-  if (running !== null) io.stderr.write(CHANGE_GOES_ON.trimStart());
+  if (running !== null) io.stderr.write(CHANGE_INTERRUPTED.trimStart());
   return EXIT.ok;
 }
 
@@ -49,27 +51,27 @@ function readInterval(text: string): number {
   });
 }
 
-/** The question for a group, or for the first one. The monitor that answered last is asked first. */
-async function createQuestion(
+/** The group defaults to the first one. The monitor that last responded is tried first. */
+async function createPoller(
   io: Io,
   options: WatchOptions,
   timers: Timers,
-): Promise<(group?: string) => Promise<Seen>> {
+): Promise<(group?: string) => Promise<Snapshot>> {
   let monitors = await listMonitors(io, options);
   return (chosen) =>
-    askMonitors(io, { ...options, monitor: monitors }, async (client) => {
-      const all = await askGroupList(client);
+    withMonitor(io, { ...options, monitor: monitors }, async (client) => {
+      const all = await fetchGroupList(client);
       const groups = all.filter(({ group }) => options.group === undefined || group === options.group);
-      const [group] = await askGroups(client, chosen ?? groups[0]?.group);
+      const [group] = await fetchGroups(client, chosen ?? groups[0]?.group);
       if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor shows no group');
-      const { history } = await askHistory(client, group.group, MAX_CHANGES);
+      const { history } = await fetchHistory(client, group.group, MAX_CHANGES);
       const monitor = joinAddress(client.monitor.host, client.monitor.port);
       monitors = [monitor, ...monitors.filter((each) => each !== monitor)];
       return { monitor, atMs: timers.nowMs(), groups, group, history: history.toReversed() };
     });
 }
 
-/** Runs a command, and returns what it would have printed. */
+/** Runs a command and captures its output. */
 async function outputOf(io: Io, run: Run, options: WatchOptions): Promise<string> {
   let output = '';
   try {
@@ -79,4 +81,80 @@ async function outputOf(io: Io, run: Run, options: WatchOptions): Promise<string
     if (error instanceof AppError) return `${error.message} [${error.code}]\n${error.hint}`.trimEnd();
     throw error;
   }
+}
+
+interface WatchDependencies {
+  readonly screen: FullScreen;
+  readonly hasColor: boolean;
+  readonly timers: Timers;
+  /** Delay between a response and the next poll. */
+  readonly intervalMs: number;
+  readonly first: Snapshot;
+  /** Rejects with an AppError if no monitor responds. */
+  readonly poll: (group: string) => Promise<Snapshot>;
+  /** Runs a command for a group and returns its output or error message. */
+  readonly outputOf: (run: Run, group: string) => Promise<string>;
+}
+
+/** How often the displayed age is updated. */
+const REDRAW_MS = 1000;
+/** How long a response may take before the screen is marked stale. */
+const STALE_AFTER_MS = 1500;
+
+/** Runs until the operator quits. Returns the action still in progress, if any. */
+async function runLoop(dependencies: WatchDependencies): Promise<Action | null> {
+  const { screen, hasColor, timers, intervalMs, first, poll, outputOf } = dependencies;
+  let state = initialState(first);
+
+  const draw = (): void => {
+    const ageMs = timers.nowMs() - state.snapshot.atMs;
+    const isLate = ageMs > intervalMs + STALE_AFTER_MS;
+    const { lines, top } = renderScreen(state, { ...screen.size(), hasColor, ageMs, isLate });
+    screen.draw(lines);
+    if (state.page.kind !== 'table') state = { ...state, page: { ...state.page, top } };
+  };
+  const refresh = async (): Promise<void> => {
+    try {
+      const snapshot = await poll(state.chosen);
+      state = applySnapshot(state, snapshot);
+    } catch (error) {
+      if (!(error instanceof AppError)) throw error;
+      state = { ...state, failure: error.message };
+    }
+    draw();
+  };
+  const press = async (key: string): Promise<void> => {
+    const before = state;
+    state = pressKey(before, key);
+    draw();
+    const { page, running } = state;
+    if (page.kind === 'action' && before.page.kind !== 'action') {
+      const effect = await outputOf(page.action.preview, page.action.group);
+      state = applyPreview(state, page.action, effect);
+      draw();
+    } else if (running !== null && before.running === null) {
+      const message = await outputOf(running.run, running.group);
+      state = { ...state, running: null, message };
+      await refresh();
+    } else if (state.chosen !== before.chosen || (before.isFrozen && !state.isFrozen)) {
+      await refresh();
+    }
+  };
+  const repeat = async (everyMs: number, run: () => Promise<void> | void): Promise<void> => {
+    while (!state.isOver) {
+      await pause(timers, everyMs);
+      await run();
+    }
+  };
+
+  draw();
+  screen.onResize(draw);
+  const untilQuit = new Promise<void>((resolve, reject) => {
+    screen.onKey((key) => {
+      press(key).then(() => (state.isOver ? resolve() : undefined), reject);
+    });
+  });
+  const polling = repeat(intervalMs, () => (state.isFrozen ? undefined : refresh()));
+  await Promise.race([untilQuit, polling, repeat(REDRAW_MS, draw)]);
+  return state.running;
 }

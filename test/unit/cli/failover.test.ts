@@ -78,12 +78,12 @@ describe('ts switchover and ts failover', () => {
     'add server 10.0.0.6 10.0.0.5 10.0.0.7',
   ]) {
     it(`changes nothing with --dry-run, and says what would happen: ${command}`, async () => {
-      const lastWords: string[] = [];
-      const setLastWords = (text: string): void => void lastWords.push(text);
-      const { exitCode, stdout } = await ts([...command.split(' '), '--dry-run', ...asked], { setLastWords });
+      const interruptMessage: string[] = [];
+      const setInterruptMessage = (text: string): void => void interruptMessage.push(text);
+      const { exitCode, stdout } = await ts([...command.split(' '), '--dry-run', ...asked], { setInterruptMessage });
       expect(exitCode).to.equal(0);
       expect(stdout).to.match(MOVE_TEXT);
-      expect([bed.supervisor.requests, lastWords]).to.deep.equal([[], []]);
+      expect([bed.supervisor.requests, interruptMessage]).to.deep.equal([[], []]);
     });
   }
 

@@ -1,3 +1,5 @@
+// `ts check access`: probes an address as a client would, and each server directly for comparison.
+
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { serverId, type ProbeResult, type ServerId } from '../../../../sentinel/index.js';
@@ -18,15 +20,14 @@ import type { ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
 import { styleOf } from '../../terminal/style.js';
-import { groupsNamed, readOwnConfig } from '../host/own-config.js';
+import { groupsNamed, readLocalConfig } from '../host/local-config.js';
 import { exitCodeOf, renderResults } from './check-result.js';
-import { judgeAccess } from './judge-access.js';
+import { evaluateAccess } from './evaluate-access.js';
 
-const ANSWER_TIMEOUT_MS = 3000;
+const RESPONSE_TIMEOUT_MS = 3000;
 
-/** `ts check access ADDRESS`: connects as a client does, and says whether the address leads to the master. */
 export async function checkAccess(io: Io, text: string, options: ShowOptions): Promise<number> {
-  const config = readOwnConfig(io, options);
+  const config = readLocalConfig(io, options);
   const group = onlyGroup(groupsNamed(config.groups, options.group));
   const kind = engineOf(group.engine);
   if (group.isActiveActive === true || (kind.elects === 'monitors' && !kind.hasData)) {
@@ -44,7 +45,7 @@ export async function checkAccess(io: Io, text: string, options: ShowOptions): P
     Promise.all(group.servers.map(async (server) => [server, await probe(group, server)] as const)),
   ]);
   const resolved = found.map((each) => joinAddress(each.address, port));
-  const results = judgeAccess({ address, resolved, answers, servers: new Map(direct) });
+  const results = evaluateAccess({ address, resolved, answers, servers: new Map(direct) });
   io.stdout.write(options.json === true ? renderJson({ results }) : renderResults(results, styleOf(io, options)));
   return exitCodeOf(results);
 }
@@ -56,7 +57,7 @@ function onlyGroup(groups: readonly GroupConfig[]): GroupConfig {
   throw new AppError('E_USAGE', 'there are several groups', { hint: `Name one with --group: ${names}.` });
 }
 
-/** Without a port, the port of the servers is meant. */
+/** The port defaults to that of the servers. */
 function readGiven(text: string, { servers }: GroupConfig): Address {
   const { host, port } = splitGiven(text);
   const address = readAddress(joinAddress(host, port ?? splitAddress(servers[0] ?? '').port));
@@ -66,14 +67,14 @@ function readGiven(text: string, { servers }: GroupConfig): Address {
   });
 }
 
-/** A connection to a virtual address on this host would come from that address. The servers know only the monitor's. */
+/** A connection to a local virtual address would use it as the source, but servers admit only the monitor's address. */
 function sourceFor(target: string, monitor: string): string | undefined {
   const interfaces = ownInterfaces();
   const isHere = !isLoopback(target) && [target, monitor].every((host) => isOwnAddress(host, interfaces));
   return isHere && isIP(target) === isIP(monitor) ? monitor : undefined;
 }
 
-/** Uses the password and the certificates of the group. */
+/** Uses the group's password and certificates. */
 async function probe(group: GroupConfig, address: ServerId, localAddress?: string): Promise<ProbeResult> {
   const engine = engineOf(group.engine).open(group, {
     clientName: 'quorate-check',
@@ -82,7 +83,7 @@ async function probe(group: GroupConfig, address: ServerId, localAddress?: strin
   });
   const server = engine.attach(address);
   try {
-    return await server.probe(ANSWER_TIMEOUT_MS);
+    return await server.probe(RESPONSE_TIMEOUT_MS);
   } finally {
     await server.close();
   }

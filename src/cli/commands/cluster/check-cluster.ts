@@ -1,8 +1,8 @@
 // Collects each monitor's self-check, and prints the connectivity matrix and the findings.
 
 import { systemTimers } from '../../../platform/timers.js';
-import { askCheck } from '../../client/questions.js';
-import { askEveryMonitor } from '../../client/every-monitor.js';
+import { fetchCheck } from '../../client/requests.js';
+import { withAllMonitors } from '../../client/all-monitors.js';
 import type { ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
@@ -10,61 +10,62 @@ import { styleOf, type Style } from '../../terminal/style.js';
 import {
   exitCodeOf,
   renderResults,
-  answeredIn,
-  type CheckAnswers,
+  completedChecks,
+  type CheckResponses,
   type CheckResult,
-  type AnsweredCheck,
+  type CompletedCheck,
 } from './check-result.js';
-import { judgeCluster } from './judge-cluster.js';
+import { evaluateCluster } from './evaluate-cluster.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { renderTextTable } from '../../tables/text-table.js';
 
-/** `ts check cluster`: every monitor answers for itself, and the answers are compared. Changes nothing. */
 export async function checkCluster(io: Io, options: ShowOptions): Promise<number> {
   const timers = io.timers ?? systemTimers;
-  const answers = await askEveryMonitor(io, options, async (client, group) => {
+  const responses = await withAllMonitors(io, options, async (client, group) => {
     const sentAtMs = timers.nowMs();
-    const document = await askCheck(client, group);
+    const document = await fetchCheck(client, group);
     return { document, sentAtMs, receivedAtMs: timers.nowMs() };
   });
-  const results = judgeCluster(answers);
+  const results = evaluateCluster(responses);
   io.stdout.write(
-    options.json === true ? renderJson(asDocument(answers, results)) : asText(answers, results, styleOf(io, options)),
+    options.json === true
+      ? renderJson(asDocument(responses, results))
+      : asText(responses, results, styleOf(io, options)),
   );
   return exitCodeOf(results);
 }
 
-function asText(answers: CheckAnswers, results: readonly CheckResult[], style: Style): string {
-  return `${renderReachTable(answers, style)}\n${renderResults(results, style)}`;
+function asText(responses: CheckResponses, results: readonly CheckResult[], style: Style): string {
+  return `${renderReachTable(responses, style)}\n${renderResults(results, style)}`;
 }
 
-function asDocument(answers: CheckAnswers, results: readonly CheckResult[]): object {
-  const monitors = answers.map(({ monitor, answer }) =>
-    'document' in answer
-      ? { host: monitor, check: answer.document, error: null }
-      : { host: monitor, check: null, error: answer.message },
+function asDocument(responses: CheckResponses, results: readonly CheckResult[]): object {
+  const monitors = responses.map(({ monitor, response }) =>
+    'document' in response
+      ? { host: monitor, check: response.document, error: null }
+      : { host: monitor, check: null, error: response.message },
   );
   return { results, monitors };
 }
 
-/** Who reaches whom: a row for each monitor, a column for each host, and the ports that are not reached; pure. */
-function renderReachTable(answers: CheckAnswers, style?: Style): string {
-  const answered = answeredIn(answers);
-  const servers = answered.flatMap(({ document }) => document.servers.map(({ server }) => splitAddress(server).host));
-  const hosts = [...new Set([...answers.map(({ monitor }) => monitor), ...servers])];
-  const rows = answers.map(({ monitor }) => {
-    const check = answered.find(({ host }) => host === monitor);
+/** One row per monitor and one column per host. A cell lists the unreachable ports. */
+function renderReachTable(responses: CheckResponses, style?: Style): string {
+  const completed = completedChecks(responses);
+  const servers = completed.flatMap(({ document }) => document.servers.map(({ server }) => splitAddress(server).host));
+  const hosts = [...new Set([...responses.map(({ monitor }) => monitor), ...servers])];
+  const rows = responses.map(({ monitor }) => {
+    const check = completed.find(({ host }) => host === monitor);
     return [monitor, ...hosts.map((to) => (check === undefined ? '?' : cellOf(check, to)))];
   });
   return renderTextTable(['From \\ To', ...hosts], rows, style);
 }
 
-function cellOf({ document }: AnsweredCheck, to: string): string {
-  const ways = [
+function cellOf({ document }: CompletedCheck, to: string): string {
+  const paths = [
     ...document.links.map(({ monitor, linked_seconds }) => ({ id: monitor, isOpen: linked_seconds !== null })),
     ...document.servers.map(({ server, problem }) => ({ id: server, isOpen: problem === null })),
   ].filter(({ id }) => splitAddress(id).host === to);
-  const closed = ways.filter(({ isOpen }) => !isOpen).map(({ id }) => splitAddress(id).port);
-  if (ways.length === 0) return '-';
+  const closed = paths.filter(({ isOpen }) => !isOpen).map(({ id }) => splitAddress(id).port);
+  if (paths.length === 0) return '-';
   return closed.length === 0 ? 'ok' : `not ${closed.join(', ')}`;
 }

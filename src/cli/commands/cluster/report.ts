@@ -4,39 +4,39 @@ import { writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { createTar } from 'nanotar';
 import { AppError, EXIT, errorMessage } from '../../../platform/errors.js';
-import { askEveryMonitor, type MonitorAnswer } from '../../client/every-monitor.js';
+import { withAllMonitors, type MonitorResponse } from '../../client/all-monitors.js';
 import type { ShowOptions } from '../../client/session.js';
 import { renderTextTable } from '../../tables/text-table.js';
 import type { Io } from '../../terminal/io.js';
 import { styleOf, type Style } from '../../terminal/style.js';
-import { askCheck, askDiagnosis, askEvents, askGroups, askHistory } from '../../client/questions.js';
+import { fetchCheck, fetchDiagnosis, fetchEvents, fetchGroups, fetchHistory } from '../../client/requests.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
 import { renderLeaseTables, renderMonitorTables } from '../../tables/group-tables.js';
 import { renderServerTables } from '../../tables/server-table.js';
 import { renderJson } from '../../terminal/json-output.js';
 
-interface PackedFile {
+interface BundleFile {
   readonly name: string;
   readonly text: string;
 }
 
 export async function report(io: Io, options: ShowOptions): Promise<number> {
   let named = '';
-  const hosts = await askEveryMonitor(io, options, (client, group) => {
+  const hosts = await withAllMonitors(io, options, (client, group) => {
     named = group;
-    return packHost(client, group);
+    return collectHost(client, group);
   });
   const nowUnixMs = Date.now();
   const time = new Date(nowUnixMs).toISOString().replace(/[-:]|\.\d+/g, '');
   const file = `quorate-report-${plain(named)}-${time}.tar.gz`;
-  const files = hosts.flatMap(({ monitor, answer }) =>
-    'files' in answer ? answer.files.map(({ name, text }) => ({ name: `${plain(monitor)}/${name}`, text })) : [],
+  const files = hosts.flatMap(({ monitor, response }) =>
+    'files' in response ? response.files.map(({ name, text }) => ({ name: `${plain(monitor)}/${name}`, text })) : [],
   );
-  const contents: PackedFile = { name: 'contents.txt', text: renderContents(hosts) };
+  const contents: BundleFile = { name: 'contents.txt', text: renderContents(hosts) };
   await save(file, archiveOf(`quorate-report-${time}`, [contents, ...files], nowUnixMs));
-  const gaps = hosts.map(({ monitor, answer }) => ({
+  const gaps = hosts.map(({ monitor, response }) => ({
     host: monitor,
-    missing: 'files' in answer ? answer.missing : [answer.message],
+    missing: 'files' in response ? response.missing : [response.message],
   }));
   io.stdout.write(
     options.json === true
@@ -47,29 +47,28 @@ export async function report(io: Io, options: ShowOptions): Promise<number> {
 }
 
 /** A .tar.gz. Paths are cut at 100 bytes: enough for an IPv6 address, but not for a group name as well. */
-export function archiveOf(folder: string, files: readonly PackedFile[], mtime: number): Buffer {
+export function archiveOf(folder: string, files: readonly BundleFile[], mtime: number): Buffer {
   const entries = files.map(({ name, text }) => ({ name: `${folder}/${name}`, data: Buffer.from(text) }));
   const tar = createTar(entries, { attrs: { mode: '600', uid: 0, gid: 0, mtime } });
   // nanotar's padding does not always include the two zero blocks that end an archive.
   return gzipSync(Buffer.concat([tar, Buffer.alloc(1024)]));
 }
 
-/** Names come from the monitors, and must not lead to another folder. */
+/** Prevents path traversal through names received from monitors. */
 function plain(name: string): string {
   return name.replace(/[^A-Za-z0-9.-]/g, '_').slice(0, 64);
 }
 
-/** What is in the archive, and what is not. */
-function renderContents(hosts: readonly MonitorAnswer<PackedHost>[], style?: Style): string {
-  const rows = hosts.map(({ monitor, answer }) =>
-    'files' in answer
-      ? [monitor, answer.files.map(({ name }) => name).join(', '), answer.missing.join('; ') || '-']
-      : [monitor, '-', `everything: ${answer.message}`],
+function renderContents(hosts: readonly MonitorResponse<HostFiles>[], style?: Style): string {
+  const rows = hosts.map(({ monitor, response }) =>
+    'files' in response
+      ? [monitor, response.files.map(({ name }) => name).join(', '), response.missing.join('; ') || '-']
+      : [monitor, '-', `everything: ${response.message}`],
   );
   return renderTextTable(['Host', 'Packed', 'Missing'], rows, style);
 }
 
-/** Only for the user who runs the command: the file has addresses and names of users. */
+/** Readable only by its owner, because it contains addresses and user names. */
 async function save(file: string, content: Buffer): Promise<void> {
   try {
     await writeFile(file, content, { mode: 0o600, flag: 'wx' });
@@ -82,22 +81,21 @@ async function save(file: string, content: Buffer): Promise<void> {
   }
 }
 
-/** What one monitor gave for the report. */
-interface PackedHost {
-  readonly files: readonly PackedFile[];
+interface HostFiles {
+  readonly files: readonly BundleFile[];
   /** The missing parts, each with the reason. */
   readonly missing: readonly string[];
 }
 
-/** Asks the monitor for everything that helps to find a cause. Rejects with AppError when it gives nothing. */
-async function packHost(client: MonitorClient, group: string): Promise<PackedHost> {
-  const files: PackedFile[] = [];
+/** Rejects with an AppError only if nothing could be collected. */
+async function collectHost(client: MonitorClient, group: string): Promise<HostFiles> {
+  const files: BundleFile[] = [];
   const missing: string[] = [];
-  for (const [what, pack] of PARTS) {
+  for (const [what, collect] of PARTS) {
     try {
-      files.push(...(await pack(client, group)));
+      files.push(...(await collect(client, group)));
     } catch (error) {
-      // Its first answer shows whether there is a monitor at all.
+      // If the first request fails, the monitor is presumed down.
       if (!(error instanceof AppError) || files.length === 0) throw error;
       missing.push(`${what}: ${error.message}`);
     }
@@ -105,16 +103,16 @@ async function packHost(client: MonitorClient, group: string): Promise<PackedHos
   return { files, missing };
 }
 
-type Pack = (client: MonitorClient, group: string) => Promise<readonly PackedFile[]>;
+type Collector = (client: MonitorClient, group: string) => Promise<readonly BundleFile[]>;
 
-/** More entries than a monitor keeps. */
+/** More entries than a monitor retains. */
 const ALL = '999999';
 
-const PARTS: readonly (readonly [what: string, pack: Pack])[] = [
+const PARTS: readonly (readonly [what: string, collect: Collector])[] = [
   [
     'tables',
     async (client, group) => {
-      const groups = await askGroups(client, group);
+      const groups = await fetchGroups(client, group);
       const tables = [renderServerTables(groups), renderMonitorTables(groups), renderLeaseTables(groups)];
       return [
         { name: 'tables.txt', text: tables.join('\n') },
@@ -124,14 +122,17 @@ const PARTS: readonly (readonly [what: string, pack: Pack])[] = [
   ],
   [
     'history',
-    async (client, group) => [{ name: 'history.json', text: renderJson(await askHistory(client, group, ALL)) }],
+    async (client, group) => [{ name: 'history.json', text: renderJson(await fetchHistory(client, group, ALL)) }],
   ],
-  ['events', async (client, group) => [{ name: 'events.json', text: renderJson(await askEvents(client, group, ALL)) }]],
-  ['check', async (client, group) => [{ name: 'check.json', text: renderJson(await askCheck(client, group)) }]],
+  [
+    'events',
+    async (client, group) => [{ name: 'events.json', text: renderJson(await fetchEvents(client, group, ALL)) }],
+  ],
+  ['check', async (client, group) => [{ name: 'check.json', text: renderJson(await fetchCheck(client, group)) }]],
   [
     'configuration and log',
     async (client) => {
-      const { log, ...known } = await askDiagnosis(client);
+      const { log, ...known } = await fetchDiagnosis(client);
       return [
         { name: 'configuration.json', text: renderJson(known) },
         { name: 'log.jsonl', text: log.map((line) => `${line}\n`).join('') },

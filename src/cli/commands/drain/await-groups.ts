@@ -6,42 +6,42 @@ import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError } from '../../../platform/errors.js';
 import { pause, systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
-import { askMonitors, type ChangeOptions } from '../../client/session.js';
-import { askGroups } from '../../client/questions.js';
+import { withMonitor, type ChangeOptions } from '../../client/session.js';
+import { fetchGroups } from '../../client/requests.js';
 import type { Io } from '../../terminal/io.js';
 
 export interface WaitOptions extends ChangeOptions {
   readonly timeout: string | undefined;
 }
 
-/** The value of `--timeout`, in ms. Throws AppError E_USAGE. */
-export function readWaitMs({ timeout = '600' }: WaitOptions): number {
+/** Throws E_USAGE. */
+export function readTimeoutMs({ timeout = '600' }: WaitOptions): number {
   if (/^[1-9]\d{0,6}$/.test(timeout)) return 1000 * Number(timeout);
   throw new AppError('E_USAGE', `--timeout needs a whole number of seconds, not "${timeout}"`, {
     hint: 'Leave it out to wait for 600 s.',
   });
 }
 
-/** What is not well in the group, in few words; null if all is. `drained`: a host whose drain does not count. */
-export function troubleOf(document: GroupDocument, drained: string | null): string | null {
+/** A short description of the group's fault, or null if it is healthy. Ignores the drain of the host `drained`. */
+export function faultOf(document: GroupDocument, drained: string | null): string | null {
   const { group, state, phase, servers } = document;
-  // A receiver of notifications that is down endangers no service.
+  // A failing notification channel does not endanger the service.
   const isHarmless = ({ kind, monitor }: FactDocument): boolean =>
     kind === 'channel-failing' || (kind === 'host-drained' && splitAddress(String(monitor)).host === drained);
   const notes = document.notes.filter((note) => !isHarmless(note));
   const isOnlyNoted = state === 'degraded' && phase === 'stable' && notes.length === 0;
-  const isWhole =
+  const isAllUp =
     servers.every(({ status }) => status.kind === 'ok') && document.monitors.every((each) => each.is_live);
-  if (state === 'ok' || (isOnlyNoted && isWhole)) return null;
-  const ill = servers.filter(({ is_ok }) => !is_ok).map(({ server, status }) => `${server} ${status.text}`);
-  return `${group}: ${ill.length > 0 ? ill.join(', ') : (notes[0]?.text ?? state)}`;
+  if (state === 'ok' || (isOnlyNoted && isAllUp)) return null;
+  const unhealthy = servers.filter(({ is_ok }) => !is_ok).map(({ server, status }) => `${server} ${status.text}`);
+  return `${group}: ${unhealthy.length > 0 ? unhealthy.join(', ') : (notes[0]?.text ?? state)}`;
 }
 
-/** Waits until nothing is missing, and prints each new reason. Throws AppError E_TIMEOUT after `--timeout`. */
+/** Polls until `missing` returns null, printing each new reason. Throws E_TIMEOUT after `--timeout`. */
 export async function awaitAll(io: Io, options: WaitOptions, missing: () => Promise<string | null>): Promise<void> {
   const timers = io.timers ?? systemTimers;
-  const untilMs = timers.nowMs() + readWaitMs(options);
-  for (let told = ''; ; await pause(timers, 250)) {
+  const untilMs = timers.nowMs() + readTimeoutMs(options);
+  for (let printed = ''; ; await pause(timers, 250)) {
     const reason = await missing().catch((error: unknown) => {
       if (error instanceof AppError && error.code !== 'E_UNAUTHORIZED') return error.message.replace(/\s+/g, ' ');
       throw error;
@@ -51,12 +51,12 @@ export async function awaitAll(io: Io, options: WaitOptions, missing: () => Prom
       throw new AppError('E_TIMEOUT', `timed out: ${reason}`, {
         hint: 'ts show server says what to repair.',
       });
-    if (reason !== told)
-      (options.json === true ? io.stderr : io.stdout).write(`waiting: ${printable((told = reason))}\n`);
+    if (reason !== printed)
+      (options.json === true ? io.stderr : io.stdout).write(`waiting: ${printable((printed = reason))}\n`);
   }
 }
 
-/** The groups that `--group` names, or all. */
+/** The group selected by `--group`, or all groups. */
 export function readGroups(io: Io, options: WaitOptions): Promise<readonly GroupDocument[]> {
-  return askMonitors(io, options, (client) => askGroups(client, options.group));
+  return withMonitor(io, options, (client) => fetchGroups(client, options.group));
 }

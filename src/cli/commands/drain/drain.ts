@@ -8,9 +8,9 @@ import { drainText } from '../../../texts/maintenance-text.js';
 import { printable } from '../../../platform/values/printable.js';
 import { parseMonitorAddress } from '../../client/monitor-address.js';
 import type { MonitorClient } from '../../client/monitor-client.js';
-import { askMonitors, listMonitors, type CommonOptions, type ChangeOptions } from '../../client/session.js';
+import { withMonitor, listMonitors, type CommonOptions, type ChangeOptions } from '../../client/session.js';
 import { operatorName } from '../../client/operator.js';
-import { groupPath } from '../../client/questions.js';
+import { groupPath } from '../../client/requests.js';
 import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson, renderDone } from '../../terminal/json-output.js';
@@ -27,8 +27,8 @@ interface UndrainOptions extends ChangeOptions {
   readonly force: boolean | undefined;
 }
 
-/** The refusals that a late answer or a change in progress can cause. */
-export const PASSING = [
+/** Errors that a slow response or a concurrent change can cause. */
+export const TRANSIENT_CODES = [
   'E_BUSY',
   'E_TIMEOUT',
   'E_ROLLED_BACK',
@@ -38,32 +38,31 @@ export const PASSING = [
   'E_NO_QUORUM',
 ] as const;
 
-/** How long a group gets to recover from a late answer before the drain, and from a step of it, in ms. */
-const PATIENCE_MS = { before: 2000, step: 10_000, after: 30_000 };
+/** How long to tolerate transient faults before the drain, during each step, and afterwards. */
+const TIMEOUT_MS = { before: 2000, step: 10_000, after: 30_000 };
 
-/** A host that is drained or undrained, and by whom. */
 export interface Draining {
   readonly host: string;
   readonly claim: { readonly owner: string; readonly reason: string; readonly force: boolean };
-  readonly say: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
-/** `ts drain HOST`: moves everything that the host leads, if every group can do without it. */
+/** Proceeds only if every group can tolerate the loss of the host. */
 export async function drain(io: Io, host: string, options: DrainOptions): Promise<number> {
   if (options.dryRun === true && options.check !== true) return previewDrain(io, host, options);
   const draining = drainingOf(io, host, options);
-  const found = await askHost(io, host, options, (client) =>
+  const found = await withHostMonitor(io, host, options, (client) =>
     options.check === true ? checkHost(client) : drainHost(io, client, draining),
   );
   if (options.json === true) io.stdout.write(renderJson(found));
-  else for (const line of verdictOf(host, found)) draining.say(line);
+  else for (const line of verdictOf(host, found)) draining.log(line);
   return found.is_safe ? EXIT.ok : EXIT.failed;
 }
 
-/** `ts undrain HOST`: lets the host take part as before. The host stays drained if a group cannot take it back. */
+/** The host stays drained if any group fails to readmit it. */
 export async function undrain(io: Io, host: string, options: UndrainOptions): Promise<number> {
   const draining = drainingOf(io, host, options);
-  const result = await askHost(io, host, options, async (client) => {
+  const result = await withHostMonitor(io, host, options, async (client) => {
     if (options.dryRun === true) return previewUndrain(await checkHost(client), draining);
     await undrainHost(io, client, draining);
     return `${host} is back in service.`;
@@ -73,7 +72,7 @@ export async function undrain(io: Io, host: string, options: UndrainOptions): Pr
 }
 
 async function previewDrain(io: Io, host: string, options: ChangeOptions): Promise<number> {
-  const found = await askHost(io, host, options, checkHost);
+  const found = await withHostMonitor(io, host, options, checkHost);
   const moves = found.groups.filter(({ leads }) => leads).map(({ group }) => `${group} would move to another host.`);
   const mark = found.drain === null ? `${host} would be drained.` : `${host} is already ${drainText(found.drain)}.`;
   const lines = hasNoObstacle(found) ? [...moves, mark] : verdictOf(host, found);
@@ -92,24 +91,24 @@ function drainingOf(
   host: string,
   { owner, reason = '', force = false, json }: Partial<DrainOptions & UndrainOptions>,
 ): Draining {
-  const say = (line: string): void => void (json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
-  return { host, claim: { owner: owner ?? operatorName(io.env), reason, force }, say };
+  const log = (line: string): void => void (json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
+  return { host, claim: { owner: owner ?? operatorName(io.env), reason, force }, log };
 }
 
-/** If the host does not become safe to restart, a drain that began here is undone. */
+/** Rolls back a drain that this call started if the host does not become safe to restart. */
 export async function drainHost(io: Io, client: MonitorClient, draining: Draining): Promise<HostDocument> {
-  const before = await awaitHost(io, client, PATIENCE_MS.before, hasNoObstacle);
+  const before = await awaitHost(io, client, TIMEOUT_MS.before, hasNoObstacle);
   if (!hasNoObstacle(before)) return before;
-  const { host, claim, say } = draining;
+  const { host, claim, log } = draining;
   await post(client, '/api/v1/host/drain', claim);
   const owned = { ...draining, claim: { ...claim, force: false } };
   const undo = async (): Promise<boolean> => {
     if (before.is_drained) return false;
-    say(`Undoing the drain of ${host}.`);
+    log(`Undoing the drain of ${host}.`);
     await undrainHost(io, client, owned);
     return true;
   };
-  const found = await moveAll(io, client, owned, before.groups).catch(async (error: unknown) => {
+  const found = await drainGroups(io, client, owned, before.groups).catch(async (error: unknown) => {
     await undo();
     throw error;
   });
@@ -118,18 +117,18 @@ export async function drainHost(io: Io, client: MonitorClient, draining: Drainin
 }
 
 async function undrainHost(io: Io, client: MonitorClient, draining: Draining): Promise<void> {
-  const { host, claim, say } = draining;
+  const { host, claim, log } = draining;
   await undrainGroups(io, client, draining).catch((cause: unknown) => {
     if (!(cause instanceof AppError) || cause.code !== 'E_NOT_STEERED') throw cause;
-    if (claim.force) return say(`warning: ${cause.message}`);
+    if (claim.force) return log(`warning: ${cause.message}`);
     const hint = `${host} is still drained. Fix that and run ts undrain ${host} again, or skip these steps with --force.`;
     throw new AppError(cause.code, cause.message, { hint, cause });
   });
   await post(client, '/api/v1/host/undrain', claim);
 }
 
-/** Undoes what the drain did in each group, and leaves the mark. Rejects with AppError E_NOT_STEERED if a group refuses. */
-export async function undrainGroups(io: Io, client: MonitorClient, { claim, say }: Draining): Promise<void> {
+/** Reverts each group but leaves the host marked as drained. Rejects with E_NOT_STEERED if a group refuses. */
+export async function undrainGroups(io: Io, client: MonitorClient, { claim, log }: Draining): Promise<void> {
   const failures: string[] = [];
   for (const { group } of (await checkHost(client)).groups) {
     const done = await postInGroup(io, client, `${groupPath(group)}/undrain`, claim).catch((error: unknown) => {
@@ -138,62 +137,62 @@ export async function undrainGroups(io: Io, client: MonitorClient, { claim, say 
       failures.push(error.message);
       return null;
     });
-    if (done?.startsWith('Nothing') === false) say(`${group}: ${done}`);
+    if (done?.startsWith('Nothing') === false) log(`${group}: ${done}`);
   }
   if (failures.length > 0) throw new AppError('E_NOT_STEERED', failures.join('; '));
 }
 
-/** Asks the monitor of that host, at the HTTP port of the monitors that `ts` knows. */
-export async function askHost<T>(
+/** Connects to the monitor on `host`. The port defaults to that of the configured monitors. */
+export async function withHostMonitor<T>(
   io: Io,
   host: string,
   options: CommonOptions,
-  ask: (client: MonitorClient) => Promise<T>,
+  request: (client: MonitorClient) => Promise<T>,
 ): Promise<T> {
   const given = parseAddress(host);
   const [known = ''] = await listMonitors(io, options);
-  return askMonitors(
+  return withMonitor(
     io,
     { ...options, monitor: [joinAddress(given.host, given.port ?? parseMonitorAddress(known).port)] },
-    ask,
+    request,
   );
 }
 
-/** What a restart of the monitor's host would do. */
+/** Reports the impact of restarting the monitor's host. */
 export function checkHost(client: MonitorClient): Promise<HostDocument> {
   return client.get('/api/v1/host', hostDocumentSchema);
 }
 
-/** Asks for a change. @returns what was done, in words */
+/** Returns the monitor's description of the result. */
 export async function post(client: MonitorClient, path: string, body: object = {}): Promise<string> {
   return (await client.change('POST', path, { body, read: doneDocumentSchema })).text;
 }
 
 function postInGroup(io: Io, client: MonitorClient, path: string, claim: Draining['claim']): Promise<string> {
-  return retry(io, { codes: PASSING, timeoutMs: PATIENCE_MS.step }, () => post(client, path, claim));
+  return retry(io, { codes: TRANSIENT_CODES, timeoutMs: TIMEOUT_MS.step }, () => post(client, path, claim));
 }
 
-async function moveAll(
+async function drainGroups(
   io: Io,
   client: MonitorClient,
-  { host, claim, say }: Draining,
+  { host, claim, log }: Draining,
   groups: readonly HostGroupDocument[],
 ): Promise<HostDocument> {
   const timers = io.timers ?? systemTimers;
-  for (const [place, { group, engine, leads }] of groups.entries()) {
-    const [step, beganAtMs] = [`[${place + 1}/${groups.length}] ${group} (${engine})`, timers.nowMs()];
-    if (leads) say(`${step}: moving ...`);
+  for (const [index, { group, engine, leads }] of groups.entries()) {
+    const [step, startedAtMs] = [`[${index + 1}/${groups.length}] ${group} (${engine})`, timers.nowMs()];
+    if (leads) log(`${step}: moving ...`);
     const done = await postInGroup(io, client, `${groupPath(group)}/drain`, claim).catch((cause: unknown) => {
       if (!(cause instanceof AppError)) throw cause;
       const hint = `${host} is NOT safe to restart. Fix that, and run ts drain ${host} again.`;
       throw new AppError(cause.code, `${group} is not drained: ${cause.message}`, { hint, cause });
     });
-    say(`${step}: ${done}${leads ? ` (${Math.round(timers.nowMs() - beganAtMs)} ms)` : ''}`);
+    log(`${step}: ${done}${leads ? ` (${Math.round(timers.nowMs() - startedAtMs)} ms)` : ''}`);
   }
-  return awaitHost(io, client, PATIENCE_MS.after, ({ is_safe }) => is_safe);
+  return awaitHost(io, client, TIMEOUT_MS.after, ({ is_safe }) => is_safe);
 }
 
-/** @returns the last answer, also if it is not as wanted */
+/** On timeout, returns the last response. */
 async function awaitHost(
   { timers = systemTimers }: Io,
   client: MonitorClient,
@@ -212,7 +211,6 @@ function hasNoObstacle({ groups }: HostDocument): boolean {
   return groups.every(({ obstacle }) => obstacle === null);
 }
 
-/** Whether the host is safe to restart, and why not. */
 export function verdictOf(host: string, found: HostDocument): readonly string[] {
   const owner = found.drain === null ? [] : [`${host} is ${drainText(found.drain)}.`];
   if (found.is_safe)

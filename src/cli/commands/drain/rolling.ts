@@ -1,3 +1,5 @@
+// `ts rolling`: runs a command for each host while that host is drained, and stops at the first failure.
+
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -10,52 +12,62 @@ import type { MonitorClient } from '../../client/monitor-client.js';
 import { operatorName } from '../../client/operator.js';
 import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
-import { awaitAll, readGroups, readWaitMs, troubleOf, type WaitOptions } from './await-groups.js';
-import { askHost, checkHost, drainHost, PASSING, post, undrainGroups, verdictOf, type Draining } from './drain.js';
+import { awaitAll, readGroups, readTimeoutMs, faultOf, type WaitOptions } from './await-groups.js';
+import {
+  withHostMonitor,
+  checkHost,
+  drainHost,
+  TRANSIENT_CODES,
+  post,
+  undrainGroups,
+  verdictOf,
+  type Draining,
+} from './drain.js';
 
 interface RollingOptions extends WaitOptions {
   readonly resume: string | undefined;
 }
 
-/** Each run owns its drains under a name of its own, which begins like this. */
+/** Each run owns its drains under a unique name with this prefix. */
 const OWNER_PREFIX = 'rolling-';
 
-/** How long a fault may last before a run gives up, unless `--timeout` is shorter; in ms. */
+/** How long to tolerate a fault before aborting, unless `--timeout` is shorter. */
 const SHORT_FAULT_MS = 30_000;
 
-/** `ts rolling -- COMMAND`: runs the command for each host while that host is drained. It stops at the first failure. */
 export async function rolling(io: Io, command: readonly string[], options: RollingOptions): Promise<number> {
-  readWaitMs(options);
+  readTimeoutMs(options);
   const groups = await readGroups(io, options);
   const hosts = hostsOf(groups, options);
   const [first = ''] = hosts;
   const isTakeover = await mayTakeOver(io, options, { groups, first });
-  // The host at which a run has stopped may be the trouble, and the command may be its repair.
-  if (!isTakeover) await requireWell(io, options);
+  // The host where the earlier run stopped may be unhealthy, and the command may be what repairs it.
+  if (!isTakeover) await requireHealthy(io, options);
   const owner = `${OWNER_PREFIX}${randomBytes(4).toString('hex')} (${operatorName(io.env).slice(0, 64)})`;
-  const say = (line: string): void => void io.stdout.write(`${printable(line)}\n`);
-  for (const [place, host] of hosts.entries()) {
-    const words = command.map((word) => word.replaceAll('{host}', host));
-    say(`Host ${place + 1} of ${hosts.length}, ${host}: ${words.join(' ')}`);
+  const log = (line: string): void => void io.stdout.write(`${printable(line)}\n`);
+  for (const [index, host] of hosts.entries()) {
+    const args = command.map((arg) => arg.replaceAll('{host}', host));
+    log(`Host ${index + 1} of ${hosts.length}, ${host}: ${args.join(' ')}`);
     if (options.dryRun === true) continue;
-    const resume = `--resume ${hosts.slice(place).join(',')}`;
+    const resume = `--resume ${hosts.slice(index).join(',')}`;
     const reason = `if that ts rolling has ended, repeat it with ${resume}`;
-    const draining = { host, claim: { owner, reason, force: isTakeover && place === 0 }, say };
+    const draining = { host, claim: { owner, reason, force: isTakeover && index === 0 }, log };
     const advice = `To continue, repeat the command with ${resume}. To give up: ts undrain ${host} --force.`;
-    io.setLastWords?.(`\nts: interrupted. ${host} may still be drained, and its command may still run. ${advice}\n`);
-    await rollHost(io, options, draining, words).catch(async (cause: unknown) => {
+    io.setInterruptMessage?.(
+      `\nts: interrupted. ${host} may still be drained, and its command may still run. ${advice}\n`,
+    );
+    await rollHost(io, options, draining, args).catch(async (cause: unknown) => {
       if (!(cause instanceof AppError) || cause.code === 'E_NOT_OWNER') throw cause;
-      const found = await askHost(io, host, options, checkHost).catch(() => null);
+      const found = await withHostMonitor(io, host, options, checkHost).catch(() => null);
       const state = found === null ? 'may still be drained' : found.is_drained ? 'is still drained' : 'is not drained';
       const hint = `${host} ${state}, and the hosts after it are untouched. ${advice}`;
       throw new AppError(cause.code, cause.message, { hint, cause });
     });
   }
-  say(options.dryRun === true ? 'Nothing was changed.' : `All ${hosts.length} hosts are done, and all is well.`);
+  log(options.dryRun === true ? 'Nothing was changed.' : `All ${hosts.length} hosts are done, and all is well.`);
   return EXIT.ok;
 }
 
-/** The hosts of `--resume`; otherwise all, those with the most masters last. */
+/** The hosts given to `--resume`, or all hosts in ascending order of their number of masters. */
 function hostsOf(groups: readonly GroupDocument[], { resume }: RollingOptions): readonly string[] {
   const all = new Set(groups.flatMap(({ monitors }) => monitors.map(({ monitor }) => splitAddress(monitor).host)));
   if (resume !== undefined) {
@@ -71,7 +83,7 @@ function hostsOf(groups: readonly GroupDocument[], { resume }: RollingOptions): 
   return [...all].toSorted((a, b) => countOn(a) - countOn(b));
 }
 
-/** Whether the run resumes at a host that an earlier run has left drained. Throws AppError E_NOT_OWNER for any other drain. */
+/** Whether the run resumes at a host that an earlier run left drained. Throws E_NOT_OWNER for any other drain. */
 async function mayTakeOver(
   io: Io,
   options: RollingOptions,
@@ -80,7 +92,7 @@ async function mayTakeOver(
   const notes = groups.flatMap((group) => group.notes).filter(({ kind }) => kind === 'host-drained');
   const drained = new Set(notes.map(({ monitor }) => splitAddress(String(monitor)).host));
   for (const host of drained) {
-    const { drain } = await askHost(io, host, options, checkHost);
+    const { drain } = await withHostMonitor(io, host, options, checkHost);
     const isResumed = options.resume !== undefined && host === first && drain?.owner.startsWith(OWNER_PREFIX) === true;
     if (drain === null || isResumed) continue;
     throw new AppError('E_NOT_OWNER', `${host} is ${drainText(drain)}`, {
@@ -90,41 +102,43 @@ async function mayTakeOver(
   return options.resume !== undefined && drained.has(first);
 }
 
-function requireWell(io: Io, options: RollingOptions): Promise<void> {
-  return retry(io, { codes: ['E_UNSAFE'], timeoutMs: Math.min(5000, readWaitMs(options)) }, async () => {
-    const trouble = await firstTrouble(io, options, null);
-    if (trouble === null) return;
-    throw new AppError('E_UNSAFE', `not all is well: ${trouble}`, {
+function requireHealthy(io: Io, options: RollingOptions): Promise<void> {
+  return retry(io, { codes: ['E_UNSAFE'], timeoutMs: Math.min(5000, readTimeoutMs(options)) }, async () => {
+    const fault = await firstFault(io, options, null);
+    if (fault === null) return;
+    throw new AppError('E_UNSAFE', `not all is well: ${fault}`, {
       hint: 'ts show server says what to repair first.',
     });
   });
 }
 
-async function firstTrouble(io: Io, options: RollingOptions, drained: string | null): Promise<string | null> {
-  return (await readGroups(io, options)).flatMap((group) => troubleOf(group, drained) ?? [])[0] ?? null;
+async function firstFault(io: Io, options: RollingOptions, drained: string | null): Promise<string | null> {
+  return (await readGroups(io, options)).flatMap((group) => faultOf(group, drained) ?? [])[0] ?? null;
 }
 
-/** The mark is removed last: until all groups are well again, it keeps others from draining the next host. */
-async function rollHost(io: Io, options: RollingOptions, given: Draining, words: readonly string[]): Promise<void> {
-  const { host, say } = given;
+/** The drain is released last, so that nobody drains another host before all groups have recovered. */
+async function rollHost(io: Io, options: RollingOptions, given: Draining, args: readonly string[]): Promise<void> {
+  const { host, log } = given;
   const owned = { ...given, claim: { ...given.claim, force: false } };
-  const codes = [...PASSING, 'E_NOT_STEERED', 'E_UNREACHABLE'] as const;
-  const persist = (timeoutMs: number, ask: (client: MonitorClient) => Promise<unknown>): Promise<unknown> =>
-    retry(io, { codes, timeoutMs: Math.min(timeoutMs, readWaitMs(options)) }, () => askHost(io, host, options, ask));
+  const codes = [...TRANSIENT_CODES, 'E_NOT_STEERED', 'E_UNREACHABLE'] as const;
+  const persist = (timeoutMs: number, request: (client: MonitorClient) => Promise<unknown>): Promise<unknown> =>
+    retry(io, { codes, timeoutMs: Math.min(timeoutMs, readTimeoutMs(options)) }, () =>
+      withHostMonitor(io, host, options, request),
+    );
   if (given.claim.force) await persist(SHORT_FAULT_MS, (client) => post(client, '/api/v1/host/drain', given.claim));
   await persist(SHORT_FAULT_MS, async (client) => {
     const found = await drainHost(io, client, owned);
     if (!found.is_safe) throw new AppError('E_UNSAFE', verdictOf(host, found).join(' '));
   });
-  await runFor(io, host, words);
+  await runFor(io, host, args);
   await persist(Number.POSITIVE_INFINITY, (client) => undrainGroups(io, client, owned));
-  await awaitAll(io, options, () => firstTrouble(io, options, host));
+  await awaitAll(io, options, () => firstFault(io, options, host));
   await persist(SHORT_FAULT_MS, (client) => post(client, '/api/v1/host/undrain', owned.claim));
-  say(`${host} is back in service.`);
+  log(`${host} is back in service.`);
 }
 
-async function runFor({ env }: Io, host: string, [program = '', ...words]: readonly string[]): Promise<void> {
-  const child = spawn(program, words, { stdio: 'inherit', env: { ...env, QUORATE_HOST: host } });
+async function runFor({ env }: Io, host: string, [program = '', ...args]: readonly string[]): Promise<void> {
+  const child = spawn(program, args, { stdio: 'inherit', env: { ...env, QUORATE_HOST: host } });
   const problem = await once(child, 'exit').then(
     () => (child.exitCode === 0 ? null : `it has ended with ${child.exitCode ?? child.signalCode}`),
     String,

@@ -16,7 +16,7 @@ interface CheckOptions {
   readonly json: boolean | undefined;
 }
 
-/** `ts check config FILE`: reads the file as the daemon would and checks this host for it, but starts nothing. */
+/** Reads the file as the daemon would, but starts nothing. */
 export async function checkConfig(io: Io, file: string, options: CheckOptions): Promise<number> {
   const config = readGiven(file);
   if (options.json !== true) return printFindings(io, config, file, options);
@@ -32,13 +32,13 @@ async function printFindings(io: Io, config: MonitorConfig, file: string, option
   for (const warning of [...warnings, ...readDrift(config, file)]) io.stderr.write(`warning: ${printable(warning)}\n`);
   const names = groups.map(({ name, servers }) => `${name} (${countText(servers.length, 'server')})`);
   io.stdout.write(`${file} is right: monitor ${monitor}, groups ${names.join(', ')}\n`);
-  const exitCode = options.offline === true ? EXIT.ok : await tellOfHost(io, config, file);
+  const exitCode = options.offline === true ? EXIT.ok : await printHostCheck(io, config, file);
   if (config.tls === null || !hasExpired(config.tls.cert, Date.now())) return exitCode;
   io.stderr.write('this monitor is not ready: its certificate has expired\n');
   return EXIT.degraded;
 }
 
-/** Replaces the daemon's hint for a refused file, because that hint is about starting the daemon. */
+/** Replaces the error's hint, which refers to starting the daemon. */
 function readGiven(file: string): MonitorConfig {
   try {
     return readConfig(file, { hostName: hostname() });
@@ -60,8 +60,8 @@ function hintFor({ code, cause }: AppError): string {
     : 'Correct these lines.';
 }
 
-/** If the configuration is for another host, no host is checked. */
-async function tellOfHost(io: Io, config: MonitorConfig, file: string): Promise<number> {
+/** Skips the checks if the configuration is for another host. */
+async function printHostCheck(io: Io, config: MonitorConfig, file: string): Promise<number> {
   const check = await checkHost(io, config, file);
   if (check === null) {
     io.stderr.write(`note: ${config.address} is not an address of this host, so only the file was checked\n`);
@@ -82,17 +82,16 @@ function countText(count: number, one: string, many = `${one}s`): string {
   return count === 1 ? `1 ${one}` : `${count} ${many}`;
 }
 
-/** The result of checking a host for its configuration. */
 interface HostCheck {
-  /** One line each: `problem: ` or `warning: `, the place in the file, what is wrong, what to do. Or `change: `. */
+  /** One per finding, prefixed with `problem:`, `warning:` or `change:`. */
   readonly lines: readonly string[];
-  /** How many lines name a problem that keeps this host from doing what the configuration says. */
+  /** The number of problems that prevent this host from running the configuration. */
   readonly obstacles: number;
-  /** Virtual addresses that may come to this host. */
+  /** The number of virtual addresses that this host may hold. */
   readonly addresses: number;
 }
 
-/** Checks this host, if the configuration is for it; null when it is for another one. */
+/** Returns null if the configuration is for another host. */
 async function checkHost(io: Io, config: MonitorConfig, file: string): Promise<HostCheck | null> {
   const host = io.host ?? (await systemHost(io));
   if (!host.isOwnAddress(config.address)) return null;

@@ -8,15 +8,15 @@ import { engineOf } from '../../../engines/registry.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
 import { printable } from '../../../platform/values/printable.js';
-import { askMonitors, type ShowOptions } from '../../client/session.js';
-import { askGroups } from '../../client/questions.js';
+import { withMonitor, type ShowOptions } from '../../client/session.js';
+import { fetchGroups } from '../../client/requests.js';
 import type { Io } from '../../terminal/io.js';
 import { renderJson } from '../../terminal/json-output.js';
-import { groupsNamed, readOwnConfig } from './own-config.js';
+import { groupsNamed, readLocalConfig } from './local-config.js';
 
-/** `ts check replication`: writes a marker on the master of each group, with the login in this host's configuration. */
+/** Writes a marker on each group's master, using the credentials in the local configuration. */
 export async function checkReplication(io: Io, options: ShowOptions): Promise<number> {
-  const groups = groupsNamed(readOwnConfig(io, options).groups, options.group).filter(
+  const groups = groupsNamed(readLocalConfig(io, options).groups, options.group).filter(
     (group) => verifierOf(group) !== undefined,
   );
   if (groups.length === 0) {
@@ -42,7 +42,7 @@ function verifierOf({ engine, isWatched }: GroupConfig) {
 }
 
 async function stepsOf(io: Io, options: ShowOptions, group: GroupConfig): Promise<readonly VerifyStep[]> {
-  const [document] = await askMonitors(io, options, (client) => askGroups(client, group.name));
+  const [document] = await withMonitor(io, options, (client) => fetchGroups(client, group.name));
   const withRole = (role: string) =>
     (document?.servers ?? [])
       .filter((each) => each.role === role)

@@ -8,8 +8,8 @@ import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { runningKeepalived } from '../../../host/virtual-address/keepalived/keepalived-process.js';
 
-/** The present content of a file; null when there is none. Throws AppError E_KEEPALIVED_FILE when it cannot be read. */
-export async function readPresent(file: string): Promise<string | null> {
+/** Returns null if the file does not exist. Throws E_KEEPALIVED_FILE if it is unreadable. */
+export async function readExisting(file: string): Promise<string | null> {
   try {
     return await readFile(file, 'utf8');
   } catch (error) {
@@ -19,8 +19,8 @@ export async function readPresent(file: string): Promise<string | null> {
 }
 
 /**
- * Replaces the text of a file: as a whole or not at all, even if the power fails. The file keeps its permissions. A new
- * file is readable for everybody; if it has a secret, only for root and its group. Throws AppError E_KEEPALIVED_FILE.
+ * Replaces the file atomically and durably, preserving its owner and mode. A new file is world-readable unless it
+ * contains a secret. Throws E_KEEPALIVED_FILE.
  */
 export async function replaceFile(named: string, text: string, hasSecret: boolean): Promise<void> {
   const file = await realpath(named).catch(() => named);
@@ -39,12 +39,12 @@ export async function replaceFile(named: string, text: string, hasSecret: boolea
   }
 }
 
-interface Rights {
+interface Permissions {
   readonly mode: number;
   readonly owner: { readonly uid: number; readonly gid: number } | null;
 }
 
-async function writeDurably(file: string, text: string, { mode, owner }: Rights): Promise<void> {
+async function writeDurably(file: string, text: string, { mode, owner }: Permissions): Promise<void> {
   await rm(file, { force: true });
   const handle = await open(file, 'wx', 0o600);
   try {
@@ -66,17 +66,16 @@ function fileError(what: 'read' | 'write', file: string, cause: unknown): AppErr
   return new AppError('E_KEEPALIVED_FILE', `cannot ${what} ${file}: ${reason}`, { cause, hint });
 }
 
-/** Whether keepalived itself accepts a file. */
 export type KeepalivedVerdict =
   | { readonly kind: 'accepted' }
-  /** It is not installed here. */
+  /** keepalived is not installed. */
   | { readonly kind: 'missing' }
   | { readonly kind: 'refused'; readonly output: string };
 
 const CHECK_TIMEOUT_MS = 10_000;
 const MAX_OUTPUT_BYTES = 256 * 1024;
 
-/** Runs `keepalived -t` on a text. It finds interfaces and addresses only on the host that the text is for. */
+/** Runs `keepalived -t`. It looks up interfaces and addresses, so the text must be the local host's. */
 export async function checkWithKeepalived(program: string | null, text: string): Promise<KeepalivedVerdict> {
   if (program === null) return { kind: 'missing' };
   const directory = await mkdtemp(join(tmpdir(), 'quorate-keepalived-'));
@@ -94,17 +93,14 @@ function run(program: string, file: string): Promise<KeepalivedVerdict> {
   return new Promise((resolve) => {
     execFile(program, ['-t', '-f', file], limits, (error, stdout, stderr) => {
       if (error === null) return resolve({ kind: 'accepted' });
-      const said = `${stdout}${stderr}`.replaceAll(`${file}: `, '').trim();
+      const output = `${stdout}${stderr}`.replaceAll(`${file}: `, '').trim();
       const late = error.killed === true ? `it took longer than ${CHECK_TIMEOUT_MS} ms` : error.message;
-      return resolve({ kind: 'refused', output: said === '' ? late : said });
+      return resolve({ kind: 'refused', output: output === '' ? late : output });
     });
   });
 }
 
-/**
- * Asks the running keepalived to read its file again. Throws AppError E_KEEPALIVED when none runs: an old PID in the
- * file may now belong to another process, which the signal could end.
- */
+/** Throws E_KEEPALIVED if keepalived is not running: a stale PID may belong to a process that SIGHUP would kill. */
 export async function reloadKeepalived(pidFile: string): Promise<number> {
   const pid = await runningKeepalived(pidFile);
   if (pid === null) {

@@ -1,3 +1,5 @@
+// `ts lost show --sql` and `--csv`. Rows are read from the local disk; monitors never send them over the network.
+
 import { createReadStream, existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { LostTable } from '../../../engines/contract/diverged-writes.js';
@@ -5,13 +7,12 @@ import { AppError, EXIT } from '../../../platform/errors.js';
 import type { GroupOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { findDivergence } from '../../client/divergences.js';
-import { readOwnConfig } from './own-config.js';
+import { readLocalConfig } from './local-config.js';
 
 interface LostRowsOptions extends GroupOptions {
   readonly csv: string | undefined;
 }
 
-/** `ts lost show --sql` and `--csv`. The rows are read from this host's disk: no monitor sends them over the network. */
 export async function printLostRows(io: Io, id: string, options: LostRowsOptions): Promise<number> {
   const { monitor, entry } = await findDivergence(io, options, id);
   const { tables } = entry;
@@ -19,7 +20,7 @@ export async function printLostRows(io: Io, id: string, options: LostRowsOptions
     throw new AppError('E_USAGE', `${id} has no tables`, { hint: `ts lost show ${id} names its files.` });
   const names = options.csv === undefined ? tables.map(({ sql }) => sql) : [tableNamed(tables, options.csv).csv];
   const directory = join(
-    readOwnConfig(io, options).lostAndFound.directory,
+    readLocalConfig(io, options).lostAndFound.directory,
     encodeURIComponent(entry.group),
     basename(id),
   );
@@ -33,7 +34,7 @@ export async function printLostRows(io: Io, id: string, options: LostRowsOptions
   return EXIT.ok;
 }
 
-/** The name may lack the database, and the schema. */
+/** The database and schema qualifiers are optional. */
 function tableNamed(tables: readonly LostTable[], name: string): LostTable {
   const wholeName = ({ database, table }: LostTable): string => `${database}.${table}`;
   const [found, other] = tables.filter((each) => `.${wholeName(each)}`.endsWith(`.${name}`));

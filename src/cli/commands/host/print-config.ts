@@ -1,10 +1,11 @@
+// `ts print config`: converts a sentinel.conf to a quorate.yaml.
+
 import type { MonitorId } from '../../../../sentinel/index.js';
 import { canonicalHost, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
 import { printableLines } from '../../../platform/values/printable.js';
 
-/** `ts print config SENTINEL_CONF`: turns the configuration of a redis-sentinel into a quorate.yaml. */
 export async function printConfig(
   io: Io,
   file: string,

@@ -4,42 +4,39 @@ import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
 import type { GroupOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
-import { groupsNamed, ownConfigFile, readOwnConfig } from './own-config.js';
+import { groupsNamed, localConfigFile, readLocalConfig } from './local-config.js';
 import { hostOf, type ServerId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
 import { shownAddresses } from '../../../platform/endpoint/host-port.js';
 import { engineOf } from '../../../engines/registry.js';
 
-/** `ts print haproxy`: prints a haproxy.cfg that sends clients to the master, and readers to the replicas. */
 export async function printHaproxy(io: Io, options: GroupOptions): Promise<number> {
-  const { groups, httpPort } = readOwnConfig(io, options);
+  const { groups, httpPort } = readLocalConfig(io, options);
   const wanted = groupsNamed(groups, options.group);
-  const tls = (await readHostConfig(ownConfigFile(io, options)))?.tls ?? null;
+  const tls = (await readHostConfig(localConfigFile(io, options)))?.tls ?? null;
   const caFile = tls === null ? null : (tls.caFile ?? '@system-ca');
   io.stdout.write(haproxyFile({ groups, wanted, httpPort, caFile }));
   return EXIT.ok;
 }
 
-/** What a haproxy.cfg is made of. */
 export interface HaproxySource {
-  /** All groups of the configuration: the port of a group follows from its place. */
+  /** All configured groups. A group's index determines its ports. */
   readonly groups: readonly GroupConfig[];
-  /** The groups in the file. */
+  /** The groups to include in the output. */
   readonly wanted: readonly GroupConfig[];
-  /** The HTTP port of every monitor. */
   readonly httpPort: number;
-  /** The authority that signs the monitors' certificates, as a file; null where the monitors speak no TLS. */
+  /** The CA of the monitors' certificates; null if TLS is off. */
   readonly caFile: string | null;
 }
 
-/** The port of the first listener. The others follow, two for each group. */
+/** Each group uses two consecutive ports. */
 const FIRST_PORT = 5000;
 
-/** The complete haproxy.cfg, for HAProxy 2.2 and later; pure. */
+/** Requires HAProxy 2.2 or later. */
 function haproxyFile(source: HaproxySource): string {
-  const sections = source.groups.flatMap((group, place) => {
+  const sections = source.groups.flatMap((group, index) => {
     if (!source.wanted.includes(group)) return [];
-    const port = FIRST_PORT + 2 * place;
+    const port = FIRST_PORT + 2 * index;
     if (group.isActiveActive === true) return membersListener(group, port, source);
     return [
       masterListener(group, port, source),
@@ -82,7 +79,7 @@ defaults
     timeout server 1h
 `;
 
-/** Whether there are replicas with data. Processes without data are a leader and its standbys. */
+/** Engines without data have standbys rather than readable replicas. */
 function hasReaders({ engine }: GroupConfig): boolean {
   const kind = engineOf(engine);
   return kind.elects === 'servers' || kind.hasData;
@@ -106,7 +103,7 @@ listen ${group.name}-replicas
     bind 127.0.0.1:${port}
     use_backend ${group.name}-master if { nbsrv(${group.name}-replicas) eq 0 }
     balance random
-${loyalClients(group, '/replica', source)}`;
+${stickyBackend(group, '/replica', source)}`;
 }
 
 function processesListener(group: GroupConfig, port: number, source: HaproxySource): string {
@@ -115,7 +112,7 @@ function processesListener(group: GroupConfig, port: number, source: HaproxySour
 listen ${group.name}-all
     bind 127.0.0.1:${port}
     balance roundrobin
-${loyalClients(group, '/health', source)}`;
+${stickyBackend(group, '/health', source)}`;
 }
 
 function membersListener(group: GroupConfig, port: number, source: HaproxySource): string {
@@ -124,11 +121,11 @@ function membersListener(group: GroupConfig, port: number, source: HaproxySource
 listen ${group.name}
     bind 127.0.0.1:${port}
     balance roundrobin
-${loyalClients(group, '/readiness', source)}`;
+${stickyBackend(group, '/readiness', source)}`;
 }
 
-/** Every client host stays with one server, as long as the probe finds that server well. */
-function loyalClients(group: GroupConfig, probe: string, source: HaproxySource): string {
+/** Pins each client host to one server for as long as that server is healthy. */
+function stickyBackend(group: GroupConfig, probe: string, source: HaproxySource): string {
   return `    stick-table type ipv6 size 100k expire 30m
     stick on src
     option httpchk OPTIONS ${probe}?group=${group.name}
@@ -137,7 +134,7 @@ function loyalClients(group: GroupConfig, probe: string, source: HaproxySource):
 ${serverLines(group)}`;
 }
 
-/** The monitor on the host of each server is asked, not the server itself. */
+/** Health checks go to each server's local monitor, not to the server. */
 function checks({ httpPort, caFile }: HaproxySource): string {
   return `check port ${httpPort}${caFile === null ? '' : ` check-ssl verify required ca-file "${caFile}"`}`;
 }
@@ -145,17 +142,17 @@ function checks({ httpPort, caFile }: HaproxySource): string {
 function serverLines(group: GroupConfig): string {
   const shown = shownAddresses(group.servers);
   const lines = group.servers.map((server) => {
-    // HAProxy allows no brackets in names.
+    // HAProxy does not allow brackets in names.
     const line = `    server ${shown(server).replace(/[[\]]/g, '')} ${server}\n`;
-    return isJudged(server, group) ? line : `${NOT_JUDGED}${line}`;
+    return hasLocalMonitor(server, group) ? line : `${NO_LOCAL_MONITOR}${line}`;
   });
   return lines.join('');
 }
 
-const NOT_JUDGED = '    # Check: the next server gets no connections: its host has no monitor, or several servers.\n';
+const NO_LOCAL_MONITOR =
+  '    # Check: the next server gets no connections: its host has no monitor, or several servers.\n';
 
-/** Whether there is a monitor that answers for this server. */
-function isJudged(server: ServerId, { servers, voters }: GroupConfig): boolean {
+function hasLocalMonitor(server: ServerId, { servers, voters }: GroupConfig): boolean {
   const host = hostOf(server);
   return voters.some((voter) => hostOf(voter) === host) && servers.filter((each) => hostOf(each) === host).length === 1;
 }

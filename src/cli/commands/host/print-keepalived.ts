@@ -1,11 +1,13 @@
+// `ts print keepalived`: prints keepalived.conf for one or all hosts, or installs the local file.
+
 import { movedGroups, type KeepalivedFile } from '../../../host/virtual-address/keepalived/keepalived-files.js';
 import { findKeepalived } from '../../../host/virtual-address/keepalived/keepalived-process.js';
 import { canonicalHost } from '../../../platform/endpoint/host-port.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
-import { readPresent, replaceFile, checkWithKeepalived, reloadKeepalived } from './keepalived-install.js';
-import { readOwnConfig } from './own-config.js';
+import { readExisting, replaceFile, checkWithKeepalived, reloadKeepalived } from './keepalived-install.js';
+import { readLocalConfig } from './local-config.js';
 import type { GroupOptions } from '../../client/session.js';
 import { printableLines } from '../../../platform/values/printable.js';
 
@@ -16,20 +18,19 @@ interface PrintOptions extends GroupOptions {
   readonly dryRun: boolean | undefined;
 }
 
-/** `ts print keepalived`: prints keepalived.conf for every host, or for one; `--write` installs the file of this host. */
 export async function printKeepalived(io: Io, options: PrintOptions): Promise<number> {
-  requireRightOptions(options);
-  const config = readOwnConfig(io, options);
+  validateOptions(options);
+  const config = readLocalConfig(io, options);
   const { keepalivedFiles } = await import('../../../host/virtual-address/keepalived/keepalived-files.js');
   const files = keepalivedFiles({ ...config, groups: wantedGroups(config, options) });
-  if (options.write === true) return writeOwn(io, { config, files, options });
+  if (options.write === true) return installLocal(io, { config, files, options });
   const shown = options.host === undefined ? files : [findHost(files, options.host)];
   io.stdout.write(shown.map(({ text }) => text).join('\n'));
-  const own = shown.find(({ host }) => host === config.address);
-  return own === undefined ? EXIT.ok : checkOwn(io, own, '');
+  const local = shown.find(({ host }) => host === config.address);
+  return local === undefined ? EXIT.ok : validateLocal(io, local, '');
 }
 
-function requireRightOptions({ write = false, reload = false, group, host }: PrintOptions): void {
+function validateOptions({ write = false, reload = false, group, host }: PrintOptions): void {
   if (reload && !write) throw usage('--reload needs --write', 'Add --write, or run systemctl reload keepalived.');
   if (write && (group !== undefined || host !== undefined)) {
     throw usage(
@@ -60,42 +61,42 @@ function findHost(files: readonly KeepalivedFile[], named: string): KeepalivedFi
   throw usage(`${named} is not a host of these groups`, `The hosts are: ${files.map(({ host }) => host).join(', ')}.`);
 }
 
-interface Writing {
+interface Installation {
   readonly config: MonitorConfig;
   readonly files: readonly KeepalivedFile[];
   readonly options: PrintOptions;
 }
 
-/** Shows the difference before it changes anything, and writes nothing that keepalived refuses. */
-async function writeOwn(io: Io, { config, files, options }: Writing): Promise<number> {
-  const own = files.find(({ host }) => host === config.address);
-  if (own === undefined || config.keepalived === null) {
+/** Prints the diff first, and never installs a file that keepalived rejects. */
+async function installLocal(io: Io, { config, files, options }: Installation): Promise<number> {
+  const local = files.find(({ host }) => host === config.address);
+  if (local === undefined || config.keepalived === null) {
     throw usage(`${config.address} has no server of these groups`, 'Run this on a host that has one.');
   }
   const { configFile, pidFile } = config.keepalived;
-  const present = await readPresent(configFile);
-  if (present === own.text) io.stdout.write(`${configFile} is up to date\n`);
+  const existing = await readExisting(configFile);
+  if (existing === local.text) io.stdout.write(`${configFile} is up to date\n`);
   else {
-    io.stdout.write(printableLines(await differenceOf(configFile, present ?? '', own.text)));
-    const code = await checkOwn(io, own, 'Nothing was written. ');
+    io.stdout.write(printableLines(await differenceOf(configFile, existing ?? '', local.text)));
+    const code = await validateLocal(io, local, 'Nothing was written. ');
     if (code !== EXIT.ok || options.dryRun === true) return code;
     const hasSecret = movedGroups(config).some(({ keepalived }) => keepalived.password !== null);
-    await replaceFile(configFile, own.text, hasSecret);
+    await replaceFile(configFile, local.text, hasSecret);
     io.stdout.write(`${configFile} is written\n`);
   }
   if (options.reload === true && options.dryRun !== true) {
     io.stdout.write(`keepalived (process ${await reloadKeepalived(pidFile)}) reads it again\n`);
-  } else if (present !== own.text) io.stdout.write('To use it: systemctl reload keepalived\n');
+  } else if (existing !== local.text) io.stdout.write('To use it: systemctl reload keepalived\n');
   return EXIT.ok;
 }
 
-async function differenceOf(file: string, present: string, wanted: string): Promise<string> {
+async function differenceOf(file: string, existing: string, wanted: string): Promise<string> {
   const { createTwoFilesPatch } = await import('diff');
-  return createTwoFilesPatch(file, `${file} (new)`, present, wanted, undefined, undefined, { context: 3 });
+  return createTwoFilesPatch(file, `${file} (new)`, existing, wanted, undefined, undefined, { context: 3 });
 }
 
-/** Reports on standard error, because standard output is for the file. `outcome`: what happened to a refused file. */
-async function checkOwn(io: Io, { host, text }: KeepalivedFile, outcome: string): Promise<number> {
+/** Reports on stderr, because stdout carries the file. `outcome` prefixes the hint if the file is rejected. */
+async function validateLocal(io: Io, { host, text }: KeepalivedFile, outcome: string): Promise<number> {
   const program = io.keepalived === undefined ? findKeepalived() : io.keepalived;
   const verdict = await checkWithKeepalived(program, text);
   switch (verdict.kind) {

@@ -1,3 +1,5 @@
+// Runs a program under a guard, so that neither it nor its descendants can outlive the lease or the wrapper.
+
 import { ProcessTree } from '../../../platform/processes/process-tree.js';
 import type { Timers } from '../../../platform/timers.js';
 
@@ -5,13 +7,12 @@ export interface GuardedProgramOptions {
   readonly command: readonly string[];
   readonly timers: Timers;
   readonly say: (text: string) => void;
-  /** The guard has ended, or could not be started. The program does not run any more. */
+  /** The guard exited or failed to start. The program is no longer running. */
   readonly onGuardLost: (reason: string) => void;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A program that cannot outlive its lease, or its wrapper. Nor can any process that it starts. */
 export class GuardedProgram {
   readonly #options: GuardedProgramOptions;
   #tree: ProcessTree | null = null;
@@ -21,12 +22,12 @@ export class GuardedProgram {
     this.#options = options;
   }
 
-  /** That of its guard, which ends last. Undefined while it does not run. */
+  /** The process group of the guard, which exits last. Undefined while the program is not running. */
   get processGroup(): number | undefined {
     return this.#tree?.guard.pid;
   }
 
-  /** Resolves with the exit code, as a shell gives it, when none of its processes is left. */
+  /** Resolves with a shell-style exit code once all of the program's processes have exited. */
   start(env: Environment, leaseMs: number | null): Promise<number> {
     const { command, timers, say, onGuardLost } = this.#options;
     const onStuck = (processId: string): void =>
@@ -42,7 +43,7 @@ export class GuardedProgram {
     return ended;
   }
 
-  /** It is killed after this time, unless that is changed before. Null: there is no limit. */
+  /** Resets the time until the guard kills the program. Null removes the deadline. */
   allow(leaseMs: number | null): void {
     this.#tree?.killAfter(leaseMs);
   }
@@ -51,7 +52,9 @@ export class GuardedProgram {
     this.#tree?.signal(signal);
   }
 
-  /** Asks it to end, and lets the guard kill it after the limit. Resolves when none of its processes is left. */
+  /**
+   * Sends SIGTERM, and lets the guard kill the program after the timeout. Resolves once all its processes have exited.
+   */
   async stop(timeoutMs: number): Promise<void> {
     if (timeoutMs > 0) this.#tree?.terminate();
     this.allow(timeoutMs);

@@ -1,3 +1,5 @@
+// `ts run`: runs a program as a member of an application group or, without a program, the agent of a command group.
+
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { constants, hostname } from 'node:os';
@@ -8,9 +10,9 @@ import { AppError, EXIT } from '../../../platform/errors.js';
 import { systemTimers } from '../../../platform/timers.js';
 import { duration } from '../../../platform/values/quantity.js';
 import type { GroupOptions } from '../../client/session.js';
-import { DEFAULT_CONFIG_FILE, readGroupPlace } from '../../client/host-config.js';
+import { DEFAULT_CONFIG_FILE, readRunConfig } from '../../client/host-config.js';
 import type { Io } from '../../terminal/io.js';
-import { Wrapper, type Manner } from './wrapper.js';
+import { Wrapper, type RunMode } from './wrapper.js';
 
 interface RunOptions extends GroupOptions {
   readonly standby: boolean | undefined;
@@ -24,20 +26,19 @@ interface RunOptions extends GroupOptions {
   readonly fingerprint: readonly string[] | undefined;
 }
 
-/** `ts run --group G -- COMMAND`: runs a program as a member of an application group; without one, the agent of a group. */
 export async function run(io: Io, command: readonly string[], options: RunOptions): Promise<number> {
   const { group } = options;
   if (group === undefined) throw usage('say to which group the program belongs', 'Add --group NAME.');
-  const manner = mannerOf(options);
-  const { dataDir, engine } = await readGroupPlace(options.config ?? io.configFile ?? DEFAULT_CONFIG_FILE, group);
+  const mode = modeOf(options);
+  const { dataDir, engine } = await readRunConfig(options.config ?? io.configFile ?? DEFAULT_CONFIG_FILE, group);
   if (engine !== (command.length > 0 ? 'app' : 'command')) {
     const hint = 'A group with engine: app needs a command after --. One with engine: command needs none.';
     throw usage(`the group ${group} has the engine ${engine}`, hint);
   }
   const stop = new AbortController();
   io.onStop?.(() => stop.abort());
-  const place = {
-    // At a boot the directory of the socket may come after this program.
+  const context = {
+    // Resolved lazily: at boot, the socket's directory may not exist yet.
     socket: () => memberSocketOf(dataDir, group),
     env: { ...io.env, QUORATE_GROUP: group },
     timers: io.timers ?? systemTimers,
@@ -45,35 +46,35 @@ export async function run(io: Io, command: readonly string[], options: RunOption
     signal: stop.signal,
   };
   try {
-    if (command.length === 0) return await runAgent(io, options, place);
+    if (command.length === 0) return await runAgent(io, options, context);
     const identity = { name: options.name, role: options.role, fingerprint: fingerprintOf(options.fingerprint) };
-    return await new Wrapper({ ...place, command, manner, identity, health: urlOf('--health', options.health) }).run();
+    return await new Wrapper({ ...context, command, mode, identity, health: urlOf('--health', options.health) }).run();
   } catch (cause) {
     if (!(cause instanceof Refusal)) throw cause;
     throw new AppError('E_NOT_ELIGIBLE', `the monitor does not take this member: ${cause.message}`, { cause });
   }
 }
 
-type Place = Omit<ConstructorParameters<typeof Wrapper>[0], 'command' | 'manner' | 'identity' | 'health'>;
+type RunContext = Omit<ConstructorParameters<typeof Wrapper>[0], 'command' | 'mode' | 'identity' | 'health'>;
 
-async function runAgent(io: Io, options: RunOptions, place: Place): Promise<number> {
-  const { groupsNamed, ownConfigFile, readOwnConfig } = await import('../host/own-config.js');
+async function runAgent(io: Io, options: RunOptions, context: RunContext): Promise<number> {
+  const { groupsNamed, localConfigFile, readLocalConfig } = await import('../host/local-config.js');
   const { readConfig } = await import('../../../config/read.js');
   const { CommandAgent } = await import('../../../engines/command/agent.js');
-  const config = readOwnConfig(io, options);
+  const config = readLocalConfig(io, options);
   const [group] = groupsNamed(config.groups, options.group);
   const settings = group?.engineKeys['command'] as CommandSettings;
-  const env = { ...place.env, QUORATE_HOST: config.address };
+  const env = { ...context.env, QUORATE_HOST: config.address };
   const lists = ({ groups }: typeof config, server: string): boolean =>
     groups.some(({ name, servers }) => name === options.group && servers.some((each) => each === server));
-  // A host that has joined since the start needs no restart of the agent.
+  // Rereads the file, so that adding a host does not require restarting the agent.
   const isListed = (server: string): boolean =>
-    lists(config, server) || lists(readConfig(ownConfigFile(io, options), { hostName: hostname() }), server);
-  await new CommandAgent({ ...place, env, settings, isListed, leaseMs: group?.lease?.lengthMs ?? 0 }).run();
+    lists(config, server) || lists(readConfig(localConfigFile(io, options), { hostName: hostname() }), server);
+  await new CommandAgent({ ...context, env, settings, isListed, leaseMs: group?.lease?.lengthMs ?? 0 }).run();
   return EXIT.ok;
 }
 
-function mannerOf({ standby, signal, hook, url, every }: RunOptions): Manner {
+function modeOf({ standby, signal, hook, url, every }: RunOptions): RunMode {
   if ([standby, signal, hook, url, every].filter((each) => each !== undefined).length > 1)
     throw usage('--standby, --signal, --hook, --url and --every exclude each other', 'Keep one of them.');
   if (hook !== undefined) return { kind: 'hook', hook };

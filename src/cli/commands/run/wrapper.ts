@@ -1,3 +1,5 @@
+// Runs an unmodified program as leader or standby, and notifies it of role changes.
+
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,8 +9,8 @@ import { runToEnd } from '../../../platform/processes/run-command.js';
 import { pause, type Timers } from '../../../platform/timers.js';
 import { GuardedProgram } from './guarded-program.js';
 
-/** When the program runs, and how it hears of a new role. */
-export type Manner =
+/** When the program runs, and how it learns of a role change. */
+export type RunMode =
   | { readonly kind: 'leader-only' | 'restart' }
   | { readonly kind: 'every'; readonly periodMs: number }
   | { readonly kind: 'signal'; readonly signal: number }
@@ -17,41 +19,40 @@ export type Manner =
 
 export interface WrapperOptions {
   readonly command: readonly string[];
-  readonly manner: Manner;
+  readonly mode: RunMode;
   readonly identity: Pick<MemberOptions, 'name' | 'role' | 'fingerprint'>;
-  /** The URL that shows whether the program is well. */
+  /** The URL of the program's health check. */
   readonly health: string | undefined;
   readonly socket: MemberOptions['socket'];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly timers: Timers;
   readonly say: (text: string) => void;
-  /** Ends the program and the wrapper. */
+  /** Stops the program and the wrapper. */
   readonly signal: AbortSignal;
 }
 
-/** How long a standby has to end, and how long a program has to take its role as the leader, in ms. */
-const PATIENCE_MS = 10_000;
-/** How long the health check may fail after it has worked, and before that, in ms. */
+/** Time allowed for a standby to exit, or for a program to confirm its promotion. */
+const GRACE_MS = 10_000;
+/** How long the health check may fail: `first` until its first success, `later` afterwards. */
 const UNHEALTHY_MS = { later: 5000, first: 120_000 };
-/** A program needs this long after its start to install its handler for a signal, in ms. */
+/** Time allowed for a new process to install its signal handler. */
 const SIGNAL_AFTER_MS = 1000;
 
-/** Runs a program as leader or standby. A leader that does not confirm that it has stopped is killed. */
+/** A leader that does not confirm its demotion is killed. */
 export class Wrapper {
   readonly #options: WrapperOptions;
   readonly #program: GuardedProgram;
   readonly #member: Member;
   readonly #directory = mkdtempSync(join(tmpdir(), 'quorate-run-'));
   readonly #done = new AbortController();
-  /** Whether the program may be doing the work of the leader. */
+  /** Whether the program may be acting as leader. */
   #isWorking = false;
-  /** Whether the wrapper is ending the program. */
   #isStopping = false;
   #startedAtMs = 0;
-  /** When the last health check began, if it has worked; otherwise null. */
+  /** Start time of the last health check; null if it failed. */
   #healthyAtMs: number | null = null;
-  #telling: Promise<unknown> = Promise.resolve();
-  /** Kills a hook that is still promoting when the role is gone. */
+  #notifying: Promise<unknown> = Promise.resolve();
+  /** Kills a promotion hook that is still running when leadership is lost. */
   #promotion = new AbortController();
   #exitCode: number = EXIT.ok;
   #problem = '';
@@ -74,13 +75,13 @@ export class Wrapper {
     });
   }
 
-  /** Resolves with the exit code of the program. Rejects with a Refusal of the monitor. */
+  /** Resolves with the program's exit code. Rejects if the monitor refuses the member. */
   async run(): Promise<number> {
-    const { manner, signal, health } = this.#options;
+    const { mode, signal, health } = this.#options;
     signal.addEventListener('abort', () => this.#end(EXIT.ok, 'ending'));
     const job = (slotUnixMs: number, token: number): void => this.#runJob(slotUnixMs, token);
     const onClockSetBack = (): void => this.#options.say('the clock was set back: no run is repeated');
-    const endSchedule = manner.kind === 'every' ? every(this.#member, { ...manner, job, onClockSetBack }) : null;
+    const endSchedule = mode.kind === 'every' ? every(this.#member, { ...mode, job, onClockSetBack }) : null;
     if (health !== undefined) void this.#watchHealth(health);
     try {
       await this.#member.ended;
@@ -88,13 +89,13 @@ export class Wrapper {
     } finally {
       this.#done.abort();
       endSchedule?.();
-      await this.#stop(PATIENCE_MS);
+      await this.#stop(GRACE_MS);
       rmSync(this.#directory, { recursive: true, force: true });
     }
   }
 
   #onAnswer(): void {
-    const { kind } = this.#options.manner;
+    const { kind } = this.#options.mode;
     this.#problem = '';
     if (this.#isStopping || this.#done.signal.aborted) return;
     if (this.#isWorking) this.#program.allow(this.#member.leftMs);
@@ -102,57 +103,57 @@ export class Wrapper {
   }
 
   #lead(token: number): void {
-    const { manner, say } = this.#options;
+    const { mode, say } = this.#options;
     say(`leader, with the token ${token}`);
     this.#isWorking = true;
     this.#promotion = new AbortController();
-    if (manner.kind !== 'every') this.#telling = this.#promote(token);
+    if (mode.kind !== 'every') this.#notifying = this.#promote(token);
   }
 
   async #promote(token: number): Promise<void> {
-    const { manner, timers } = this.#options;
-    const isYoung = manner.kind === 'signal' && timers.nowMs() - this.#startedAtMs < SIGNAL_AFTER_MS;
-    if (this.#program.processGroup !== undefined && (manner.kind === 'restart' || isYoung)) await this.#stop(0);
+    const { mode, timers } = this.#options;
+    const isYoung = mode.kind === 'signal' && timers.nowMs() - this.#startedAtMs < SIGNAL_AFTER_MS;
+    if (this.#program.processGroup !== undefined && (mode.kind === 'restart' || isYoung)) await this.#stop(0);
     if (this.#member.token !== token) return;
     if (this.#program.processGroup === undefined) return this.#start(token);
-    const untilMs = timers.nowMs() + PATIENCE_MS;
+    const untilMs = timers.nowMs() + GRACE_MS;
     while (this.#member.token === token) {
-      const problem = await this.#tell(token, PATIENCE_MS);
+      const problem = await this.#notify(token, GRACE_MS);
       if (problem === null) return;
       if (timers.nowMs() > untilMs) return this.#end(EXIT.failed, `the program does not take its role: ${problem}`);
       await pause(timers, 100);
     }
   }
 
-  /** The guard kills the program when the lease ends, whatever this waits for. */
+  /** Even if this hangs, the guard kills the program when the lease expires. */
   async #standBy(): Promise<void> {
-    const { manner, say } = this.#options;
+    const { mode, say } = this.#options;
     say('standby');
     this.#promotion.abort();
-    await this.#telling;
-    const canConfirm = (manner.kind === 'hook' || manner.kind === 'url') && this.#program.processGroup !== undefined;
-    const problem = canConfirm && this.#member.leftMs > 0 ? await this.#tell(null, this.#member.leftMs) : '';
+    await this.#notifying;
+    const canConfirm = (mode.kind === 'hook' || mode.kind === 'url') && this.#program.processGroup !== undefined;
+    const problem = canConfirm && this.#member.leftMs > 0 ? await this.#notify(null, this.#member.leftMs) : '';
     if (problem !== null && problem !== '') say(`the program does not confirm that, so it is ended: ${problem}`);
     if (problem !== null) await this.#stop(this.#member.leftMs);
     this.#isWorking = false;
     this.#program.allow(null);
   }
 
-  /** @returns why the program has not confirmed its new role */
-  async #tell(token: number | null, timeoutMs: number): Promise<string | null> {
-    const { manner, timers } = this.#options;
+  /** Returns null if the program confirmed its new role, or else the reason. */
+  async #notify(token: number | null, timeoutMs: number): Promise<string | null> {
+    const { mode, timers } = this.#options;
     const env = this.#publish(token);
-    if (manner.kind === 'signal') this.#program.signal(manner.signal);
-    if (manner.kind === 'hook') {
-      const [command, signal] = [[manner.hook, env.QUORATE_ROLE], token === null ? undefined : this.#promotion.signal];
+    if (mode.kind === 'signal') this.#program.signal(mode.signal);
+    if (mode.kind === 'hook') {
+      const [command, signal] = [[mode.hook, env.QUORATE_ROLE], token === null ? undefined : this.#promotion.signal];
       return (await runToEnd({ command, env, timeoutMs, timers, signal, leftovers: 'kill' })).problem;
     }
-    if (manner.kind !== 'url') return null;
+    if (mode.kind !== 'url') return null;
     const body = JSON.stringify({ role: env.QUORATE_ROLE, token });
-    return problemAt(manner.url, timeoutMs, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
+    return problemAt(mode.url, timeoutMs, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
   }
 
-  /** Writes the file with the role. @returns the environment with the same */
+  /** Writes the role file and returns the matching environment. */
   #publish(token: number | null) {
     const [role, file] = [token === null ? 'standby' : 'leader', join(this.#directory, 'role')];
     writeFileSync(`${file}.new`, `${role} ${token ?? 0}\n`);
@@ -163,7 +164,7 @@ export class Wrapper {
   #start(token: number | null): void {
     this.#startedAtMs = this.#options.timers.nowMs();
     void this.#program.start(this.#publish(token), token === null ? null : this.#member.leftMs).then((code) => {
-      // Without a lease the guard has killed it.
+      // If the lease expired, it was the guard that killed the program.
       const isExpected = this.#isStopping || (this.#isWorking && this.#member.token === null);
       if (!isExpected) this.#end(code, `the program has ended with ${code}`);
     });
@@ -183,13 +184,13 @@ export class Wrapper {
   async #stop(timeoutMs: number): Promise<void> {
     this.#isStopping = true;
     await this.#program.stop(timeoutMs);
-    // The listeners of its end come first.
+    // Let the exit listeners run first.
     await pause(this.#options.timers, 0);
     this.#isStopping = false;
   }
 
   #isReady(): boolean {
-    const { kind } = this.#options.manner;
+    const { kind } = this.#options.mode;
     if (this.#program.processGroup === undefined)
       return kind === 'every' || (kind === 'leader-only' && !this.#isWorking);
     return !this.#isStopping && this.#healthyAtMs !== null && this.#healthyAtMs > this.#startedAtMs;
@@ -197,14 +198,16 @@ export class Wrapper {
 
   async #watchHealth(url: string): Promise<void> {
     const { timers } = this.#options;
-    for (let wellAtMs = 0; !this.#done.signal.aborted; await pause(timers, this.#isReady() ? 1000 : 200)) {
+    for (let lastHealthyAtMs = 0; !this.#done.signal.aborted; await pause(timers, this.#isReady() ? 1000 : 200)) {
       if (this.#program.processGroup === undefined) continue;
-      const askedAtMs = timers.nowMs();
+      const checkedAtMs = timers.nowMs();
       const problem = await problemAt(url, 2000);
-      this.#healthyAtMs = problem === null ? askedAtMs : null;
-      wellAtMs = this.#healthyAtMs ?? wellAtMs;
+      this.#healthyAtMs = problem === null ? checkedAtMs : null;
+      lastHealthyAtMs = this.#healthyAtMs ?? lastHealthyAtMs;
       const untilMs =
-        wellAtMs > this.#startedAtMs ? wellAtMs + UNHEALTHY_MS.later : this.#startedAtMs + UNHEALTHY_MS.first;
+        lastHealthyAtMs > this.#startedAtMs
+          ? lastHealthyAtMs + UNHEALTHY_MS.later
+          : this.#startedAtMs + UNHEALTHY_MS.first;
       if (timers.nowMs() > untilMs) this.#end(EXIT.failed, `the program is not healthy: ${problem}`);
     }
   }
@@ -215,12 +218,12 @@ export class Wrapper {
     this.#exitCode = exitCode;
     this.#options.say(reason);
     if (exitCode !== EXIT.ok) void this.#stop(0);
-    // `run` gets an error of the member, too.
+    // The error also surfaces in `run`.
     void this.#member.leave().catch(() => undefined);
   }
 }
 
-/** Null if the answer is a success. */
+/** Returns null for a 2xx response. */
 function problemAt(url: string, timeoutMs: number, request: RequestInit = {}): Promise<string | null> {
   return fetch(url, { ...request, signal: AbortSignal.timeout(Math.ceil(timeoutMs)) }).then(
     async ({ ok, status, body }) => (await body?.cancel(), ok ? null : `${url} answers with the status ${status}`),

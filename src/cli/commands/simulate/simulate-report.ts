@@ -4,7 +4,7 @@ import type { SeedResult } from '../../../simulator/run-seed.js';
 import type { Totals } from '../../../simulator/simulate.js';
 import { renderTrace, shorten } from '../../../simulator/trace-text.js';
 
-/** The summary of a run, in one line. Below it is a line for each excuse that a checker has used. */
+/** A summary line, followed by one line per excuse that a checker applied. */
 export function renderTotals(totals: Totals): string {
   const { seeds, failovers, violations, acknowledged, lost, recoveredMs, enduredMs } = totals;
   const { seedsPerSecond, failoversPerSecond } = ratesOf(totals);
@@ -27,14 +27,14 @@ export function renderTotals(totals: Totals): string {
   return [summary, ...lines].join('\n');
 }
 
-/** Every seed that broke a rule, when there are several: only the first one is shown in detail. */
+/** Lists the failing seeds if there are several, since only the first is shown in detail. */
 export function renderBroken({ broken, violations }: Totals): string | null {
   if (violations < 2) return null;
   const more = violations > broken.length ? `, and ${violations - broken.length} more` : '';
   return `broken: ${broken.map(({ seed, rule }) => `${seed} (${rule})`).join(', ')}${more}`;
 }
 
-/** The same as data, without the trace. */
+/** Omits the trace. */
 export function totalsDocument(totals: Totals): object {
   const { first, ...counts } = totals;
   const rates = ratesOf(totals);
@@ -42,7 +42,7 @@ export function totalsDocument(totals: Totals): object {
   return { ...counts, ...rates, violation };
 }
 
-/** Why a run failed: the rule, the seed, the command to repeat it, and the end of the trace. */
+/** The violated rule, the seed, the command to reproduce it, and the tail of the trace. */
 export function renderViolation(
   { seed, violation, log }: SeedResult,
   options: { command: string; lines: number },

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { serverId } from '../../../../sentinel/index.js';
 import { pressKey } from '../../../../src/cli/watch/keys.js';
-import { takeAnswer, takeEffect, type WatchState } from '../../../../src/cli/watch/watch-state.js';
+import { applySnapshot, applyPreview, type WatchState } from '../../../../src/cli/watch/watch-state.js';
 import { sampleServer } from '../../../kit/monitor/sample-snapshot.js';
 import { seenGroups, watching } from './sample-state.js';
 
@@ -10,7 +10,7 @@ const press = (state: WatchState, ...keys: readonly string[]): WatchState => key
 /** Asks for a change, sees what it would do, and says yes. */
 function confirm(state: WatchState, ...keys: readonly string[]): WatchState {
   const asked = press(state, ...keys);
-  return asked.page.kind === 'act' ? press(takeEffect(asked, asked.page.act, 'this and that'), 'y') : asked;
+  return asked.page.kind === 'action' ? press(applyPreview(asked, asked.page.action, 'this and that'), 'y') : asked;
 }
 
 describe('the keys of ts watch', () => {
@@ -55,7 +55,7 @@ describe('the keys of ts watch', () => {
 
   it('accept no yes before the operator can read what would happen', () => {
     const { running, page } = press(state, 'm', 'y');
-    expect([running, page.kind]).to.deep.equal([null, 'act']);
+    expect([running, page.kind]).to.deep.equal([null, 'action']);
   });
 
   it('discard only writes that could not be kept', () => {
@@ -73,7 +73,7 @@ describe('the keys of ts watch', () => {
 
   it('show a group as soon as its answer comes, and no late answer about another', () => {
     const switched = press(state, 'tab');
-    expect(takeAnswer(switched, seenGroups({})).seen).to.equal(state.seen);
-    expect(takeAnswer(switched, seenGroups({ group: 'billing' })).seen.group.group).to.equal('billing');
+    expect(applySnapshot(switched, seenGroups({})).snapshot).to.equal(state.snapshot);
+    expect(applySnapshot(switched, seenGroups({ group: 'billing' })).snapshot.group.group).to.equal('billing');
   });
 });

@@ -1,10 +1,10 @@
 import type { GroupSnapshot } from '../../../../sentinel/index.js';
 import { groupDocument, groupSummary } from '../../../../src/api/group.js';
-import { firstState, type Seen, type WatchState } from '../../../../src/cli/watch/watch-state.js';
+import { initialState, type Snapshot, type WatchState } from '../../../../src/cli/watch/watch-state.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 
 /** What a monitor with these groups answers about the first one. */
-export function seenGroups(...changes: readonly Partial<GroupSnapshot>[]): Seen {
+export function seenGroups(...changes: readonly Partial<GroupSnapshot>[]): Snapshot {
   const documents = changes.map((each) =>
     groupDocument({ snapshot: sampleSnapshot(each), engine: 'redis', nowUnixMs: NOW_UNIX_MS }),
   );
@@ -13,5 +13,5 @@ export function seenGroups(...changes: readonly Partial<GroupSnapshot>[]): Seen 
 
 /** The state of `ts watch` after its first answer. */
 export function watching(...changes: readonly Partial<GroupSnapshot>[]): WatchState {
-  return firstState(seenGroups(...changes));
+  return initialState(seenGroups(...changes));
 }

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { serverId, type GroupSnapshot, type Status } from '../../../../sentinel/index.js';
 import { pressKey } from '../../../../src/cli/watch/keys.js';
 import { renderScreen, type ScreenOptions } from '../../../../src/cli/watch/screen.js';
-import { takeEffect, type WatchState } from '../../../../src/cli/watch/watch-state.js';
+import { applyPreview, type WatchState } from '../../../../src/cli/watch/watch-state.js';
 import { localTime } from '../../../../src/platform/values/times.js';
 import { sampleServer } from '../../../kit/monitor/sample-snapshot.js';
 import { watching } from './sample-state.js';
@@ -114,7 +114,7 @@ q quit  ? help  Enter details
     const at = '2027-01-15T08:00:00.000Z';
     const change = { id: '1', at, event: 'master-changed', text: '10.0.0.5 is the master now.', details: [] };
     const state = watching(DEGRADED);
-    const text = drawn({ ...state, seen: { ...state.seen, history: [change, change] } });
+    const text = drawn({ ...state, snapshot: { ...state.snapshot, history: [change, change] } });
     const line = `  ${localTime(new Date(at))}  10.0.0.5 is the master now.`;
     expect(text).to.include(`\n\n  On 10.0.0.5 eth0 is down.\n\n${line}\n${line}\n`);
   });
@@ -129,7 +129,7 @@ q quit  ? help  Enter details
       text: `${place}.`,
       details: [],
     }));
-    const text = drawn({ ...state, seen: { ...state.seen, history } }, { width: 80, height: 40 });
+    const text = drawn({ ...state, snapshot: { ...state.snapshot, history } }, { width: 80, height: 40 });
     expect(text).to.match(/ 0\.\n[^]* 29\.\nq quit .*\n$/);
   });
 
@@ -137,7 +137,8 @@ q quit  ? help  Enter details
     const asked = ['down', 'm'].reduce(pressKey, watching({}));
     expect(drawn(asked)).to.include('\n\nAsking what would happen ...\n\n');
     const { page } = asked;
-    const answered = page.kind === 'act' ? takeEffect(asked, page.act, '10.0.0.6 would become the master.') : asked;
+    const answered =
+      page.kind === 'action' ? applyPreview(asked, page.action, '10.0.0.6 would become the master.') : asked;
     expect(drawn(answered)).to.equal(`
 telemetry: ok
 From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.

@@ -32,11 +32,13 @@ describe('ts watch', () => {
   afterEach(() => Promise.all(beds.map(({ server }) => server.close())));
 
   /** Runs it while the operator does something, and then quits. */
-  async function whileWatching(act: (terminal: ReturnType<typeof createTerminal>) => Promise<void>): Promise<TsResult> {
+  async function whileWatching(
+    action: (terminal: ReturnType<typeof createTerminal>) => Promise<void>,
+  ): Promise<TsResult> {
     const opened = createTerminal();
     const run = ts(['watch', '--interval', '0.1', ...at], { openTerminal: () => opened.terminal });
     await waitFor('the first table', () => opened.screen().includes('> 10.0.0.5  master'));
-    await act(opened);
+    await action(opened);
     opened.type('q');
     const result = await run;
     expect(opened.modes).to.deep.equal([true, false]);

@@ -1,16 +1,17 @@
+// The changes available in `ts watch`. Each corresponds to a command and requires confirmation.
+
 import type { GroupDocument } from '../../api/group.js';
 import type { ServerDocument } from '../../api/server.js';
 import { EXIT } from '../../platform/errors.js';
 import type { GroupOptions } from '../client/session.js';
 import type { Io } from '../terminal/io.js';
-import { failover, switchover, pauseFailovers, resumeFailovers } from '../commands/move.js';
+import { failover, switchover, pauseFailovers, resumeFailovers } from '../commands/master.js';
 import { discard } from '../commands/lost.js';
 
-/** A change that the operator has to confirm: a command of `ts`. */
-export interface Act {
+export interface Action {
   readonly group: string;
   readonly question: string;
-  /** As the operator would type it. */
+  /** The equivalent command line. */
   readonly command: string;
   /** Prints what the command would do, and changes nothing. */
   readonly preview: Run;
@@ -19,8 +20,8 @@ export interface Act {
 
 export type Run = (io: Io, options: GroupOptions) => Promise<number>;
 
-/** Makes the server the master. If it is the master already, the best replica takes its place. */
-export function moveMaster({ group }: GroupDocument, { server, role, is_ok }: ServerDocument): Act {
+/** Promotes the server or, if it is already the master, the best replica. */
+export function moveMaster({ group }: GroupDocument, { server, role, is_ok }: ServerDocument): Action {
   const isMaster = role === 'master';
   const target = isMaster ? undefined : server;
   const [name, move] = isMaster && !is_ok ? ['failover', failover] : ['switchover', switchover];
@@ -33,26 +34,25 @@ export function moveMaster({ group }: GroupDocument, { server, role, is_ok }: Se
   };
 }
 
-/** Discards the writes that only this server has, and that could not be kept. Null if there are none. */
-export function discardDivergedWrites({ group }: GroupDocument, { server, status }: ServerDocument): Act | null {
+/** Returns null unless the server has diverged writes that could not be saved. */
+export function discardDivergedWrites({ group }: GroupDocument, { server, status }: ServerDocument): Action | null {
   if (status.kind !== 'diverged-writes-not-saved') return null;
   return {
     group,
     question: `Discard the writes that only ${server} has?`,
     command: `ts lost discard ${server} --yes --group ${group}`,
-    preview: saying(`THESE WRITES WOULD BE DESTROYED. Then ${server} would follow the master.`),
+    preview: printing(`THESE WRITES WOULD BE DESTROYED. Then ${server} would follow the master.`),
     run: (io, options) => discard(io, { ...options, yes: true }, server),
   };
 }
 
-/** Pauses automatic failovers, or ends the pause. */
-export function pauseOrResume({ group, notes }: GroupDocument): Act {
+export function pauseOrResume({ group, notes }: GroupDocument): Action {
   if (notes.some(({ kind }) => kind === 'paused')) {
     return {
       group,
       question: `End the pause of ${group}?`,
       command: `ts resume --group ${group}`,
-      preview: saying('If the master is lost, a replica would take its place automatically again.'),
+      preview: printing('If the master is lost, a replica would take its place automatically again.'),
       run: resumeFailovers,
     };
   }
@@ -61,14 +61,14 @@ export function pauseOrResume({ group, notes }: GroupDocument): Act {
     group,
     question: `Pause automatic failovers of ${group} for 30 minutes?`,
     command: `ts pause --for ${pause.for} --reason '${pause.reason}' --group ${group}`,
-    preview: saying(
+    preview: printing(
       'If the master were lost in this time, no replica would take its place, and clients could not write.',
     ),
     run: (io, options) => pauseFailovers(io, { ...options, ...pause }),
   };
 }
 
-function saying(text: string): Run {
+function printing(text: string): Run {
   return async ({ stdout }) => {
     stdout.write(text);
     return EXIT.ok;

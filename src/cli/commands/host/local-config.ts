@@ -1,3 +1,5 @@
+// Loads and fully validates the local quorate.yaml, for commands that need group settings.
+
 import { hostname } from 'node:os';
 import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
 import { readDrift } from '../../../config/read-drift.js';
@@ -8,18 +10,15 @@ import type { CommonOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
 import { printable } from '../../../platform/values/printable.js';
 
-/**
- * Reads this host's quorate.yaml as the monitor does, and warns where it names other members than the monitor knows.
- * Throws AppError E_CONFIG.
- */
-export function readOwnConfig(io: Io, options: CommonOptions): MonitorConfig {
-  const file = ownConfigFile(io, options);
+/** Warns if the members in the file differ from those in the monitor's state. Throws E_CONFIG. */
+export function readLocalConfig(io: Io, options: CommonOptions): MonitorConfig {
+  const file = localConfigFile(io, options);
   const config = readConfig(file, { hostName: hostname() });
   for (const line of readDrift(config, file)) io.stderr.write(`warning: ${printable(line)}\n`);
   return config;
 }
 
-/** The group that `--group` names; all groups without that option. Throws AppError E_UNKNOWN_GROUP. */
+/** The group selected by `--group`, or all groups. Throws E_UNKNOWN_GROUP. */
 export function groupsNamed(groups: readonly GroupConfig[], wanted: string | undefined): readonly GroupConfig[] {
   const named = groups.filter(({ name }) => wanted === undefined || name === wanted);
   if (named.length > 0) return named;
@@ -28,7 +27,6 @@ export function groupsNamed(groups: readonly GroupConfig[], wanted: string | und
   });
 }
 
-/** Where the configuration of this host is. */
-export function ownConfigFile(io: Io, options: CommonOptions): string {
+export function localConfigFile(io: Io, options: CommonOptions): string {
   return options.config ?? io.configFile ?? DEFAULT_CONFIG_FILE;
 }

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { CheckDocument } from '../../../../../src/api/check.js';
-import { judgeCluster } from '../../../../../src/cli/commands/cluster/judge-cluster.js';
+import { evaluateCluster } from '../../../../../src/cli/commands/cluster/evaluate-cluster.js';
 import { AppError } from '../../../../../src/platform/errors.js';
 import { sampleCheck } from '../../../../kit/monitor/sample-diagnosis.js';
 
@@ -10,13 +10,14 @@ const SILENT = new AppError('E_UNREACHABLE', 'no answer within 2s');
 
 /** A healthy cluster with these changes: its results but `pass`, each as one text, or all results. */
 function judge(changes: Readonly<Record<string, Change>>, { isWhole = false } = {}): readonly string[] {
-  const answers = [A, B, C].map((monitor) => {
+  const responses = [A, B, C].map((monitor) => {
     const change = changes[monitor] ?? {};
     const timed = { sentAtMs: 0, receivedAtMs: 0 };
-    const answer = change instanceof AppError ? change : { document: { ...sampleCheck(monitor), ...change }, ...timed };
-    return { monitor, answer };
+    const response =
+      change instanceof AppError ? change : { document: { ...sampleCheck(monitor), ...change }, ...timed };
+    return { monitor, response };
   });
-  return judgeCluster(answers)
+  return evaluateCluster(responses)
     .filter(({ result }) => isWhole || result !== 'pass')
     .map(({ result, hosts, text }) => `${result} ${hosts.join(' ')}: ${text}`);
 }

@@ -1,42 +1,38 @@
+// Sends the same request to every monitor of a group.
+
 import type { Address } from '../../platform/endpoint/host-port.js';
 import { AppError } from '../../platform/errors.js';
 import { systemTimers } from '../../platform/timers.js';
 import type { Io } from '../terminal/io.js';
 import { createMonitorClient, type MonitorClient } from './monitor-client.js';
 import { parseMonitorAddress } from './monitor-address.js';
-import { askMonitors, findOperator, type GroupOptions } from './session.js';
-import { askGroups, askOnlyGroup } from './questions.js';
+import { withMonitor, findOperator, type GroupOptions } from './session.js';
+import { fetchGroups, resolveGroup } from './requests.js';
 
-/** What one of the monitors of a group said. */
-export interface MonitorAnswer<T> {
-  /** Its host. */
+export interface MonitorResponse<T> {
+  /** The monitor's host, without a port. */
   readonly monitor: string;
-  /** The answer, or why there is none. */
-  readonly answer: T | AppError;
+  readonly response: T | AppError;
 }
 
-/** A question about a group that each of its monitors answers for itself. */
-export type GroupQuestion<T> = (client: MonitorClient, group: string) => Promise<T>;
+export type GroupRequest<T> = (client: MonitorClient, group: string) => Promise<T>;
 
-/**
- * Asks one monitor for the others, then puts the question to all of them, at the same HTTP port. Rejects as
- * `askMonitors` does when no monitor answers.
- */
-export async function askEveryMonitor<T>(
+/** Discovers the monitors through one of them and assumes they share its HTTP port. Rejects if discovery fails. */
+export async function withAllMonitors<T>(
   io: Io,
   options: GroupOptions,
-  question: GroupQuestion<T>,
-): Promise<readonly MonitorAnswer<T>[]> {
+  request: GroupRequest<T>,
+): Promise<readonly MonitorResponse<T>[]> {
   const operator = await findOperator(io, options);
-  const { group, monitors } = await askMonitors(io, options, (client) => findMonitors(client, options.group));
+  const { group, monitors } = await withMonitor(io, options, (client) => findMonitors(client, options.group));
   return Promise.all(
     monitors.map(async (monitor) => {
       const client = createMonitorClient({ monitor, operator, timers: io.timers ?? systemTimers });
       try {
-        return { monitor: monitor.host, answer: await question(client, group) };
+        return { monitor: monitor.host, response: await request(client, group) };
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        return { monitor: monitor.host, answer: error };
+        return { monitor: monitor.host, response: error };
       } finally {
         client.close();
       }
@@ -50,8 +46,8 @@ interface Found {
 }
 
 async function findMonitors(client: MonitorClient, named: string | undefined): Promise<Found> {
-  const group = await askOnlyGroup(client, named);
-  const [document] = await askGroups(client, group);
+  const group = await resolveGroup(client, named);
+  const [document] = await fetchGroups(client, group);
   const { port } = client.monitor;
   const hosts = new Set(document?.monitors.map(({ monitor }) => parseMonitorAddress(monitor).host));
   return { group, monitors: [...hosts].map((host) => ({ host, port })) };

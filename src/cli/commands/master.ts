@@ -1,25 +1,25 @@
-// The commands that move the master, or keep it from moving.
+// The commands that change the master, or suspend automatic failover.
 
 import { AppError, EXIT } from '../../platform/errors.js';
 import { parseAddress } from '../../platform/endpoint/host-port.js';
 import type { GroupDocument } from '../../api/group.js';
-import { CHANGE_GOES_ON, type Io } from '../terminal/io.js';
+import { CHANGE_INTERRUPTED, type Io } from '../terminal/io.js';
 import { renderDone, renderJson } from '../terminal/json-output.js';
-import { askMonitors, type GroupOptions, type ShowOptions, type ChangeOptions } from '../client/session.js';
+import { withMonitor, type GroupOptions, type ShowOptions, type ChangeOptions } from '../client/session.js';
 import { orderAdvice } from './order-advice.js';
 import {
-  askGroups,
-  askOnlyGroup,
-  askOrder,
-  askOrderPreview,
-  askDiagnosis,
-  askFailover,
-  askFailoverPreview,
+  fetchGroups,
+  resolveGroup,
+  requestOrder,
+  previewOrder,
+  fetchDiagnosis,
+  requestFailover,
+  previewFailover,
   groupPath,
-  askPause,
-  askResume,
+  requestPause,
+  requestResume,
   type FailoverBody,
-} from '../client/questions.js';
+} from '../client/requests.js';
 import { findServer } from '../client/find-server.js';
 import { readTime, waitUntil } from './wait-until.js';
 import { printable } from '../../platform/values/printable.js';
@@ -53,7 +53,7 @@ const PAUSE_OPTIONS = {
 type SwitchoverOptions = Partial<OptionsOf<typeof SWITCHOVER_OPTIONS>>;
 type FailoverOptions = Partial<OptionsOf<typeof FAILOVER_OPTIONS>>;
 
-export const MOVE_COMMANDS: readonly Entry[] = [
+export const MASTER_COMMANDS: readonly Entry[] = [
   defineCommand({
     name: 'switchover',
     args: '[address]',
@@ -119,7 +119,7 @@ export async function switchover(io: Io, options: SwitchoverOptions, address: st
   }
   const move = async (how: ChangeOptions): Promise<number> => {
     if (options.local === true) return (await import('./drain/step-down.js')).stepDown(io, how);
-    return address === undefined ? moveToBest(io, how, { planned: true }) : moveTo(io, address, how);
+    return address === undefined ? promoteBest(io, how, { planned: true }) : switchTo(io, address, how);
   };
   if (options.at === undefined) return move(options);
   const atUnixMs = readTime(options.at, Date.now());
@@ -127,44 +127,44 @@ export async function switchover(io: Io, options: SwitchoverOptions, address: st
   // Report problems before the wait, while the operator is still watching.
   await switchover(options.json === true ? { ...io, stdout: io.stderr } : io, { ...options, dryRun: true }, address);
   // This request needs the same permission as the change.
-  await askMonitors(io, options, askDiagnosis);
+  await withMonitor(io, options, fetchDiagnosis);
   await waitUntil(io, atUnixMs);
-  io.setLastWords?.(CHANGE_GOES_ON);
+  io.setInterruptMessage?.(CHANGE_INTERRUPTED);
   return move(options);
 }
 
 export async function failover(io: Io, options: FailoverOptions, address: string | undefined): Promise<number> {
   if (options.force === true) return forcePromotion(io, address, options);
   if (address === undefined)
-    return moveToBest(io, options, { accept_loss_bytes: readBytes(options.acceptLoss ?? '0') });
-  if (options.acceptLoss === undefined) return moveTo(io, address, options);
+    return promoteBest(io, options, { accept_loss_bytes: readBytes(options.acceptLoss ?? '0') });
+  if (options.acceptLoss === undefined) return switchTo(io, address, options);
   throw new AppError('E_USAGE', '--accept-loss cannot be used with an address', {
     hint: `A switchover loses nothing. To replace a lost master with this server: ts failover ${address} --force`,
   });
 }
 
-async function moveToBest(io: Io, options: ChangeOptions, body: FailoverBody): Promise<number> {
-  const ask = options.dryRun === true ? askFailoverPreview : askFailover;
-  const done = await askMonitors(io, options, async (client) =>
-    ask(client, await askOnlyGroup(client, options.group), body),
+async function promoteBest(io: Io, options: ChangeOptions, body: FailoverBody): Promise<number> {
+  const request = options.dryRun === true ? previewFailover : requestFailover;
+  const done = await withMonitor(io, options, async (client) =>
+    request(client, await resolveGroup(client, options.group), body),
   );
   io.stdout.write(renderDone(done, options));
   return EXIT.ok;
 }
 
-/** `ts add server A B C`: sets the order; its first server becomes master. */
+/** The first server in the order becomes master. */
 async function setOrder(io: Io, addresses: readonly string[], options: ChangeOptions): Promise<number> {
   for (const address of addresses) parseAddress(address);
-  const ask = options.dryRun === true ? askOrderPreview : askOrder;
+  const request = options.dryRun === true ? previewOrder : requestOrder;
   try {
-    const done = await askMonitors(io, options, async (client) =>
-      ask(client, await askOnlyGroup(client, options.group), addresses),
+    const done = await withMonitor(io, options, async (client) =>
+      request(client, await resolveGroup(client, options.group), addresses),
     );
     io.stdout.write(renderDone(done, options));
     return EXIT.ok;
   } catch (error) {
     if (!(error instanceof AppError) || !EXPLAINED.has(error.code)) throw error;
-    const group = await askMember(io, options);
+    const group = await fetchFromMember(io, options);
     throw (group && orderAdvice(group, addresses, error)) ?? error;
   }
 }
@@ -176,11 +176,11 @@ const EXPLAINED: ReadonlySet<string> = new Set([
   'E_NOT_ELIGIBLE',
 ]);
 
-/** The group as a member knows it; null when no member answers. A host that waits to be added has no table yet. */
-async function askMember(io: Io, options: GroupOptions): Promise<GroupDocument | null> {
+/** Returns null if no member responds. A monitor that is waiting to be added has no group state yet. */
+async function fetchFromMember(io: Io, options: GroupOptions): Promise<GroupDocument | null> {
   try {
-    return await askMonitors(io, options, async (client) => {
-      const [group] = await askGroups(client, await askOnlyGroup(client, options.group));
+    return await withMonitor(io, options, async (client) => {
+      const [group] = await fetchGroups(client, await resolveGroup(client, options.group));
       if (group !== undefined && group.last_changed_at !== null) return group;
       throw new AppError('E_NOT_MEMBER', 'this monitor has no table yet');
     });
@@ -190,10 +190,10 @@ async function askMember(io: Io, options: GroupOptions): Promise<GroupDocument |
   }
 }
 
-/** Puts the server first in the order; the others stay in theirs. */
-async function moveTo(io: Io, address: string, options: ChangeOptions): Promise<number> {
-  const order = await askMonitors(io, options, async (client) => {
-    const groups = await askGroups(client, await askOnlyGroup(client, options.group));
+/** Puts the server first and preserves the order of the others. */
+async function switchTo(io: Io, address: string, options: ChangeOptions): Promise<number> {
+  const order = await withMonitor(io, options, async (client) => {
+    const groups = await fetchGroups(client, await resolveGroup(client, options.group));
     const { group, server } = findServer(groups, address);
     return [server.server, ...group.order.filter((name) => name !== server.server)];
   });
@@ -208,10 +208,10 @@ function readBytes(text: string): number {
   });
 }
 
-/** After a power cut the monitors vote only when every lease has ended, which can take longer than one request. */
-const PATIENCE = { codes: ['E_BUSY', 'E_TIMEOUT'], timeoutMs: 60_000 } as const;
+/** After a power failure, monitors do not vote until all leases have expired, which can outlast one request. */
+const RETRY_POLICY = { codes: ['E_BUSY', 'E_TIMEOUT'], timeoutMs: 60_000 } as const;
 
-/** `ts failover ADDRESS --force`: shows what may be lost, and with `--yes` promotes the server whatever data it has. */
+/** Shows what may be lost and, with `--yes`, promotes the server regardless of its data. */
 async function forcePromotion(io: Io, address: string | undefined, options: FailoverOptions): Promise<number> {
   if (address === undefined || options.acceptLoss !== undefined) {
     throw new AppError('E_USAGE', '--force needs the address of a server, and cannot be used with --accept-loss', {
@@ -219,9 +219,9 @@ async function forcePromotion(io: Io, address: string | undefined, options: Fail
     });
   }
   parseAddress(address);
-  const path = groupPath(await askMonitors(io, options, (client) => askOnlyGroup(client, options.group)));
-  const preview = await retry(io, PATIENCE, () =>
-    askMonitors(io, options, (client) =>
+  const path = groupPath(await withMonitor(io, options, (client) => resolveGroup(client, options.group)));
+  const preview = await retry(io, RETRY_POLICY, () =>
+    withMonitor(io, options, (client) =>
       client.get(`${path}/preview?force=${encodeURIComponent(address)}`, factDocumentSchema),
     ),
   );
@@ -236,13 +236,12 @@ async function forcePromotion(io: Io, address: string | undefined, options: Fail
   }
   if (options.json !== true) io.stdout.write(`${printable(preview.text)}\n`);
   const change = { body: { force: address }, read: doneDocumentSchema };
-  const { text } = await retry(io, PATIENCE, () =>
-    askMonitors(io, options, (client) => client.change('POST', `${path}/failover`, change)),
+  const { text } = await retry(io, RETRY_POLICY, () =>
+    withMonitor(io, options, (client) => client.change('POST', `${path}/failover`, change)),
   );
   return finish(true, text);
 }
 
-/** `ts pause`: no monitor replaces the master by itself for a time. */
 export async function pauseFailovers(io: Io, options: Partial<OptionsOf<typeof PAUSE_OPTIONS>>): Promise<number> {
   const { for: length, reason } = options;
   if (length === undefined || reason === undefined) {
@@ -250,17 +249,16 @@ export async function pauseFailovers(io: Io, options: Partial<OptionsOf<typeof P
       hint: "For example: ts pause --for 30m --reason 'new disks'",
     });
   }
-  const done = await askMonitors(io, options, async (client) =>
-    askPause(client, await askOnlyGroup(client, options.group), { for: length, reason }),
+  const done = await withMonitor(io, options, async (client) =>
+    requestPause(client, await resolveGroup(client, options.group), { for: length, reason }),
   );
   io.stdout.write(renderDone(done, options));
   return EXIT.ok;
 }
 
-/** `ts resume`: ends the pause now. */
 export async function resumeFailovers(io: Io, options: ShowOptions): Promise<number> {
-  const done = await askMonitors(io, options, async (client) =>
-    askResume(client, await askOnlyGroup(client, options.group)),
+  const done = await withMonitor(io, options, async (client) =>
+    requestResume(client, await resolveGroup(client, options.group)),
   ).catch((cause: unknown) => {
     if (!(cause instanceof AppError) || cause.code !== 'E_NO_REPLICA') throw cause;
     throw new AppError(cause.code, `the pause goes on, because the master is down and ${cause.message}`, {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { ProbeResult } from '../../../../../sentinel/index.js';
-import { judgeAccess, type Access } from '../../../../../src/cli/commands/cluster/judge-access.js';
+import { evaluateAccess, type Access } from '../../../../../src/cli/commands/cluster/evaluate-access.js';
 import { S, reportOf } from '../../../../kit/worlds/lab.js';
 
 const master = reportOf('master');
@@ -24,7 +24,7 @@ const CASES: readonly (readonly [what: string, change: Partial<Access>, results:
 describe('an address for clients', () => {
   for (const [what, change, results, text] of CASES) {
     it(`that ${what}: ${results}`, () => {
-      const found = judgeAccess({ address: 'db:6379', resolved: [S(20)], answers: [master], servers, ...change });
+      const found = evaluateAccess({ address: 'db:6379', resolved: [S(20)], answers: [master], servers, ...change });
       expect(found.map(({ result }) => result).join(' ')).to.equal(results);
       expect(found[0]?.text).to.include(text);
     });

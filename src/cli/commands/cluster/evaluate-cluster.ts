@@ -1,27 +1,29 @@
+// Compares the monitors' self-checks and derives the findings of `ts check cluster`.
+
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import {
-  answeredIn,
-  unansweredIn,
-  inOrder,
-  type AnsweredCheck,
-  type CheckAnswers,
+  completedChecks,
+  failedChecks,
+  sortResults,
+  type CompletedCheck,
+  type CheckResponses,
   type CheckResult,
 } from './check-result.js';
 import { clockResults } from './clock-check.js';
 
-/** Compares the answers of all monitors. A check without an answer never passes; pure. */
-export function judgeCluster(answers: CheckAnswers): readonly CheckResult[] {
-  const answered = answeredIn(answers);
-  const topics = answered.length === 0 ? [] : TOPICS;
-  return inOrder([
-    ...silentMonitors(answers),
-    ...topics.flatMap((judge) => judge(answered)),
-    ...answered.flatMap(hostResults),
+/** A monitor that did not respond never passes. */
+export function evaluateCluster(responses: CheckResponses): readonly CheckResult[] {
+  const completed = completedChecks(responses);
+  const topics = completed.length === 0 ? [] : TOPICS;
+  return sortResults([
+    ...silentMonitors(responses),
+    ...topics.flatMap((evaluate) => evaluate(completed)),
+    ...completed.flatMap(hostResults),
   ]);
 }
 
-/** Each compares the monitors that have answered; there is at least one. */
-const TOPICS: readonly ((answered: readonly AnsweredCheck[]) => readonly CheckResult[])[] = [
+/** Each is called with at least one completed check. */
+const TOPICS: readonly ((completed: readonly CompletedCheck[]) => readonly CheckResult[])[] = [
   linkResults,
   serverResults,
   secretResults,
@@ -30,8 +32,8 @@ const TOPICS: readonly ((answered: readonly AnsweredCheck[]) => readonly CheckRe
   clockResults,
 ];
 
-function silentMonitors(answers: CheckAnswers): readonly CheckResult[] {
-  return unansweredIn(answers).map(({ host, error }) => ({
+function silentMonitors(responses: CheckResponses): readonly CheckResult[] {
+  return failedChecks(responses).map(({ host, error }) => ({
     result: 'unverified',
     hosts: [host],
     text: `not checked: ${error.message}`,
@@ -42,10 +44,10 @@ function silentMonitors(answers: CheckAnswers): readonly CheckResult[] {
   }));
 }
 
-/** Each missing link once. The reason comes from the monitor that opens the connection, if that has answered. */
-function linkResults(answered: readonly AnsweredCheck[]): readonly CheckResult[] {
-  const hosts = hostsOf(answered);
-  const missing = answered.flatMap(({ host, document }) =>
+/** Reports each missing link once, preferring the reason given by its initiator. */
+function linkResults(completed: readonly CompletedCheck[]): readonly CheckResult[] {
+  const hosts = hostsOf(completed);
+  const missing = completed.flatMap(({ host, document }) =>
     document.links
       .filter(({ linked_seconds }) => linked_seconds === null)
       .filter(({ is_initiator, monitor }) => is_initiator || !hosts.includes(splitAddress(monitor).host))
@@ -54,39 +56,39 @@ function linkResults(answered: readonly AnsweredCheck[]): readonly CheckResult[]
   return missing.length > 0 ? missing : [pass(hosts, 'linked with all other monitors')];
 }
 
-function serverResults(answered: readonly AnsweredCheck[]): readonly CheckResult[] {
-  const unreached = answered.flatMap(({ host, document }) =>
+function serverResults(completed: readonly CompletedCheck[]): readonly CheckResult[] {
+  const unreached = completed.flatMap(({ host, document }) =>
     document.servers.flatMap(({ server, problem, hint }) =>
       problem === null ? [] : [fail(host, `does not reach the server ${server}: ${problem}`, hint)],
     ),
   );
-  return unreached.length > 0 ? unreached : [pass(hostsOf(answered), 'reaches every server')];
+  return unreached.length > 0 ? unreached : [pass(hostsOf(completed), 'reaches every server')];
 }
 
-/** Monitors link only if they know a common secret. A host without a secret reports that itself. */
-function secretResults(answered: readonly AnsweredCheck[]): readonly CheckResult[] {
-  if (!answered.every(({ document }) => document.has_secret)) return [];
-  const hosts = hostsOf(answered);
-  const links = answered.flatMap(({ document }) => document.links);
+/** A link proves a shared secret. A host without a secret reports that in its own findings. */
+function secretResults(completed: readonly CompletedCheck[]): readonly CheckResult[] {
+  if (!completed.every(({ document }) => document.has_secret)) return [];
+  const hosts = hostsOf(completed);
+  const links = completed.flatMap(({ document }) => document.links);
   const between = links.filter(({ monitor }) => hosts.includes(splitAddress(monitor).host));
   if (between.every(({ linked_seconds }) => linked_seconds !== null)) return [pass(hosts, 'the same secret')];
   const text = 'monitors without a link cannot prove that they have the same secret';
   return [{ result: 'unverified', hosts, text, hint: 'repair the links first' }];
 }
 
-function versionResults(answered: readonly AnsweredCheck[]): readonly CheckResult[] {
-  const versions = byValue(answered, ({ document }) => document.version);
-  const hosts = hostsOf(answered);
+function versionResults(completed: readonly CompletedCheck[]): readonly CheckResult[] {
+  const versions = byValue(completed, ({ document }) => document.version);
+  const hosts = hostsOf(completed);
   if (versions.size === 1) return [pass(hosts, `Quorate ${[...versions.keys()].join()}`)];
   const text = `different versions of Quorate: ${spread(versions)}`;
   return [{ result: 'warn', hosts, text, hint: 'upgrade the older ones (docs/start/install.md#upgrade)' }];
 }
 
-function settingResults(answered: readonly AnsweredCheck[]): readonly CheckResult[] {
-  const hosts = hostsOf(answered);
-  const names = new Set(answered.flatMap(({ document }) => Object.keys(document.settings)));
+function settingResults(completed: readonly CompletedCheck[]): readonly CheckResult[] {
+  const hosts = hostsOf(completed);
+  const names = new Set(completed.flatMap(({ document }) => Object.keys(document.settings)));
   const different = [...names].flatMap((name): readonly CheckResult[] => {
-    const values = byValue(answered, ({ document }) => JSON.stringify(document.settings[name] ?? null));
+    const values = byValue(completed, ({ document }) => JSON.stringify(document.settings[name] ?? null));
     const text = `${name} differs: ${spread(values)}`;
     const hint = 'write the same into quorate.yaml everywhere, and restart the monitors one by one';
     return values.size === 1 ? [] : [{ result: 'warn', hosts, text, hint }];
@@ -94,7 +96,7 @@ function settingResults(answered: readonly AnsweredCheck[]): readonly CheckResul
   return different.length > 0 ? different : [pass(hosts, 'the same settings of the group')];
 }
 
-function hostResults({ host, document }: AnsweredCheck): readonly CheckResult[] {
+function hostResults({ host, document }: CompletedCheck): readonly CheckResult[] {
   const { findings } = document;
   if (findings === null) {
     const text = 'its server and its rights could not be checked in time';
@@ -117,17 +119,17 @@ function fail(host: string, text: string, hint: string | null): CheckResult {
   return { result: 'fail', hosts: [host], text, hint: hint ?? '' };
 }
 
-function hostsOf(answered: readonly AnsweredCheck[]): readonly string[] {
-  return answered.map(({ host }) => host);
+function hostsOf(completed: readonly CompletedCheck[]): readonly string[] {
+  return completed.map(({ host }) => host);
 }
 
-/** The hosts that gave each value. */
+/** Groups the hosts by the value they reported. */
 function byValue(
-  answered: readonly AnsweredCheck[],
-  read: (check: AnsweredCheck) => string,
+  completed: readonly CompletedCheck[],
+  read: (check: CompletedCheck) => string,
 ): ReadonlyMap<string, readonly string[]> {
   const hosts = new Map<string, readonly string[]>();
-  for (const each of answered) hosts.set(read(each), [...(hosts.get(read(each)) ?? []), each.host]);
+  for (const each of completed) hosts.set(read(each), [...(hosts.get(read(each)) ?? []), each.host]);
   return hosts;
 }
 

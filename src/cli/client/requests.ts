@@ -1,4 +1,4 @@
-// Typed requests to the HTTP API of a monitor.
+// Typed requests to a monitor's HTTP API. Changes and previews return the monitor's description of the result.
 
 import { doneDocumentSchema } from '../../api/change.js';
 import { checkDocumentSchema, type CheckDocument } from '../../api/check.js';
@@ -24,28 +24,27 @@ import type { MonitorClient } from './monitor-client.js';
 
 const GROUPS = '/api/v1/groups';
 
-/** Every group of the monitor, in short. */
-export async function askGroupList(client: MonitorClient): Promise<readonly GroupSummary[]> {
+export async function fetchGroupList(client: MonitorClient): Promise<readonly GroupSummary[]> {
   return (await client.get(GROUPS, groupsDocumentSchema)).groups;
 }
 
-/** The named group alone, or the names of all groups. */
-export async function askGroupNames(client: MonitorClient, group: string | undefined): Promise<readonly string[]> {
-  return group === undefined ? (await askGroupList(client)).map((summary) => summary.group) : [group];
+/** The given group, or all groups if none is given. */
+export async function resolveGroupNames(client: MonitorClient, group: string | undefined): Promise<readonly string[]> {
+  return group === undefined ? (await fetchGroupList(client)).map((summary) => summary.group) : [group];
 }
 
-/** The named group alone, or every group of the monitor. */
-export async function askGroups(client: MonitorClient, group: string | undefined): Promise<readonly GroupDocument[]> {
-  const names = await askGroupNames(client, group);
+/** The given group, or all groups if none is given. */
+export async function fetchGroups(client: MonitorClient, group: string | undefined): Promise<readonly GroupDocument[]> {
+  const names = await resolveGroupNames(client, group);
   const documents: GroupDocument[] = [];
   for (const name of names) documents.push(await client.get(groupPath(name), groupDocumentSchema));
   return documents;
 }
 
-/** The group that a change is about: it must be named when the monitor has several. */
-export async function askOnlyGroup(client: MonitorClient, group: string | undefined): Promise<string> {
+/** The group may be omitted only if the monitor has exactly one. */
+export async function resolveGroup(client: MonitorClient, group: string | undefined): Promise<string> {
   if (group !== undefined) return group;
-  const names = (await askGroupList(client)).map((summary) => summary.group);
+  const names = (await fetchGroupList(client)).map((summary) => summary.group);
   const [only] = names;
   if (only !== undefined && names.length === 1) return only;
   throw new AppError('E_USAGE', `this monitor has ${names.length} groups; say which one is meant`, {
@@ -53,8 +52,7 @@ export async function askOnlyGroup(client: MonitorClient, group: string | undefi
   });
 }
 
-/** Returns what was done, in words. */
-export async function askOrder(client: MonitorClient, group: string, order: readonly string[]): Promise<string> {
+export async function requestOrder(client: MonitorClient, group: string, order: readonly string[]): Promise<string> {
   const { text } = await client.change('PUT', `${groupPath(group)}/order`, {
     body: { order },
     read: doneDocumentSchema,
@@ -64,14 +62,12 @@ export async function askOrder(client: MonitorClient, group: string, order: read
 
 export type FailoverBody = { readonly planned: true } | { readonly accept_loss_bytes: number };
 
-/** Returns what was done, in words. */
-export async function askFailover(client: MonitorClient, group: string, body: FailoverBody): Promise<string> {
+export async function requestFailover(client: MonitorClient, group: string, body: FailoverBody): Promise<string> {
   const { text } = await client.change('POST', `${groupPath(group)}/failover`, { body, read: doneDocumentSchema });
   return text;
 }
 
-/** Returns what was done, in words. */
-export async function askPause(
+export async function requestPause(
   client: MonitorClient,
   group: string,
   body: { readonly for: string; readonly reason: string },
@@ -79,62 +75,58 @@ export async function askPause(
   return (await client.change('POST', `${groupPath(group)}/pause`, { body, read: doneDocumentSchema })).text;
 }
 
-/** Returns what was done, in words. */
-export async function askResume(client: MonitorClient, group: string): Promise<string> {
+export async function requestResume(client: MonitorClient, group: string): Promise<string> {
   return (await client.change('POST', `${groupPath(group)}/resume`, { body: {}, read: doneDocumentSchema })).text;
 }
 
-/** Returns what `askOrder` would do, in words; changes nothing. Rejects as that would. */
-export function askOrderPreview(client: MonitorClient, group: string, order: readonly string[]): Promise<string> {
-  return askPreview(client, group, `order=${encodeURIComponent(order.join(','))}`);
+/** Rejects if `requestOrder` would. */
+export function previewOrder(client: MonitorClient, group: string, order: readonly string[]): Promise<string> {
+  return fetchPreview(client, group, `order=${encodeURIComponent(order.join(','))}`);
 }
 
-/** Returns what `askFailover` would do, in words; changes nothing. Rejects as that would. */
-export function askFailoverPreview(client: MonitorClient, group: string, body: FailoverBody): Promise<string> {
-  return askPreview(client, group, 'planned' in body ? 'planned' : `accept_loss_bytes=${body.accept_loss_bytes}`);
+/** Rejects if `requestFailover` would. */
+export function previewFailover(client: MonitorClient, group: string, body: FailoverBody): Promise<string> {
+  return fetchPreview(client, group, 'planned' in body ? 'planned' : `accept_loss_bytes=${body.accept_loss_bytes}`);
 }
 
-/** The monitor may ask the servers first. */
+/** The monitor may query the servers first. */
 const PREVIEW_TIMEOUT_MS = 5000;
 
-async function askPreview(client: MonitorClient, group: string, query: string): Promise<string> {
+async function fetchPreview(client: MonitorClient, group: string, query: string): Promise<string> {
   return (
     await client.get(`${groupPath(group)}/preview?${query}`, factDocumentSchema, { timeoutMs: PREVIEW_TIMEOUT_MS })
   ).text;
 }
 
-/** What happened last to the master of a group, and what would happen next. */
-export function askWhy(client: MonitorClient, group: string): Promise<WhyDocument> {
+export function fetchWhy(client: MonitorClient, group: string): Promise<WhyDocument> {
   return client.get(`${groupPath(group)}/why`, whyDocumentSchema);
 }
 
-/** The state of a group's virtual addresses on the host of this monitor. */
-export function askVirtualAddresses(client: MonitorClient, group: string): Promise<VirtualAddressesDocument> {
+/** Covers only this monitor's host. */
+export function fetchVirtualAddresses(client: MonitorClient, group: string): Promise<VirtualAddressesDocument> {
   return client.get(`${groupPath(group)}/addresses`, virtualAddressesDocumentSchema);
 }
 
-/** The last entries of the history of a group; 100 if no number is given. */
-export function askHistory(client: MonitorClient, group: string, last: string | undefined): Promise<HistoryDocument> {
+/** `last` defaults to 100. */
+export function fetchHistory(client: MonitorClient, group: string, last: string | undefined): Promise<HistoryDocument> {
   return client.get(`${groupPath(group)}/history${limitOf(last)}`, historyDocumentSchema);
 }
 
-/** The last events of a group; 100 if no number is given. */
-export function askEvents(client: MonitorClient, group: string, last: string | undefined): Promise<EventsDocument> {
+/** `last` defaults to 100. */
+export function fetchEvents(client: MonitorClient, group: string, last: string | undefined): Promise<EventsDocument> {
   return client.get(`${groupPath(group)}/events${limitOf(last)}`, eventsDocumentSchema);
 }
 
-/** How the channels are on which the events of a group are sent. */
-export function askNotifications(client: MonitorClient, group: string): Promise<NotificationsDocument> {
+export function fetchNotifications(client: MonitorClient, group: string): Promise<NotificationsDocument> {
   return client.get(`${groupPath(group)}/notifications`, notificationsDocumentSchema);
 }
 
-/** Sends a sample on every channel. */
-export function askNotificationTest(client: MonitorClient, group: string): Promise<NotificationTestDocument> {
+export function testNotifications(client: MonitorClient, group: string): Promise<NotificationTestDocument> {
   const change = { body: {}, read: notificationTestDocumentSchema };
   return client.change('POST', `${groupPath(group)}/notifications/test`, change);
 }
 
-/** Throws AppError E_USAGE for a number that no monitor would take. */
+/** Throws E_USAGE for a value that the monitor would reject. */
 function limitOf(last: string | undefined): string {
   if (last === undefined) return '';
   if (/^[1-9]\d{0,5}$/.test(last)) return `?limit=${last}`;
@@ -143,8 +135,7 @@ function limitOf(last: string | undefined): string {
   });
 }
 
-/** Returns what was done, in words. */
-export async function askAddMember(
+export async function requestAddMember(
   client: MonitorClient,
   group: string,
   body: Readonly<Record<string, string>>,
@@ -152,27 +143,25 @@ export async function askAddMember(
   return (await client.change('POST', `${groupPath(group)}/members/add`, { body, read: doneDocumentSchema })).text;
 }
 
-/** Returns what was done, in words. */
-export async function askRemoveMember(client: MonitorClient, group: string, host: string): Promise<string> {
+export async function requestRemoveMember(client: MonitorClient, group: string, host: string): Promise<string> {
   return (
     await client.change('POST', `${groupPath(group)}/members/remove`, { body: { host }, read: doneDocumentSchema })
   ).text;
 }
 
-/** The path of a group in the HTTP interface. */
 export function groupPath(group: string): string {
   return `${GROUPS}/${encodeURIComponent(group)}`;
 }
 
-/** Longer than a monitor waits for its host, in ms. */
+/** Exceeds the monitor's own timeout for its host checks. */
 const CHECK_TIMEOUT_MS = 10_000;
 
-/** What the monitor finds out about itself, its host and its ways to the others. */
-export function askCheck(client: MonitorClient, group: string): Promise<CheckDocument> {
+/** The monitor's check of itself, its host and its connectivity. */
+export function fetchCheck(client: MonitorClient, group: string): Promise<CheckDocument> {
   return client.get(`${groupPath(group)}/check`, checkDocumentSchema, { timeoutMs: CHECK_TIMEOUT_MS });
 }
 
-/** The configuration of the monitor without secrets, and the end of its log. Only for those who may make changes. */
-export function askDiagnosis(client: MonitorClient): Promise<DiagnosisDocument> {
+/** The monitor's redacted configuration and recent log. Requires the same permission as a change. */
+export function fetchDiagnosis(client: MonitorClient): Promise<DiagnosisDocument> {
   return client.get('/api/v1/diagnosis', diagnosisDocumentSchema, { isSigned: true });
 }
