@@ -7,8 +7,8 @@ import { flagsOf, type Definition } from './commands/definition.js';
 export function renderCompletion(shell: string, definitions: readonly Definition[], program = 'ts'): string {
   if (shell === 'bash') return bashScript(program, definitions);
   if (shell === 'zsh') return zshScript(program, definitions);
-  throw new AppError('E_USAGE', `there is no completion for "${shell}"`, {
-    hint: 'There is one for bash and for zsh.',
+  throw new AppError('E_USAGE', `unsupported shell "${shell}"`, {
+    hint: 'Use bash or zsh.',
   });
 }
 

@@ -36,6 +36,6 @@ function report(error: unknown, io: Io): number {
     if (error.hint !== '') io.stderr.write(`${printableLines(error.hint)}\n`);
     return exitCodeOfError(error.code);
   }
-  io.stderr.write(`${name}: a defect of Quorate: ${errorStack(error)}\n`);
+  io.stderr.write(`${name}: internal error: ${errorStack(error)}\n`);
   return EXIT.bug;
 }

@@ -55,7 +55,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
   it('have a configuration about which `ts check config` has no warning', async () => {
     await site.follow('docs/start/install.md');
     for (const host of site.hosts) {
-      expect(await host.run('ts check config /etc/quorate/quorate.yaml')).to.match(/^\S+ is right: [^\n]*\n$/);
+      expect(await host.run('ts check config /etc/quorate/quorate.yaml')).to.match(/^\S+ is valid: [^\n]*\n$/);
     }
   });
 
@@ -106,7 +106,7 @@ describe('three stock Debian hosts, installed as the guides say', function () {
     await site.settle();
     expect(await site.master()).not.to.equal(second);
     expect(await second.run('journalctl -u quorate-shutdown -o cat')).to.match(
-      /^telemetry: (?!Failovers|the master stays)/m,
+      /^telemetry: (?!Skipped|switchover failed)/m,
     );
   });
 

@@ -72,7 +72,7 @@ describe('three stock Debian hosts, installed as the guide for PostgreSQL says',
     expect((await site.follow(`${GUIDE}#Start`)).match(/^PASS/gm)).to.have.length(6);
     for (const host of site.hosts) {
       expect(await sql(`host=${host.address}`, COUNT)).to.equal('100000');
-      expect(await host.run('ts check config /etc/quorate/quorate.yaml')).to.match(/^\S+ is right: [^\n]*\n$/);
+      expect(await host.run('ts check config /etc/quorate/quorate.yaml')).to.match(/^\S+ is valid: [^\n]*\n$/);
       expect(await host.run('stat -c %a /etc/postgresql/15/main/pg_hba.conf')).to.equal('640\n');
     }
   });

@@ -34,10 +34,10 @@ export async function findDivergence(io: Io, options: GroupOptions, id: string):
   const { found, silent } = await findDivergences(io, options);
   const one = found.find(({ entry }) => entry.id === id);
   if (one !== undefined) return one;
-  throw new AppError('E_NO_DIVERGED_WRITES', `no monitor that answers has a history "${id}"`, {
+  throw new AppError('E_NO_DIVERGED_WRITES', `no reachable monitor has diverged writes with ID "${id}"`, {
     hint:
       silent.length === 0
         ? 'See ts lost list.'
-        : `No answer came from ${silent.map(({ monitor }) => monitor).join(', ')}.`,
+        : `No response from ${silent.map(({ monitor }) => monitor).join(', ')}.`,
   });
 }

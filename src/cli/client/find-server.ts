@@ -31,7 +31,7 @@ function unknown(groups: readonly GroupDocument[], address: string): AppError {
     });
   }
   const known = groups.flatMap(({ servers }) => servers.map(({ server }) => server));
-  return new AppError('E_UNKNOWN_SERVER', `${address} is not a server here`, {
+  return new AppError('E_UNKNOWN_SERVER', `${address} is not a known server`, {
     hint: `The servers are ${known.join(', ')}.`,
   });
 }
@@ -46,7 +46,7 @@ function removedWhen(groups: readonly GroupDocument[], host: string): string | n
 
 function ambiguous(found: readonly Found[], address: string): AppError {
   const names = found.map(({ group, server }) => `${server.host}:${server.port} of ${group.group}`);
-  return new AppError('E_UNKNOWN_SERVER', `${address} may be ${names.join(' or ')}`, {
-    hint: 'Add the port, or --group NAME.',
+  return new AppError('E_UNKNOWN_SERVER', `${address} is ambiguous: it may be ${names.join(' or ')}`, {
+    hint: 'Specify the port or --group NAME.',
   });
 }

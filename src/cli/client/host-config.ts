@@ -29,8 +29,8 @@ export async function readHostConfig(file: string): Promise<HostConfig | null> {
     const document = withOwnAddress(parse(content), (host) => isOwnAddress(host, interfaces));
     return hostConfig(document, dirname(file));
   } catch (cause) {
-    throw new AppError('E_CONFIG', `${file} cannot be read as configuration`, {
-      hint: `Try ts check config ${file}, or name a monitor with --monitor HOST.`,
+    throw new AppError('E_CONFIG', `${file} is not a valid configuration`, {
+      hint: `Try ts check config ${file}, or specify a monitor with --monitor HOST.`,
       cause,
     });
   }
@@ -42,7 +42,7 @@ export async function readRunConfig(file: string, name: string): Promise<{ dataD
   const content = await readIfPossible(file);
   if (content === null)
     throw new AppError('E_CONFIG_FILE', `cannot read ${file}`, {
-      hint: 'Check the name and the permissions of the file.',
+      hint: 'Check the file path and permissions.',
     });
   const document = asMap(parseDocument(content).toJS());
   const listed = document.get('groups');

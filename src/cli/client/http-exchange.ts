@@ -50,7 +50,7 @@ export function exchange(options: Exchange): Promise<HttpResponse> {
     const protocol = tls === null ? 'http:' : 'https:';
     const request = startRequest({ ...monitor, protocol, agent, method, path, headers });
     const endAfter = (ms: number) =>
-      timers.after(ms, () => request.destroy(new Error(`no answer within ${ms / 1000}s`)));
+      timers.after(ms, () => request.destroy(new Error(`no response within ${ms / 1000}s`)));
     let cancel = endAfter(RESPONSE_TIMEOUT_MS);
     onConnected(request, tls === null ? 'connect' : 'secureConnect', () => {
       isSent = true;
@@ -86,7 +86,7 @@ async function collect(response: IncomingMessage): Promise<HttpResponse> {
   let length = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > MAX_BODY_BYTES) throw new Error('the answer is larger than 16 MiB');
+    if (length > MAX_BODY_BYTES) throw new Error('the response exceeds 16 MiB');
     chunks.push(chunk);
   }
   const text = Buffer.concat(chunks).toString('utf8');
@@ -96,18 +96,18 @@ async function collect(response: IncomingMessage): Promise<HttpResponse> {
 function failure(cause: Error, isUncertain: boolean): AppError {
   const reason = REASONS[errorCode(cause)] ?? cause.message;
   if (!isUncertain) return new AppError('E_UNREACHABLE', reason, { cause });
-  return new AppError('E_TIMEOUT', `the request was sent, but its result is not known: ${reason}`, {
-    hint: 'Look with ts show server whether it was carried out before you try again.',
+  return new AppError('E_TIMEOUT', `the request was sent, but its outcome is unknown: ${reason}`, {
+    hint: 'Before you retry, run ts show server to check whether the change was applied.',
     cause,
   });
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nothing listens there (connection refused)',
-  ECONNRESET: 'closed the connection without an answer; perhaps it wants TLS (monitor.tls)',
-  EPROTO: 'does not speak TLS',
-  EHOSTUNREACH: 'no route to that host',
-  ENETUNREACH: 'no route to that network',
-  ENOTFOUND: 'there is no host of that name',
-  EAI_AGAIN: 'the name cannot be resolved now',
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection closed without a response; the monitor may require TLS (monitor.tls)',
+  EPROTO: 'does not use TLS',
+  EHOSTUNREACH: 'no route to host',
+  ENETUNREACH: 'network is unreachable',
+  ENOTFOUND: 'host not found',
+  EAI_AGAIN: 'temporary failure in name resolution',
 };

@@ -12,8 +12,8 @@ export function parseMonitorAddress(given: string, defaultPort: number = HTTP_PO
   const { host, port: digits } = splitGiven(given);
   const port = digits === null ? defaultPort : readPort(digits);
   if (port === null || !(HOST_NAME.test(host) || isIPv6(host))) {
-    throw new AppError('E_USAGE', `"${given}" is not the address of a monitor`, {
-      hint: 'Write HOST or HOST:HTTP_PORT, for example 10.0.0.5 or 10.0.0.5:8379.',
+    throw new AppError('E_USAGE', `"${given}" is not a valid monitor address`, {
+      hint: 'Use HOST or HOST:HTTP_PORT, for example 10.0.0.5 or 10.0.0.5:8379.',
     });
   }
   return { host, port };

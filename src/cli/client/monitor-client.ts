@@ -76,8 +76,7 @@ export function createMonitorClient({ monitor, operator, timers }: MonitorClient
 
 function parseResponse<T>({ status, text }: HttpResponse, read: z.ZodMiniType<T>): T {
   const content = parseJson(text);
-  if (content === undefined)
-    throw new AppError('E_BAD_ANSWER', `answered with status ${status} and no JSON; it is no Quorate monitor`);
+  if (content === undefined) throw new AppError('E_BAD_ANSWER', `not a Quorate monitor: status ${status} without JSON`);
   if (status >= 200 && status < 300) return validate(content, read);
   const { error } = validate(content, errorDocumentSchema);
   const code = ERROR_CODES.find((known) => known === error.code) ?? 'E_BAD_ANSWER';

@@ -47,7 +47,7 @@ export async function resolveGroup(client: MonitorClient, group: string | undefi
   const names = (await fetchGroupList(client)).map((summary) => summary.group);
   const [only] = names;
   if (only !== undefined && names.length === 1) return only;
-  throw new AppError('E_USAGE', `this monitor has ${names.length} groups; say which one is meant`, {
+  throw new AppError('E_USAGE', `this monitor has ${names.length} groups; select one`, {
     hint: `Add --group, one of: ${names.join(', ')}.`,
   });
 }
@@ -130,8 +130,8 @@ export function testNotifications(client: MonitorClient, group: string): Promise
 function limitOf(last: string | undefined): string {
   if (last === undefined) return '';
   if (/^[1-9]\d{0,5}$/.test(last)) return `?limit=${last}`;
-  throw new AppError('E_USAGE', `--last needs a whole number from 1 to 999999, not "${last}"`, {
-    hint: 'Leave it out to see the last 100.',
+  throw new AppError('E_USAGE', `--last must be an integer from 1 to 999999, not "${last}"`, {
+    hint: 'The default is 100.',
   });
 }
 

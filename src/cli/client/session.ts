@@ -54,8 +54,8 @@ export async function withMonitor<T>(
     }
   }
   if (misdirected !== null) throw misdirected;
-  throw new AppError('E_UNREACHABLE', `no monitor answered:\n${failures.join('\n')}`, {
-    hint: 'Start quorated there, or name another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.',
+  throw new AppError('E_UNREACHABLE', `no monitor responded:\n${failures.join('\n')}`, {
+    hint: 'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.',
   });
 }
 
@@ -82,7 +82,7 @@ async function readNamedConfig(io: Io, { config: named }: CommonOptions): Promis
   const config = await readHostConfig(named ?? io.configFile ?? DEFAULT_CONFIG_FILE);
   if (config !== null || named === undefined) return config;
   throw new AppError('E_CONFIG_FILE', `cannot read ${named}`, {
-    hint: 'Check the name and the permissions of the file.',
+    hint: 'Check the file path and permissions.',
   });
 }
 

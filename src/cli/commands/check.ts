@@ -73,12 +73,12 @@ export const CHECK: Family = {
           return testNotifications(client, group);
         });
         if (tests.length === 0) {
-          throw new AppError('E_USAGE', `${monitor} sends events nowhere`, {
+          throw new AppError('E_USAGE', `${monitor} has no notification channels`, {
             hint: 'Add notifications to quorate.yaml on every host, and restart the monitors.',
           });
         }
         const lines = tests.map(({ channel, problem }) => {
-          const result = problem === null ? `${monitor} has sent a sample` : `${monitor} cannot send: ${problem}`;
+          const result = problem === null ? `${monitor} sent a test event` : `${monitor} cannot send: ${problem}`;
           return `${printable(`${channel}: ${result}`)}\n`;
         });
         io.stdout.write(options.json === true ? renderJson({ monitor, tests }) : lines.join(''));
@@ -92,7 +92,7 @@ function verdict(group: GroupDocument): string {
   const live = countVoting(group);
   const needed = Math.max(group.majority, group.quorum);
   const counts = `${live} of ${group.monitors.length} monitors vote, ${needed} needed`;
-  if (!group.has_quorum) return `${group.group}: no quorum: ${counts}; a lost master is not replaced`;
+  if (!group.has_quorum) return `${group.group}: no quorum: ${counts}; failover is not possible`;
   const spare = live - needed;
   if (spare <= 0) return `${group.group}: quorum, but no further monitor may fail: ${counts}`;
   return `${group.group}: quorum, and ${spare} more ${spare === 1 ? 'monitor' : 'monitors'} may fail: ${counts}`;

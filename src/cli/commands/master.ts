@@ -182,7 +182,7 @@ async function fetchFromMember(io: Io, options: GroupOptions): Promise<GroupDocu
     return await withMonitor(io, options, async (client) => {
       const [group] = await fetchGroups(client, await resolveGroup(client, options.group));
       if (group !== undefined && group.last_changed_at !== null) return group;
-      throw new AppError('E_NOT_MEMBER', 'this monitor has no table yet');
+      throw new AppError('E_NOT_MEMBER', 'this monitor has no group state yet');
     });
   } catch (error) {
     if (error instanceof AppError) return null;
@@ -203,8 +203,8 @@ async function switchTo(io: Io, address: string, options: ChangeOptions): Promis
 function readBytes(text: string): number {
   const bytes = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(bytes)) return bytes;
-  throw new AppError('E_USAGE', `--accept-loss needs a whole number of bytes, not "${text}"`, {
-    hint: 'Leave it out to lose nothing.',
+  throw new AppError('E_USAGE', `--accept-loss must be a whole number of bytes, not "${text}"`, {
+    hint: 'Omit it to accept no additional loss.',
   });
 }
 
@@ -214,7 +214,7 @@ const RETRY_POLICY = { codes: ['E_BUSY', 'E_TIMEOUT'], timeoutMs: 60_000 } as co
 /** Shows what may be lost and, with `--yes`, promotes the server regardless of its data. */
 async function forcePromotion(io: Io, address: string | undefined, options: FailoverOptions): Promise<number> {
   if (address === undefined || options.acceptLoss !== undefined) {
-    throw new AppError('E_USAGE', '--force needs the address of a server, and cannot be used with --accept-loss', {
+    throw new AppError('E_USAGE', '--force requires a server address and cannot be used with --accept-loss', {
       hint: 'For example: ts failover 10.0.0.6 --force',
     });
   }
@@ -245,7 +245,7 @@ async function forcePromotion(io: Io, address: string | undefined, options: Fail
 export async function pauseFailovers(io: Io, options: Partial<OptionsOf<typeof PAUSE_OPTIONS>>): Promise<number> {
   const { for: length, reason } = options;
   if (length === undefined || reason === undefined) {
-    throw new AppError('E_USAGE', 'a pause needs a length and a reason', {
+    throw new AppError('E_USAGE', '--for and --reason are required', {
       hint: "For example: ts pause --for 30m --reason 'new disks'",
     });
   }
@@ -261,7 +261,7 @@ export async function resumeFailovers(io: Io, options: ShowOptions): Promise<num
     requestResume(client, await resolveGroup(client, options.group)),
   ).catch((cause: unknown) => {
     if (!(cause instanceof AppError) || cause.code !== 'E_NO_REPLICA') throw cause;
-    throw new AppError(cause.code, `the pause goes on, because the master is down and ${cause.message}`, {
+    throw new AppError(cause.code, `failovers remain paused because the master is down and ${cause.message}`, {
       hint: cause.hint,
       cause,
     });

@@ -75,7 +75,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
           // Completed steps are skipped, so an interrupted replacement can be repeated.
           const [oldHost, newHost] = [parseAddress(former).host, parseAddress(next).host];
           if (oldHost === newHost)
-            throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Name two hosts.' });
+            throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Specify two different hosts.' });
           const waitMs = readWait(options.timeout);
           const timers = io.timers ?? systemTimers;
           const text = await withMonitor(io, options, async (client) => {
@@ -120,7 +120,7 @@ function refuseMaster({ servers }: GroupDocument, host: string): void {
   if (master === undefined) return;
   const others = servers.filter((server) => server !== master).map(({ server }) => server);
   throw new AppError('E_IS_MASTER', `${host} is the master; nothing was changed`, {
-    hint: `Make another server master first: ts add server ${[...others, master.server].join(' ')}`,
+    hint: `Switch over first: ts add server ${[...others, master.server].join(' ')}`,
   });
 }
 
@@ -150,7 +150,7 @@ async function waitForCopy(step: Step, host: string): Promise<void> {
     if (server === undefined || server.is_ok) return;
     if (step.timers.nowMs() >= step.untilMs) {
       throw new AppError('E_TIMEOUT', `${host} is a member now, but not ready: ${server.status.text}`, {
-        hint: 'Nothing was removed. Repeat the command: it goes on from here.',
+        hint: 'Nothing was removed. Repeat the command to continue.',
       });
     }
     await pause(step.timers, LOOK_MS);
@@ -159,7 +159,7 @@ async function waitForCopy(step: Step, host: string): Promise<void> {
 
 async function fetchGroup({ client, name }: Step): Promise<GroupDocument> {
   const [group] = await fetchGroups(client, name);
-  if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor shows no group', {});
+  if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor returned no group', {});
   return group;
 }
 
@@ -171,7 +171,7 @@ function readWait(text: string | undefined): number {
   if (text === undefined) return WAIT_MS;
   const seconds = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(seconds * 1000)) return seconds * 1000;
-  throw new AppError('E_USAGE', `--timeout needs a whole number of seconds, not "${text}"`, {
-    hint: 'Leave it out to wait for ten minutes.',
+  throw new AppError('E_USAGE', `--timeout must be a whole number of seconds, not "${text}"`, {
+    hint: 'The default is 600.',
   });
 }

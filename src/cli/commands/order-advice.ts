@@ -54,7 +54,7 @@ function stillSyncing({ servers }: GroupDocument, [first = '']: readonly string[
   const server = servers.find((each) => isAt(first, each));
   if (server?.evidence.some((each) => each.is_syncing) !== true) return null;
   return new AppError(refusal.code, refusal.message, {
-    hint: `${server.server} is still copying the data of the master: wait until \`ts show server\` calls it ok, then repeat the command.`,
+    hint: `${server.server} is still syncing from the master: wait until \`ts show server\` reports it as ok, then repeat the command.`,
     cause: refusal,
   });
 }

@@ -175,7 +175,7 @@ async function fetchAddressesFrom(
 }
 
 function unreachable(group: string, port: number): AppError {
-  return new AppError('E_UNREACHABLE', `no monitor of ${group} answers on port ${port}`, {
+  return new AppError('E_UNREACHABLE', `no monitor of ${group} responds on port ${port}`, {
     hint: 'All monitors must have the same http_port.',
   });
 }

@@ -77,7 +77,7 @@ export const TOOL_COMMANDS: readonly Entry[] = [
     options: { '--data <json>': 'request body (default: {})' },
     async run(io, options, method, path) {
       if (!path.startsWith('/'))
-        throw usage(`"${path}" is not a path`, 'It begins with a slash, as in /api/v1/groups.');
+        throw usage(`"${path}" is not a path`, 'A path starts with a slash, as in /api/v1/groups.');
       const request = requestOf(method.toUpperCase(), path, options.data);
       io.stdout.write(`${JSON.stringify(await withMonitor(io, options, request), null, 2)}\n`);
       return EXIT.ok;
@@ -122,7 +122,7 @@ function requestOf(
 function readData(data: string): object {
   const body = parseJson(data);
   if (typeof body === 'object' && body !== null) return body;
-  throw usage('--data needs a JSON object', `For example --data '{"order": ["10.0.0.6", "10.0.0.5"]}'.`);
+  throw usage('--data must be a JSON object', `For example --data '{"order": ["10.0.0.6", "10.0.0.5"]}'.`);
 }
 
 function usage(message: string, hint: string): AppError {

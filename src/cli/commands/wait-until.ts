@@ -14,9 +14,9 @@ export function readTime(text: string, nowUnixMs: number): number {
   const [, hours, minutes] = /^(\d\d):(\d\d)$/.exec(text) ?? [];
   const atUnixMs = hours === undefined ? readIsoTime(text) : nextTime(Number(hours), Number(minutes), nowUnixMs);
   if (atUnixMs > nowUnixMs) return atUnixMs;
-  const problem = Number.isNaN(atUnixMs) ? 'is not a time' : 'has passed';
+  const problem = Number.isNaN(atUnixMs) ? 'is not a valid time' : 'is in the past';
   throw new AppError('E_USAGE', `--at: "${text}" ${problem}`, {
-    hint: 'Write 03:00, 2027-01-15T03:00 or 2027-01-15T03:00Z.',
+    hint: 'Use a format such as 03:00, 2027-01-15T03:00 or 2027-01-15T03:00Z.',
   });
 }
 
@@ -39,7 +39,7 @@ function nextTime(hours: number, minutes: number, nowUnixMs: number): number {
 export async function waitUntil({ stderr, timers = systemTimers }: Io, atUnixMs: number): Promise<void> {
   const endMs = timers.nowMs() + atUnixMs - Date.now();
   const isTerminal = stderr.columns !== undefined;
-  stderr.write(`ts waits until ${localTime(new Date(atUnixMs))}. If you end it before that, nothing is changed.\n`);
+  stderr.write(`Waiting until ${localTime(new Date(atUnixMs))}. Interrupt this command to cancel.\n`);
   for (let leftMs = endMs - timers.nowMs(); leftMs > 0; leftMs = endMs - timers.nowMs()) {
     if (isTerminal) stderr.write(`\r${formatAge(leftMs / 1000)} left  `);
     await pause(timers, Math.min(leftMs, 1000));

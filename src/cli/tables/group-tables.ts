@@ -103,7 +103,8 @@ export function renderChannelTables(groups: readonly NotificationsDocument[], st
       problem === null ? '-' : ({ text: problem, color: 'red' } as const),
     ]);
     return (
-      heading + (rows.length === 0 ? 'Events are not sent anywhere.\n' : renderTextTable(CHANNEL_HEADERS, rows, style))
+      heading +
+      (rows.length === 0 ? 'No notification channels are configured.\n' : renderTextTable(CHANNEL_HEADERS, rows, style))
     );
   });
   return tables.join('\n');

@@ -11,7 +11,7 @@ import { durationText } from '../../platform/values/measure-text.js';
 import { printable } from '../../platform/values/printable.js';
 
 export function renderHistory(history: readonly TimelineEntry[], style?: Style): string {
-  if (history.length === 0) return 'Nothing has happened yet.\n';
+  if (history.length === 0) return 'The history is empty.\n';
   const rows = history.flatMap(({ at, text, details }) => [
     [localTime(new Date(at)), text],
     ...details.map((detail) => ['', `- ${detail}`]),
@@ -28,7 +28,7 @@ export function renderEvent({ at, event, text }: EventDocument): string {
 export function renderWhy(why: WhyDocument & Pick<GroupDocument, 'notes'>, style?: Style): string {
   const { history, notes, servers, hosts, budget } = why;
   const parts = [
-    history.length === 0 ? 'No change of the master is known.\n' : renderHistory(history, style),
+    history.length === 0 ? 'No master change has been recorded.\n' : renderHistory(history, style),
     notes.map(({ text }) => `${printable(text)}\n`).join(''),
     why.elected_by === 'servers' ? ONLY_WATCHED : '',
     table(
@@ -46,7 +46,7 @@ export function renderWhy(why: WhyDocument & Pick<GroupDocument, 'notes'>, style
   return parts.filter((part) => part !== '').join('\n');
 }
 
-const ONLY_WATCHED = 'The servers elect their master themselves, so Quorate cannot say what would happen.\n';
+const ONLY_WATCHED = 'The servers elect their own master, so Quorate cannot predict a failover.\n';
 
 function table(headers: readonly string[], rows: readonly (readonly string[])[], style?: Style): string {
   return rows.length === 0 ? '' : renderTextTable(headers, rows, style);

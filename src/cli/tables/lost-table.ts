@@ -14,7 +14,7 @@ export function renderLostTable(
   found: readonly { readonly monitor: string; readonly entry: Manifest }[],
   style?: Style,
 ): string {
-  if (found.length === 0) return 'Nothing was kept.\n';
+  if (found.length === 0) return 'No diverged writes are saved.\n';
   return renderTextTable(
     HEADERS,
     found.map(({ monitor, entry }) => [

@@ -37,7 +37,7 @@ export function virtualAddressViews({
 }: VirtualAddressResponses): readonly VirtualAddressView[] {
   const all = new Set(answers.flatMap(({ addresses }) => addresses.map(({ address }) => address)));
   const views = [...all].map((address) => viewOf(address, answers));
-  const missing = silent.map((monitor) => `${monitor} does not answer: whether its host has the address is not known`);
+  const missing = silent.map((monitor) => `${monitor} did not respond: its host may hold the address`);
   const hosts = new Set(servers.map((server) => splitAddress(server).host));
   return views.map((view) => {
     const more = [...unconfiguredHosts(view.address, answers, hosts), ...missing];
@@ -53,11 +53,11 @@ function unconfiguredHosts(
 ): string[] {
   const without = answers.filter(({ addresses }) => addresses.every((each) => each.address !== address));
   const names = without.map(({ monitor }) => splitAddress(monitor).host).filter((host) => hosts.has(host));
-  return names.map((host) => `${host} does not know it: write the same virtual_addresses into its quorate.yaml`);
+  return names.map((host) => `${host} is not configured for it: add the same virtual_addresses to its quorate.yaml`);
 }
 
 const NONE =
-  'There is no virtual address. To have one, add virtual_addresses to a group in quorate.yaml on every host and restart the monitors.\n';
+  'No virtual addresses are configured. Add virtual_addresses to a group in quorate.yaml on every host and restart the monitors.\n';
 const HEADERS = ['Group', 'Address', 'Should Be At', 'Is At', 'Since', 'Kernel Lease', 'Confirmed By'];
 
 export function renderVirtualAddressTable(views: readonly VirtualAddressView[], style?: Style): string {
@@ -94,7 +94,7 @@ function viewOf(address: string, answers: readonly VirtualAddressesDocument[]): 
   const others = holder === undefined ? [] : reports.filter(({ host }) => host !== holder.host);
   const seen = others.filter(({ report }) => report.seen_at !== null && report.seen_at === holder?.report.seen_at);
   const problems = [
-    ...(isAt.length > 1 ? [`${isAt.length} hosts have it: ${joinNames(isAt)}`] : []),
+    ...(isAt.length > 1 ? [`${isAt.length} hosts hold it: ${joinNames(isAt)}`] : []),
     ...reports.flatMap(({ host, report }) => (report.problem === null ? [] : [`${host}: ${report.problem}`])),
   ];
   return {

@@ -25,7 +25,8 @@ export interface Io {
   readonly host?: HostView;
 }
 
-export const CHANGE_INTERRUPTED = '\nts: interrupted, but the monitors may go on with the change: see ts show server\n';
+export const CHANGE_INTERRUPTED =
+  '\nts: interrupted, but the monitors may still complete the change: see ts show server\n';
 
 export interface TextSink {
   write(text: string): unknown;

@@ -20,8 +20,8 @@ export type ColorChoice = 'auto' | 'always' | 'never';
 /** Throws E_USAGE. */
 export function readColorChoice(text: string): ColorChoice {
   if (text === 'auto' || text === 'always' || text === 'never') return text;
-  throw new AppError('E_USAGE', `--color needs auto, always or never, not "${text}"`, {
-    hint: 'Leave it out for colours in a terminal only.',
+  throw new AppError('E_USAGE', `--color must be auto, always or never, not "${text}"`, {
+    hint: 'The default, auto, uses colour only in a terminal.',
   });
 }
 

@@ -50,19 +50,19 @@ export function pauseOrResume({ group, notes }: GroupDocument): Action {
   if (notes.some(({ kind }) => kind === 'paused')) {
     return {
       group,
-      question: `End the pause of ${group}?`,
+      question: `Resume automatic failovers of ${group}?`,
       command: `ts resume --group ${group}`,
-      preview: printing('If the master is lost, a replica would take its place automatically again.'),
+      preview: printing('If the master is lost, a replica would again be promoted automatically.'),
       run: resumeFailovers,
     };
   }
-  const pause = { for: '30m', reason: 'asked for in ts watch' };
+  const pause = { for: '30m', reason: 'requested in ts watch' };
   return {
     group,
     question: `Pause automatic failovers of ${group} for 30 minutes?`,
     command: `ts pause --for ${pause.for} --reason '${pause.reason}' --group ${group}`,
     preview: printing(
-      'If the master were lost in this time, no replica would take its place, and clients could not write.',
+      'If the master were lost during the pause, no replica would be promoted, and clients could not write.',
     ),
     run: (io, options) => pauseFailovers(io, { ...options, ...pause }),
   };

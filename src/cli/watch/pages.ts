@@ -99,14 +99,14 @@ function textPage(text: string, width: number, top: number): PageLines {
 
 function renderServer(group: GroupDocument, name: string, style: Style): string {
   const server = group.servers.find((each) => each.server === name);
-  return server === undefined ? `${name} is not in the group any more.` : renderServerDetail(group, server, style);
+  return server === undefined ? `${name} is no longer in the group.` : renderServerDetail(group, server, style);
 }
 
 function renderHelp(style: Style): string {
   const rows = KEYS.map(({ key, help }) => [key, help]);
-  return renderTextTable(['Key', 'What It Does'], rows, style);
+  return renderTextTable(['Key', 'Action'], rows, style);
 }
 
 function renderAction({ question, command }: Action, effect: string | null): string {
-  return printableLines([question, effect ?? 'Asking what would happen ...', `The same as: ${command}`].join('\n\n'));
+  return printableLines([question, effect ?? 'Loading the preview ...', `Equivalent command: ${command}`].join('\n\n'));
 }

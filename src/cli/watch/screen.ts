@@ -52,22 +52,22 @@ function sourceLines(state: WatchState, { width, hasColor, ageMs, isLate }: Scre
   const { monitor, group } = state.snapshot;
   const inColor = (text: string, color: Color) =>
     foldLines(text, width).map((line) => (hasColor ? paint(line, color) : line));
-  if (state.isFrozen) return inColor(`FROZEN: this is ${age} old.`, 'yellow');
-  if (state.failure !== null) return inColor(`OLD: this is ${age} old; ${printableLines(state.failure)}`, 'red');
-  if (isLate) return inColor(`OLD: this is ${age} old; ${monitor} has not answered yet.`, 'red');
+  if (state.isFrozen) return inColor(`FROZEN: data is ${age} old.`, 'yellow');
+  if (state.failure !== null) return inColor(`STALE: data is ${age} old; ${printableLines(state.failure)}`, 'red');
+  if (isLate) return inColor(`STALE: data is ${age} old; ${monitor} has not responded yet.`, 'red');
   const live = group.monitors.filter(({ is_live }) => is_live).length;
   const monitors = `${live} of ${group.monitors.length} monitors live`;
   return foldLines(`From ${monitor}, ${age} ago. Lease: ${leaseText(group.lease)}. ${monitors}.`, width);
 }
 
 function messageText({ running, message }: WatchState): string {
-  return running === null ? printableLines(message) : `Under way: ${running.command}`;
+  return running === null ? printableLines(message) : `In progress: ${running.command}`;
 }
 
 /** As many key hints as fit. `isMore`: the page continues below. */
 function keyLine({ page }: WatchState, width: number, isMore: boolean): string {
   const keys = isMore ? ['Down more'] : [];
-  if (page.kind === 'action') keys.push('y do it', 'other keys: no');
+  if (page.kind === 'action') keys.push('y confirm', 'other keys: cancel');
   else if (page.kind !== 'table') keys.push('other keys: back');
   else keys.push(...KEYS.flatMap(({ key, label }) => (label === null ? [] : [`${key} ${label}`])));
   while (keys.join('  ').length > width) keys.pop();

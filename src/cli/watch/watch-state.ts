@@ -60,7 +60,7 @@ export function applySnapshot(state: WatchState, snapshot: Snapshot): WatchState
   if (snapshot.group.group !== state.chosen) return state;
   const { monitor } = state.snapshot;
   const message =
-    monitor === snapshot.monitor ? state.message : `${monitor} did not answer. Now ${snapshot.monitor} is asked.`;
+    monitor === snapshot.monitor ? state.message : `${monitor} did not respond. Switched to ${snapshot.monitor}.`;
   return { ...state, snapshot, failure: null, message };
 }
 

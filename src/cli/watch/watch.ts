@@ -24,7 +24,7 @@ export async function watch(io: Io, options: WatchOptions): Promise<number> {
   const intervalMs = readInterval(options.interval ?? '1');
   const terminal = io.openTerminal?.() ?? null;
   if (terminal === null) {
-    throw new AppError('E_USAGE', 'ts watch needs a terminal', { hint: 'Without one, use ts show server.' });
+    throw new AppError('E_USAGE', 'ts watch requires a terminal', { hint: 'Without one, use ts show server.' });
   }
   const timers = io.timers ?? systemTimers;
   const poll = await createPoller(io, options, timers);
@@ -46,8 +46,8 @@ export async function watch(io: Io, options: WatchOptions): Promise<number> {
 function readInterval(text: string): number {
   const seconds = Number(text);
   if (/^\d+(\.\d+)?$/.test(text) && seconds >= 0.1 && seconds <= 3600) return seconds * 1000;
-  throw new AppError('E_USAGE', `--interval needs a number of seconds from 0.1 to 3600, not "${text}"`, {
-    hint: 'Leave it out to ask every second.',
+  throw new AppError('E_USAGE', `--interval must be a number of seconds from 0.1 to 3600, not "${text}"`, {
+    hint: 'The default is 1.',
   });
 }
 
@@ -63,7 +63,7 @@ async function createPoller(
       const all = await fetchGroupList(client);
       const groups = all.filter(({ group }) => options.group === undefined || group === options.group);
       const [group] = await fetchGroups(client, chosen ?? groups[0]?.group);
-      if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor shows no group');
+      if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor returned no group');
       const { history } = await fetchHistory(client, group.group, MAX_CHANGES);
       const monitor = joinAddress(client.monitor.host, client.monitor.port);
       monitors = [monitor, ...monitors.filter((each) => each !== monitor)];

@@ -40,7 +40,7 @@ describe('three hosts in containers, started as docker/README.md says', function
     expect(await settle()).to.equal('10.77.0.5');
     expect(await engine.run('docker compose exec monitor-5 id -un')).to.equal('quorate\n');
     const check = 'docker compose exec monitor-5 ts check config /etc/quorate/quorate.yaml';
-    expect(await engine.run(check)).to.match(/^\S+ is right: [^\n]*\n$/);
+    expect(await engine.run(check)).to.match(/^\S+ is valid: [^\n]*\n$/);
   });
 
   it('have another master when the container of the master is killed, and the old one returns as a replica', async () => {

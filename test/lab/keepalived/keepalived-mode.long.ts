@@ -102,7 +102,7 @@ describe('a virtual address that keepalived moves', () => {
     expectOneHolder(watch);
   });
 
-  it('stays with its master, which takes writes again, when a switchover is requested while keepalived is dead', async () => {
+  it('stays with its master, which accepts writes again, when a switchover is requested while keepalived is dead', async () => {
     await site.kill(old);
     const askedMs = sharedNowMs();
     const answer = lab.host(old).ask('resp', 'SENTINEL', 'FAILOVER', LAB_GROUP).catch(String);

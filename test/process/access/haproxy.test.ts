@@ -78,8 +78,8 @@ describe('HAProxy with the file that ts prints', () => {
 
   it('passes ts check access, which warns of the port for readers and of the address of one server', async () => {
     for (const [address, code, text] of [
-      [`${BALANCER}:${PORTS.master}`, 0, `leads to the master ${site.address(1)}:6379`],
-      [`${BALANCER}:${PORTS.replicas}`, 1, 'leads to the replica'],
+      [`${BALANCER}:${PORTS.master}`, 0, `routes to the master ${site.address(1)}:6379`],
+      [`${BALANCER}:${PORTS.replicas}`, 1, 'routes to the replica'],
       [site.address(1), 1, 'does not follow a failover'],
       [`${BALANCER}:5002`, 2, 'refuses the connection'],
       [`${BALANCER}:0`, 64, 'is not an address'],

@@ -22,7 +22,7 @@ describe('bin/ts', () => {
     });
     expect([status, stderr]).to.deep.equal([
       3,
-      'ts: cannot write the answer: ENOSPC: no space left on device, write\n',
+      'ts: cannot write to standard output: ENOSPC: no space left on device, write\n',
     ]);
   });
 
@@ -58,6 +58,6 @@ describe('bin/ts', () => {
     await once(child, 'close');
     await bed.server.close();
     expect(child.signalCode).to.equal('SIGINT');
-    expect(said).to.equal('\nts: interrupted, but the monitors may go on with the change: see ts show server\n');
+    expect(said).to.equal('\nts: interrupted, but the monitors may still complete the change: see ts show server\n');
   });
 });

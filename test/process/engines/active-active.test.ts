@@ -56,7 +56,7 @@ describe('web servers that all work, beside an application group,', () => {
     const [address, other] = [fleet.address(host), (host % 3) + 1];
     expect(await fleet.ts(other, 'drain', '--check', address)).to.deep.equal({
       code: 1,
-      said: `jobs is led or served from there.\n${address} is NOT safe to restart. Run ts drain ${address} first.\n`,
+      said: `jobs is still active on this host.\n${address} is NOT safe to restart. Run ts drain ${address} first.\n`,
     });
     expect((await fleet.ts(other, 'drain', address)).said).to.match(
       /\[3\/3\] jobs \(app\): moving[^]*is safe to restart/,
@@ -67,7 +67,7 @@ describe('web servers that all work, beside an application group,', () => {
     await fleet.monitors.get(host)?.restart();
     await fleet.shows(host, 'jobs', /(?:\.\d \w+ [^\n]* ok .*\n){3}[^]*is drained for a restart/);
     const refused = await fleet.ts(other, 'drain', fleet.address(other));
-    expect(refused.said).to.include('jobs cannot do without it: 1 monitor would be left to vote, and the quorum is 2');
+    expect(refused.said).to.include('jobs depends on this host: 1 monitor would be left to vote, and the quorum is 2');
     expect(refused.code).to.equal(1);
     await fleet.order(other, 'switchover', '--group', 'jobs');
     expect(await fleet.masterOf('jobs', other)).to.not.equal(host);
@@ -89,7 +89,7 @@ describe('web servers that all work, beside an application group,', () => {
     await fleet.settle('jobs');
     const failed = await fleet.ts(1, 'rolling', '--', 'false');
     expect(failed.said)
-      .to.match(/has failed: it has ended with 1[^]*is still drained/)
+      .to.match(/has failed: it exited with 1[^]*is still drained/)
       .and.not.include('Host 2');
     const [, left = '', stuck = ''] = /--resume (([\d.]+)[\d.,]*\d)/.exec(failed.said) ?? [];
     expect((await fleet.ts(1, 'undrain', stuck)).said).to.include('E_NOT_OWNER');

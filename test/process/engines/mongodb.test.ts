@@ -65,7 +65,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       await fleet.shows(1, GROUP, /^degraded[^]*down \(refused\)[^]*No more may fail/);
       expect(await fleet.masterOf(GROUP, 1)).to.not.equal(primary);
       expect((await fleet.ts(1, 'drain', fleet.address(secondary()))).said).to.include(
-        'documents cannot do without it',
+        'documents depends on this host',
       );
       await set.start(primary);
     });

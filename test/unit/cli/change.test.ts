@@ -124,7 +124,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     const { exitCode, stderr } = await ts([...addServer, ...at]);
     expect(exitCode).to.equal(1);
     expect(stderr).to.equal(`ts: 10.0.0.6:6379 cannot be master [E_NOT_ELIGIBLE]
-10.0.0.6 is still copying the data of the master: wait until \`ts show server\` calls it ok, then repeat the command.
+10.0.0.6 is still syncing from the master: wait until \`ts show server\` reports it as ok, then repeat the command.
 `);
   });
 
@@ -157,7 +157,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     const { exitCode, stderr } = await ts([...addServer, ...at]);
     expect(exitCode).to.equal(64);
     expect(stderr).to.equal(
-      'ts: this monitor has 2 groups; say which one is meant [E_USAGE]\nAdd --group, one of: telemetry, billing.\n',
+      'ts: this monitor has 2 groups; select one [E_USAGE]\nAdd --group, one of: telemetry, billing.\n',
     );
     expect((await ts([...addServer, '--group', 'billing', ...at])).exitCode).to.equal(0);
     expect(bed.supervisor.requests.map(({ group }) => group)).to.deep.equal(['billing']);
@@ -229,7 +229,7 @@ describe('ts check quorum', () => {
   const TABLE: readonly (readonly [number, boolean, number, string])[] = [
     [3, true, 0, 'telemetry: quorum, and 1 more monitor may fail: 3 of 3 monitors vote, 2 needed\n'],
     [2, true, 1, 'telemetry: quorum, but no further monitor may fail: 2 of 3 monitors vote, 2 needed\n'],
-    [1, false, 2, 'telemetry: no quorum: 1 of 3 monitors vote, 2 needed; a lost master is not replaced\n'],
+    [1, false, 2, 'telemetry: no quorum: 1 of 3 monitors vote, 2 needed; failover is not possible\n'],
   ];
 
   for (const [live, hasQuorum, expected, text] of TABLE) {

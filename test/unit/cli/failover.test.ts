@@ -39,7 +39,7 @@ describe('ts switchover and ts failover', () => {
 
   it('ADDRESS changes nothing for an unknown server, or if a loss is accepted', async () => {
     const unknown = await ts(['failover', '10.0.0.9', ...asked]);
-    expect(unknown.stderr).to.match(/^ts: 10\.0\.0\.9 is not a server here \[E_UNKNOWN_SERVER\]/);
+    expect(unknown.stderr).to.match(/^ts: 10\.0\.0\.9 is not a known server \[E_UNKNOWN_SERVER\]/);
     expect((await ts(['failover', '10.0.0.7', '--accept-loss', '5', ...asked])).exitCode).to.equal(64);
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
@@ -53,7 +53,9 @@ describe('ts switchover and ts failover', () => {
       groups: [{ group: 'telemetry', engine: 'redis', leads, obstacle: null }],
     });
     bed.supervisor.host.check = leading(false);
-    expect((await ts(['switchover', '--local', ...asked])).stdout).to.equal('No master is beside 10.0.0.5:26379.\n');
+    expect((await ts(['switchover', '--local', ...asked])).stdout).to.equal(
+      'No master is on the host of 10.0.0.5:26379.\n',
+    );
     bed.supervisor.host.check = leading(true);
     expect((await ts(['switchover', '--local', ...asked])).stdout, 'without a lease').to.match(/^No master/);
     const snapshot = bed.supervisor.snapshot('telemetry') ?? expect.fail('no group');
@@ -66,7 +68,7 @@ describe('ts switchover and ts failover', () => {
     const refused = await ts(['switchover', '--local', ...asked]);
     expect([refused.exitCode, refused.stderr]).to.deep.equal([
       1,
-      'telemetry: the master stays: no replica [E_NO_REPLICA]\n',
+      'telemetry: switchover failed: no replica [E_NO_REPLICA]\n',
     ]);
   });
 
@@ -113,7 +115,7 @@ describe('ts switchover and ts failover', () => {
     bed = await startHttpBed({ secret: 'a secret that this user cannot read' });
     bed.supervisor.preview = (_group, change) => previewOf(Lab.well({ self: 5 }).state, change);
     const { stderr } = await ts(['switchover', '--at', '03:00', '--monitor', `127.0.0.1:${bed.server.port}`]);
-    expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('ts waits');
+    expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('Waiting until');
   });
 
   it('--at says at once what would happen, waits, and moves the master then', async () => {
@@ -123,7 +125,7 @@ describe('ts switchover and ts failover', () => {
     const at = new Date(Date.now() + 90_000).toISOString();
     const run = ts(['switchover', '--at', at, ...asked], { timers, stderr });
     await waitFor('the countdown', () => told.includes('left'));
-    expect(told).to.match(/^ts waits until [^]*\r1m:\d\ds left/);
+    expect(told).to.match(/^Waiting until [^]*\r1m:\d\ds left/);
     expect(bed.supervisor.requests).to.deep.equal([]);
     timers.advance(100_000);
     const { exitCode, stdout } = await run;

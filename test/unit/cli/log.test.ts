@@ -79,7 +79,7 @@ describe('ts history --all', () => {
       for (const command of [['history', '--all'], ['history']]) {
         const { exitCode, stderr } = await ask(...command, '--last', last);
         expect(exitCode).to.equal(64);
-        expect(stderr).to.match(/^ts: --last needs a whole number from 1 to 999999, not /);
+        expect(stderr).to.match(/^ts: --last must be an integer from 1 to 999999, not /);
       }
     });
   }

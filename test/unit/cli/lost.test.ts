@@ -63,14 +63,14 @@ Id                                 On Host     Lost Writes                 Size 
     const { exitCode, stdout, stderr } = await run('list');
     expect({ exitCode, stderr }).to.deep.equal({
       exitCode: 1,
-      stderr: '127.0.81.2 may have more: nothing listens there (connection refused)\n',
+      stderr: '127.0.81.2 may have more: connection refused\n',
     });
     expect(stdout).to.contain('127.0.81.1').and.not.contain('127.0.81.2');
   });
 
   it('list says that there are no histories', async () => {
     for (const shelf of shelves) shelf.entries = [];
-    expect(await run('list')).to.deep.equal({ exitCode: 0, stdout: 'Nothing was kept.\n', stderr: '' });
+    expect(await run('list')).to.deep.equal({ exitCode: 0, stdout: 'No diverged writes are saved.\n', stderr: '' });
   });
 
   it('show has all details, also of a history on another host', async () => {
@@ -87,11 +87,12 @@ Id                                 On Host     Lost Writes                 Size 
     for (const word of ['show', 'drop']) {
       expect(await run(word, 'nothing')).to.deep.include({
         exitCode: 1,
-        stderr: 'ts: no monitor that answers has a history "nothing" [E_NO_DIVERGED_WRITES]\nSee ts lost list.\n',
+        stderr:
+          'ts: no reachable monitor has diverged writes with ID "nothing" [E_NO_DIVERGED_WRITES]\nSee ts lost list.\n',
       });
     }
     await servers[1]?.close();
-    expect((await run('show', 'nothing')).stderr).to.contain('No answer came from 127.0.81.2.');
+    expect((await run('show', 'nothing')).stderr).to.contain('No response from 127.0.81.2.');
   });
 
   it('drop removes a history on the host that has it', async () => {

@@ -95,7 +95,7 @@ Options: ts help add server
     [['failover', '10.0.0.6', '--at=03:00'], 'Use ts switchover --at'],
     [['rolling', '--wait', '5', '--', 'true'], 'Use --timeout'],
     [['simulate', '--seeds', '1', '--exhaustive'], 'Use npm run simulate'],
-    [['completion', 'fish'], 'There is one for bash and for zsh.'],
+    [['completion', 'fish'], 'Use bash or zsh.'],
   ] as const) {
     it(`exits with 64 on "${argv.join(' ')}" and says what is wrong`, async () => {
       const { exitCode, stdout, stderr } = await ts(argv);
@@ -112,7 +112,7 @@ Options: ts help add server
     };
     const { exitCode, stderr } = await ts(['completion', 'bash'], { stdout: broken });
     expect(exitCode).to.equal(70);
-    expect(stderr).to.match(/^ts: a defect of Quorate: Error: no terminal\n +at /);
+    expect(stderr).to.match(/^ts: internal error: Error: no terminal\n +at /);
   });
 
   describe('check config', () => {
@@ -131,7 +131,7 @@ Options: ts help add server
       const { exitCode, stdout } = await ts(['check', 'config', file]);
       expect([exitCode, stdout]).to.deep.equal([
         0,
-        `${file} is right: monitor 10.0.0.5:26379, groups telemetry (1 server)\n`,
+        `${file} is valid: monitor 10.0.0.5:26379, groups telemetry (1 server)\n`,
       ]);
     });
 
@@ -152,7 +152,7 @@ Options: ts help add server
     it('requires the name of a file', async () => {
       const { exitCode, stderr } = await ts(['check', 'config', join(directory, 'none')]);
       expect(exitCode).to.equal(64);
-      expect(stderr).to.match(/\nName the file, as in: ts check config \/etc\/quorate\/quorate\.yaml\n$/);
+      expect(stderr).to.match(/\nSpecify the file, for example: ts check config \/etc\/quorate\/quorate\.yaml\n$/);
     });
 
     for (const closed of ['quorate.yaml', 'secret']) {

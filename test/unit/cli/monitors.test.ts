@@ -86,12 +86,12 @@ describe('the monitors that ts asks', () => {
     ]);
     expect([exitCode, stdout]).to.deep.equal([3, '']);
     expect(stderr).to.equal(
-      'ts: no monitor answered:\n' +
-        '  127.0.0.1:1  nothing listens there (connection refused)\n' +
+      'ts: no monitor responded:\n' +
+        '  127.0.0.1:1  connection refused\n' +
         `  127.0.0.1:${html.port}  answered with status 200 and no JSON; it is no Quorate monitor\n` +
-        `  127.0.0.1:${rude.port}  closed the connection without an answer; perhaps it wants TLS (monitor.tls)\n` +
+        `  127.0.0.1:${rude.port}  connection closed without a response; the monitor may require TLS (monitor.tls)\n` +
         `  127.0.0.1:${json.port}  expected type array at response.groups [E_UNREACHABLE]\n` +
-        'Start quorated there, or name another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.\n',
+        'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.\n',
     );
     await Promise.all([html.close(), rude.close(), json.close()]);
   });
@@ -119,8 +119,8 @@ describe('the monitors that ts asks', () => {
     const { exitCode, stderr } = await ts(command, { timers: hand.timers });
     expect(exitCode).to.equal(3);
     expect(stderr).to.equal(
-      'ts: the request was sent, but its result is not known: no answer within 60s [E_TIMEOUT]\n' +
-        'Look with ts show server whether it was carried out before you try again.\n',
+      'ts: the request was sent, but its outcome is unknown: no response within 60s [E_TIMEOUT]\n' +
+        'Before you retry, run ts show server to check whether the change was applied.\n',
     );
     expect([limits, bed.supervisor.requests]).to.deep.equal([[60_000], []]);
     await silent.close();
@@ -186,7 +186,7 @@ describe('the monitors that ts asks', () => {
       const { exitCode, stderr } = await ts([...show, '--monitor', text]);
       expect([exitCode, stderr.split('\n')[0]]).to.deep.equal([
         64,
-        `ts: "${text}" is not the address of a monitor [E_USAGE]`,
+        `ts: "${text}" is not a valid monitor address [E_USAGE]`,
       ]);
     });
   }

@@ -56,7 +56,7 @@ describe('the receivers of events', () => {
     channels = [];
     expect(await run('show', 'notifications')).to.deep.include({
       exitCode: 0,
-      stdout: 'Events are not sent anywhere.\n',
+      stdout: 'No notification channels are configured.\n',
     });
   });
 
@@ -64,7 +64,7 @@ describe('the receivers of events', () => {
     tests = [{ channel: 'mail ops@example.org', problem: null }];
     expect(await run('check', 'notifications')).to.deep.include({
       exitCode: 0,
-      stdout: 'mail ops@example.org: 10.0.0.5:26379 has sent a sample\n',
+      stdout: 'mail ops@example.org: 10.0.0.5:26379 sent a test event\n',
     });
     expect(samples.map(({ event, group, reported_by }) => [event, group, reported_by])).to.deep.equal([
       ['test', 'telemetry', '10.0.0.5:26379'],
@@ -80,7 +80,7 @@ describe('the receivers of events', () => {
     tests = [];
     const { exitCode, stderr } = await run('check', 'notifications');
     expect(exitCode).to.equal(64);
-    expect(stderr).to.contain('sends events nowhere [E_USAGE]');
+    expect(stderr).to.contain('has no notification channels [E_USAGE]');
   });
 
   it('leave a failed test in the history as failed', async () => {

@@ -128,7 +128,7 @@ Monitor         Sees    Down    Role     Last answer
     const { exitCode, stderr } = await ts(['show', 'server', '10.0.0.9', ...at]);
     expect(exitCode).to.equal(64);
     expect(stderr).to.equal(
-      'ts: 10.0.0.9 is not a server here [E_UNKNOWN_SERVER]\nThe servers are 10.0.0.5, 10.0.0.6, 10.0.0.7.\n',
+      'ts: 10.0.0.9 is not a known server [E_UNKNOWN_SERVER]\nThe servers are 10.0.0.5, 10.0.0.6, 10.0.0.7.\n',
     );
   });
 

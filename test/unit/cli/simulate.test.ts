@@ -42,14 +42,14 @@ describe('npm run simulate', () => {
     expect(trace.pop()).to.equal('broken: 7 (disk-before-word), 8 (disk-before-word)');
     expect(head).to.match(/^seed 7 breaks disk-before-word: m\d: /);
     expect(repeat).to.equal(
-      'repeat it with: npm run simulate -- --seed 7 --monitors 3 --without persist-before-send --trace',
+      'reproduce with: npm run simulate -- --seed 7 --monitors 3 --without persist-before-send --trace',
     );
     expect(trace.length).to.be.within(5, 61);
   });
 
   it('prints a replay command with every option that shapes the world', async () => {
     const first = await tool('--seed', '7', '--fence', 'watchdog', '--sync', '--without', 'persist-before-send');
-    const args = /^repeat it with: npm run simulate -- (.*)$/m.exec(first.stderr)?.[1] ?? '';
+    const args = /^reproduce with: npm run simulate -- (.*)$/m.exec(first.stderr)?.[1] ?? '';
     expect(args).to.equal('--seed 7 --sync --fence watchdog --without persist-before-send --trace');
     const again = await tool(...args.split(' '));
     expect(again.stderr.split('\n')[0]).to.equal(first.stderr.split('\n')[0]);
@@ -79,8 +79,8 @@ describe('npm run simulate', () => {
   });
 
   for (const [words, says] of [
-    [['--seeds', 'many'], '--seeds needs a whole number from 1 to 10000000, not "many"'],
-    [['--monitors', '8'], '--monitors needs a whole number from 2 to 7, not "8"'],
+    [['--seeds', 'many'], '--seeds must be an integer from 1 to 10000000, not "many"'],
+    [['--monitors', '8'], '--monitors must be an integer from 2 to 7, not "8"'],
     [['--leases', 'maybe'], 'Allowed choices are yes, no'],
     [['--members', '--leases', 'no'], '--members needs leases'],
     [['--without', 'gravity'], 'there is no rule "gravity"'],

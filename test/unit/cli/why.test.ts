@@ -20,7 +20,7 @@ describe('ts why', () => {
   it('prints who would take over, what the loss of each host does, and how long a failover may take', async () => {
     const { exitCode, stdout, stderr } = await ts(asked);
     expect(`\n${stdout}`).to.equal(`
-No change of the master is known.
+No master change has been recorded.
 
 Server         If the Master Were Lost
 -------------  -------------------------
@@ -66,9 +66,9 @@ total       2.7 s      -
 
   it('says that it cannot know what servers do that elect their master themselves', async () => {
     bed.supervisor.forecast = () => null;
-    expect((await ts(asked)).stdout).to.equal(`No change of the master is known.
+    expect((await ts(asked)).stdout).to.equal(`No master change has been recorded.
 
-The servers elect their master themselves, so Quorate cannot say what would happen.
+The servers elect their own master, so Quorate cannot predict a failover.
 `);
   });
 

@@ -31,8 +31,8 @@ export async function checkAccess(io: Io, text: string, options: ShowOptions): P
   const group = onlyGroup(groupsNamed(config.groups, options.group));
   const kind = engineOf(group.engine);
   if (group.isActiveActive === true || (kind.elects === 'monitors' && !kind.hasData)) {
-    const hint = 'Ask the address with a client of that service.';
-    throw new AppError('E_USAGE', `a master of the engine ${group.engine} cannot be recognised at an address`, {
+    const hint = 'Test the address with a client for that service.';
+    throw new AppError('E_USAGE', `this check does not support the ${group.engine} engine`, {
       hint,
     });
   }
@@ -54,7 +54,7 @@ function onlyGroup(groups: readonly GroupConfig[]): GroupConfig {
   const [group, ...others] = groups;
   if (group !== undefined && others.length === 0) return group;
   const names = groups.map(({ name }) => name).join(', ');
-  throw new AppError('E_USAGE', 'there are several groups', { hint: `Name one with --group: ${names}.` });
+  throw new AppError('E_USAGE', 'there are several groups', { hint: `Select one with --group: ${names}.` });
 }
 
 /** The port defaults to that of the servers. */
@@ -63,7 +63,7 @@ function readGiven(text: string, { servers }: GroupConfig): Address {
   const address = readAddress(joinAddress(host, port ?? splitAddress(servers[0] ?? '').port));
   if (address !== null) return address;
   throw new AppError('E_USAGE', `"${text}" is not an address`, {
-    hint: 'Write the host and the port that your clients use, as in: ts check access 10.0.0.20:5000',
+    hint: 'Specify the host and port that your clients use, for example: ts check access 10.0.0.20:5000',
   });
 }
 

@@ -12,14 +12,14 @@ export function clockResults(completed: readonly CompletedCheck[]): readonly Che
   const hosts = completed.map(({ host }) => host);
   const [apartMs, uncertaintyMs] = [fast.aheadMs - slow.aheadMs, slow.uncertaintyMs + fast.uncertaintyMs];
   if (apartMs + uncertaintyMs <= MAX_MS) {
-    return [{ result: 'pass', hosts, text: 'the same time on all clocks', hint: '' }];
+    return [{ result: 'pass', hosts, text: 'clocks are synchronized', hint: '' }];
   }
   if (apartMs - uncertaintyMs > MAX_MS) {
     const text = `the clock of ${fast.host} is ${(apartMs / 1000).toFixed(1)} s ahead of that of ${slow.host}`;
-    const hint = 'let NTP set them: histories and logs are in the order of these clocks';
+    const hint = 'enable NTP: history and log entries are ordered by these clocks';
     return [{ result: 'warn', hosts: [slow.host, fast.host], text, hint }];
   }
-  const text = 'the answers came too slowly to compare the clocks';
+  const text = 'responses were too slow to compare the clocks';
   return [{ result: 'unverified', hosts, text, hint: 'repeat the command' }];
 }
 

@@ -40,9 +40,9 @@ function isOneServer(address: string, servers: readonly string[]): boolean {
 function evaluateProbe(response: ProbeResult, { resolved, servers }: Access): Verdict {
   if (resolved.length === 0) return fail('the name cannot be resolved', 'check its spelling, and DNS');
   if (response.kind === 'answered') return evaluateServer(response, servers);
-  if (response.kind === 'loading') return fail('leads to a server that is loading its data', SEE_TABLE);
+  if (response.kind === 'loading') return fail('routes to a server that is loading its data', SEE_TABLE);
   if (response.kind !== 'faulty')
-    return fail(response.kind === 'refused' ? 'refuses the connection' : 'does not answer', CHECK_ROUTE);
+    return fail(response.kind === 'refused' ? 'refuses the connection' : 'does not respond', CHECK_ROUTE);
   return fail(
     response.detail,
     'check the port and the password; with TLS, the certificate of every server must name this host',
@@ -54,15 +54,15 @@ function evaluateServer(report: ServerReport, servers: Access['servers']): Verdi
   const [server] = [...servers].find(([, own]) => own.kind === 'answered' && own.instance === report.instance) ?? [];
   if (server === undefined) {
     const isCertain = [...servers.values()].every(({ kind }) => kind === 'answered');
-    if (isCertain) return fail('leads to a server that is not in this group', 'check the port, and --group');
-    return { result: 'unverified', text: 'leads to none of the servers that this host reaches', hint: SEE_TABLE };
+    if (isCertain) return fail('routes to a server that is not in this group', 'check the port, and --group');
+    return { result: 'unverified', text: 'routes to none of the servers reachable from this host', hint: SEE_TABLE };
   }
   if (report.role === 'replica')
-    return { result: 'warn', text: `leads to the replica ${server}`, hint: 'use it only for reading' };
-  if (!acceptsWrites(report)) return fail(`leads to ${server}, which refuses writes`, SEE_TABLE);
+    return { result: 'warn', text: `routes to the replica ${server}`, hint: 'use it only for reading' };
+  if (!acceptsWrites(report)) return fail(`routes to ${server}, which refuses writes`, SEE_TABLE);
   const [rival] = [...servers].find(([other, own]) => other !== server && acceptsWrites(own)) ?? [];
-  if (rival !== undefined) return fail(`leads to ${server}, but ${rival} takes writes, too`, SEE_TABLE);
-  return { result: 'pass', text: `leads to the master ${server}, which takes writes`, hint: '' };
+  if (rival !== undefined) return fail(`routes to ${server}, but ${rival} also accepts writes`, SEE_TABLE);
+  return { result: 'pass', text: `routes to the master ${server}, which accepts writes`, hint: '' };
 }
 
 function acceptsWrites(response: ProbeResult): boolean {

@@ -38,9 +38,7 @@ function silentMonitors(responses: CheckResponses): readonly CheckResult[] {
     hosts: [host],
     text: `not checked: ${error.message}`,
     hint:
-      error.code === 'E_UNREACHABLE'
-        ? 'start quorated there, and let its HTTP port through every firewall'
-        : error.hint,
+      error.code === 'E_UNREACHABLE' ? 'start quorated there, and allow its HTTP port in all firewalls' : error.hint,
   }));
 }
 
@@ -59,7 +57,7 @@ function linkResults(completed: readonly CompletedCheck[]): readonly CheckResult
 function serverResults(completed: readonly CompletedCheck[]): readonly CheckResult[] {
   const unreached = completed.flatMap(({ host, document }) =>
     document.servers.flatMap(({ server, problem, hint }) =>
-      problem === null ? [] : [fail(host, `does not reach the server ${server}: ${problem}`, hint)],
+      problem === null ? [] : [fail(host, `cannot reach the server ${server}: ${problem}`, hint)],
     ),
   );
   return unreached.length > 0 ? unreached : [pass(hostsOf(completed), 'reaches every server')];
@@ -71,8 +69,8 @@ function secretResults(completed: readonly CompletedCheck[]): readonly CheckResu
   const hosts = hostsOf(completed);
   const links = completed.flatMap(({ document }) => document.links);
   const between = links.filter(({ monitor }) => hosts.includes(splitAddress(monitor).host));
-  if (between.every(({ linked_seconds }) => linked_seconds !== null)) return [pass(hosts, 'the same secret')];
-  const text = 'monitors without a link cannot prove that they have the same secret';
+  if (between.every(({ linked_seconds }) => linked_seconds !== null)) return [pass(hosts, 'secrets match')];
+  const text = 'secrets cannot be compared without a link';
   return [{ result: 'unverified', hosts, text, hint: 'repair the links first' }];
 }
 
@@ -90,19 +88,19 @@ function settingResults(completed: readonly CompletedCheck[]): readonly CheckRes
   const different = [...names].flatMap((name): readonly CheckResult[] => {
     const values = byValue(completed, ({ document }) => JSON.stringify(document.settings[name] ?? null));
     const text = `${name} differs: ${spread(values)}`;
-    const hint = 'write the same into quorate.yaml everywhere, and restart the monitors one by one';
+    const hint = 'use the same value in every quorate.yaml, and restart the monitors one at a time';
     return values.size === 1 ? [] : [{ result: 'warn', hosts, text, hint }];
   });
-  return different.length > 0 ? different : [pass(hosts, 'the same settings of the group')];
+  return different.length > 0 ? different : [pass(hosts, 'group settings match')];
 }
 
 function hostResults({ host, document }: CompletedCheck): readonly CheckResult[] {
   const { findings } = document;
   if (findings === null) {
-    const text = 'its server and its rights could not be checked in time';
+    const text = 'the server and privilege checks timed out';
     return [{ result: 'unverified', hosts: [host], text, hint: 'run ts check config there, as root' }];
   }
-  if (findings.length === 0) return [pass([host], 'its configuration, rights and server are right')];
+  if (findings.length === 0) return [pass([host], 'configuration, privileges and server are valid')];
   return findings.map(({ text, hint, is_blocking }) => ({
     result: is_blocking ? 'fail' : 'warn',
     hosts: [host],

@@ -41,7 +41,7 @@ export async function report(io: Io, options: ShowOptions): Promise<number> {
   io.stdout.write(
     options.json === true
       ? renderJson({ file, hosts: gaps })
-      : `${renderContents(hosts, styleOf(io, options))}\nPacked into ${file}\n`,
+      : `${renderContents(hosts, styleOf(io, options))}\nSupport bundle written to ${file}\n`,
   );
   return gaps.every(({ missing }) => missing.length === 0) ? EXIT.ok : EXIT.degraded;
 }
@@ -65,7 +65,7 @@ function renderContents(hosts: readonly MonitorResponse<HostFiles>[], style?: St
       ? [monitor, response.files.map(({ name }) => name).join(', '), response.missing.join('; ') || '-']
       : [monitor, '-', `everything: ${response.message}`],
   );
-  return renderTextTable(['Host', 'Packed', 'Missing'], rows, style);
+  return renderTextTable(['Host', 'Included', 'Missing'], rows, style);
 }
 
 /** Readable only by its owner, because it contains addresses and user names. */
@@ -74,9 +74,9 @@ async function save(file: string, content: Buffer): Promise<void> {
     await writeFile(file, content, { mode: 0o600, flag: 'wx' });
   } catch (cause) {
     const reason = errorMessage(cause);
-    throw new AppError('E_USAGE', `cannot write the report: ${reason}`, {
+    throw new AppError('E_USAGE', `cannot write the support bundle: ${reason}`, {
       cause,
-      hint: 'Run the command in a directory where you may write.',
+      hint: 'Run the command in a writable directory.',
     });
   }
 }

@@ -67,7 +67,7 @@ async function reset(
 ): Promise<void> {
   const lines = previews.map(({ group, text }) => `${group}: ${text}`);
   if (dryRun !== true && yes !== true) {
-    throw new AppError('E_USAGE', 'the majority of the monitors does not answer', {
+    throw new AppError('E_USAGE', 'a majority of the monitors is unreachable', {
       hint: [...lines, 'To confirm, repeat the command with --yes.'].join('\n'),
     });
   }
@@ -95,9 +95,9 @@ async function reset(
 function awaitMaster(io: Io, client: MonitorClient, name: string): Promise<string> {
   return retry(io, { codes: ['E_NO_MASTER'], timeoutMs: 60_000 }, async () => {
     const [group] = await fetchGroups(client, name);
-    if (group?.state === 'ok' || group?.state === 'degraded') return `${name}: ${group.master} takes writes.`;
-    const hint = 'ts show server says why.';
-    throw new AppError('E_NO_MASTER', `${name} has its new members, but takes no writes yet`, { hint });
+    if (group?.state === 'ok' || group?.state === 'degraded') return `${name}: ${group.master} accepts writes.`;
+    const hint = 'Run ts show server for details.';
+    throw new AppError('E_NO_MASTER', `${name} has its new members, but does not accept writes yet`, { hint });
   });
 }
 
@@ -107,12 +107,12 @@ async function removeGone(client: MonitorClient, options: ConfirmedOptions, log:
   const findGone = async () => (await fetchGroups(client, name)).flatMap(goneHosts);
   const gone = await findGone();
   if (gone.length === 0) {
-    log(`Every host of ${name} answers: there is nothing to remove.`);
+    log(`Every host of ${name} is reachable: there is nothing to remove.`);
     return;
   }
   const effects = (await fetchGroups(client, name)).flatMap((group) => effectsOf(gone, group));
   if (options.dryRun === true) {
-    log(`Hosts that do not answer, and would be removed one by one: ${gone.join(', ')}`);
+    log(`Unreachable hosts that would be removed one at a time: ${gone.join(', ')}`);
     for (const effect of effects) log(effect);
     return;
   }

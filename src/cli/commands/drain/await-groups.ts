@@ -17,8 +17,8 @@ export interface WaitOptions extends ChangeOptions {
 /** Throws E_USAGE. */
 export function readTimeoutMs({ timeout = '600' }: WaitOptions): number {
   if (/^[1-9]\d{0,6}$/.test(timeout)) return 1000 * Number(timeout);
-  throw new AppError('E_USAGE', `--timeout needs a whole number of seconds, not "${timeout}"`, {
-    hint: 'Leave it out to wait for 600 s.',
+  throw new AppError('E_USAGE', `--timeout must be a whole number of seconds, not "${timeout}"`, {
+    hint: 'The default is 600.',
   });
 }
 
@@ -49,7 +49,7 @@ export async function awaitAll(io: Io, options: WaitOptions, missing: () => Prom
     if (reason === null) return;
     if (timers.nowMs() >= untilMs)
       throw new AppError('E_TIMEOUT', `timed out: ${reason}`, {
-        hint: 'ts show server says what to repair.',
+        hint: 'Run ts show server for details.',
       });
     if (reason !== printed)
       (options.json === true ? io.stderr : io.stdout).write(`waiting: ${printable((printed = reason))}\n`);

@@ -104,7 +104,7 @@ export async function drainHost(io: Io, client: MonitorClient, draining: Drainin
   const owned = { ...draining, claim: { ...claim, force: false } };
   const undo = async (): Promise<boolean> => {
     if (before.is_drained) return false;
-    log(`Undoing the drain of ${host}.`);
+    log(`Rolling back the drain of ${host}.`);
     await undrainHost(io, client, owned);
     return true;
   };
@@ -181,7 +181,7 @@ async function drainGroups(
   const timers = io.timers ?? systemTimers;
   for (const [index, { group, engine, leads }] of groups.entries()) {
     const [step, startedAtMs] = [`[${index + 1}/${groups.length}] ${group} (${engine})`, timers.nowMs()];
-    if (leads) log(`${step}: moving ...`);
+    if (leads) log(`${step}: draining ...`);
     const done = await postInGroup(io, client, `${groupPath(group)}/drain`, claim).catch((cause: unknown) => {
       if (!(cause instanceof AppError)) throw cause;
       const hint = `${host} is NOT safe to restart. Fix that, and run ts drain ${host} again.`;
@@ -214,11 +214,13 @@ function hasNoObstacle({ groups }: HostDocument): boolean {
 export function verdictOf(host: string, found: HostDocument): readonly string[] {
   const owner = found.drain === null ? [] : [`${host} is ${drainText(found.drain)}.`];
   if (found.is_safe)
-    return [...owner, `${host} is safe to restart.${found.is_drained ? ` After that: ts undrain ${host}` : ''}`];
+    return [...owner, `${host} is safe to restart.${found.is_drained ? ` Afterwards, run: ts undrain ${host}` : ''}`];
   const lines = found.groups.flatMap(({ group, leads, obstacle }) => {
-    if (obstacle !== null) return `${group} cannot do without it: ${obstacle}.`;
-    return leads ? `${group} is led or served from there.` : [];
+    if (obstacle !== null) return `${group} depends on this host: ${obstacle}.`;
+    return leads ? `${group} is still active on this host.` : [];
   });
-  const advice = hasNoObstacle(found) ? `Run ts drain ${host} first.` : 'ts show server says what to repair first.';
+  const advice = hasNoObstacle(found)
+    ? `Run ts drain ${host} first.`
+    : 'Fix the problems that ts show server reports first.';
   return [...owner, ...lines, `${host} is NOT safe to restart. ${advice}`];
 }

@@ -33,7 +33,9 @@ export async function rejoin(io: Io, given: WaitOptions): Promise<number> {
     return finish(`${failed} would become a replica, catch up, and take over from ${master}.`);
   // Only the first server in the order needs an operator to rejoin.
   await setOrder([master, ...order.filter((server) => server !== master)]);
-  log(`${failed} may become a replica. If this command is interrupted, finish with: ts add server ${order.join(' ')}`);
+  log(
+    `${failed} is rejoining as a replica. If this command is interrupted, finish with: ts add server ${order.join(' ')}`,
+  );
   await awaitAll(io, options, async () => {
     const server = (await readGroups(io, options))[0]?.servers.find((each) => each.server === failed);
     return server?.is_ok === true ? null : `${failed} ${server?.status.text ?? 'was removed'}`;

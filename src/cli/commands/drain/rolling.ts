@@ -49,21 +49,25 @@ export async function rolling(io: Io, command: readonly string[], options: Rolli
     log(`Host ${index + 1} of ${hosts.length}, ${host}: ${args.join(' ')}`);
     if (options.dryRun === true) continue;
     const resume = `--resume ${hosts.slice(index).join(',')}`;
-    const reason = `if that ts rolling has ended, repeat it with ${resume}`;
+    const reason = `if that ts rolling has exited, repeat it with ${resume}`;
     const draining = { host, claim: { owner, reason, force: isTakeover && index === 0 }, log };
-    const advice = `To continue, repeat the command with ${resume}. To give up: ts undrain ${host} --force.`;
+    const advice = `To continue, repeat the command with ${resume}. To abort: ts undrain ${host} --force.`;
     io.setInterruptMessage?.(
-      `\nts: interrupted. ${host} may still be drained, and its command may still run. ${advice}\n`,
+      `\nts: interrupted. ${host} may still be drained, and its command may still be running. ${advice}\n`,
     );
     await rollHost(io, options, draining, args).catch(async (cause: unknown) => {
       if (!(cause instanceof AppError) || cause.code === 'E_NOT_OWNER') throw cause;
       const found = await withHostMonitor(io, host, options, checkHost).catch(() => null);
       const state = found === null ? 'may still be drained' : found.is_drained ? 'is still drained' : 'is not drained';
-      const hint = `${host} ${state}, and the hosts after it are untouched. ${advice}`;
+      const hint = `${host} ${state}, and the remaining hosts are untouched. ${advice}`;
       throw new AppError(cause.code, cause.message, { hint, cause });
     });
   }
-  log(options.dryRun === true ? 'Nothing was changed.' : `All ${hosts.length} hosts are done, and all is well.`);
+  log(
+    options.dryRun === true
+      ? 'Nothing was changed.'
+      : `All ${hosts.length} hosts are done, and all groups are healthy.`,
+  );
   return EXIT.ok;
 }
 
@@ -96,7 +100,7 @@ async function mayTakeOver(
     const isResumed = options.resume !== undefined && host === first && drain?.owner.startsWith(OWNER_PREFIX) === true;
     if (drain === null || isResumed) continue;
     throw new AppError('E_NOT_OWNER', `${host} is ${drainText(drain)}`, {
-      hint: `If the work there has ended: ts undrain ${host} --force.`,
+      hint: `If that maintenance is finished: ts undrain ${host} --force.`,
     });
   }
   return options.resume !== undefined && drained.has(first);
@@ -106,8 +110,8 @@ function requireHealthy(io: Io, options: RollingOptions): Promise<void> {
   return retry(io, { codes: ['E_UNSAFE'], timeoutMs: Math.min(5000, readTimeoutMs(options)) }, async () => {
     const fault = await firstFault(io, options, null);
     if (fault === null) return;
-    throw new AppError('E_UNSAFE', `not all is well: ${fault}`, {
-      hint: 'ts show server says what to repair first.',
+    throw new AppError('E_UNSAFE', `the cluster is not healthy: ${fault}`, {
+      hint: 'Fix the problems that ts show server reports first.',
     });
   });
 }
@@ -140,8 +144,8 @@ async function rollHost(io: Io, options: RollingOptions, given: Draining, args: 
 async function runFor({ env }: Io, host: string, [program = '', ...args]: readonly string[]): Promise<void> {
   const child = spawn(program, args, { stdio: 'inherit', env: { ...env, QUORATE_HOST: host } });
   const problem = await once(child, 'exit').then(
-    () => (child.exitCode === 0 ? null : `it has ended with ${child.exitCode ?? child.signalCode}`),
+    () => (child.exitCode === 0 ? null : `it exited with ${child.exitCode ?? child.signalCode}`),
     String,
   );
-  if (problem !== null) throw new AppError('E_UNSAFE', `the command for ${host} has failed: ${problem}`);
+  if (problem !== null) throw new AppError('E_UNSAFE', `the command for ${host} failed: ${problem}`);
 }

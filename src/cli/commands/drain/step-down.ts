@@ -23,18 +23,18 @@ export async function stepDown(io: Io, options: ChangeOptions): Promise<number> 
     // Only led groups have leases; the master of a watched group does not depend on its monitor.
     const all = await fetchGroups(client, options.group);
     const groups = all.filter(({ group, lease }) => leading.includes(group) && lease.is_on);
-    if (groups.length === 0) progress.write(`No master is beside ${host.monitor}.\n`);
+    if (groups.length === 0) progress.write(`No master is on the host of ${host.monitor}.\n`);
     const moves = groups.map(async ({ group, notes }) => {
       try {
         const isPaused = notes.some(({ kind }) => kind === 'paused');
         const text = isPaused
-          ? 'Failovers are paused, so the master stays.'
+          ? 'Skipped because failovers are paused.'
           : await request(client, group, { planned: true });
         progress.write(`${printable(`${group}: ${text}`)}\n`);
         return { group, done: !isPaused && options.dryRun !== true, text, error: null };
       } catch (error) {
         if (!(error instanceof AppError)) throw error;
-        io.stderr.write(`${printable(`${group}: the master stays: ${error.message}`)} [${error.code}]\n`);
+        io.stderr.write(`${printable(`${group}: switchover failed: ${error.message}`)} [${error.code}]\n`);
         return { group, done: false, text: error.message, error: error.code };
       }
     });

@@ -31,7 +31,7 @@ async function printFindings(io: Io, config: MonitorConfig, file: string, option
   const { monitor, groups, warnings } = config;
   for (const warning of [...warnings, ...readDrift(config, file)]) io.stderr.write(`warning: ${printable(warning)}\n`);
   const names = groups.map(({ name, servers }) => `${name} (${countText(servers.length, 'server')})`);
-  io.stdout.write(`${file} is right: monitor ${monitor}, groups ${names.join(', ')}\n`);
+  io.stdout.write(`${file} is valid: monitor ${monitor}, groups ${names.join(', ')}\n`);
   const exitCode = options.offline === true ? EXIT.ok : await printHostCheck(io, config, file);
   if (config.tls === null || !hasExpired(config.tls.cert, Date.now())) return exitCode;
   io.stderr.write('this monitor is not ready: its certificate has expired\n');
@@ -53,11 +53,11 @@ function hintFor({ code, cause }: AppError): string {
   if (code === 'E_CONFIG_FILE') {
     return isForbidden
       ? 'Run this command as root.'
-      : 'Name the file, as in: ts check config /etc/quorate/quorate.yaml';
+      : 'Specify the file, for example: ts check config /etc/quorate/quorate.yaml';
   }
   return isForbidden
-    ? 'Run this command as root: only some users may read a file that the configuration names. Correct the other lines.'
-    : 'Correct these lines.';
+    ? 'Run this command as root: the configuration refers to a file that you cannot read. Fix any other errors.'
+    : 'Fix these errors.';
 }
 
 /** Skips the checks if the configuration is for another host. */

@@ -61,7 +61,7 @@ function fileError(what: 'read' | 'write', file: string, cause: unknown): AppErr
   const reason = errorMessage(cause);
   const hint =
     errorCode(cause) === 'ENOENT'
-      ? 'Install keepalived, or make the directory.'
+      ? 'Install keepalived, or create the directory.'
       : 'Run this as root: ts print keepalived --write.';
   return new AppError('E_KEEPALIVED_FILE', `cannot ${what} ${file}: ${reason}`, { cause, hint });
 }
@@ -94,7 +94,7 @@ function run(program: string, file: string): Promise<KeepalivedVerdict> {
     execFile(program, ['-t', '-f', file], limits, (error, stdout, stderr) => {
       if (error === null) return resolve({ kind: 'accepted' });
       const output = `${stdout}${stderr}`.replaceAll(`${file}: `, '').trim();
-      const late = error.killed === true ? `it took longer than ${CHECK_TIMEOUT_MS} ms` : error.message;
+      const late = error.killed === true ? `timed out after ${CHECK_TIMEOUT_MS} ms` : error.message;
       return resolve({ kind: 'refused', output: output === '' ? late : output });
     });
   });
@@ -104,15 +104,15 @@ function run(program: string, file: string): Promise<KeepalivedVerdict> {
 export async function reloadKeepalived(pidFile: string): Promise<number> {
   const pid = await runningKeepalived(pidFile);
   if (pid === null) {
-    const hint = 'Start it with systemctl start keepalived, or name its file in monitor.keepalived.pid_file.';
-    throw new AppError('E_KEEPALIVED', `no keepalived runs here according to ${pidFile}`, { hint });
+    const hint = 'Start it with systemctl start keepalived, or set monitor.keepalived.pid_file.';
+    throw new AppError('E_KEEPALIVED', `keepalived is not running according to ${pidFile}`, { hint });
   }
   try {
     process.kill(pid, 'SIGHUP');
   } catch (cause) {
     const reason = errorMessage(cause);
     const hint = 'Run this as root, or systemctl reload keepalived.';
-    throw new AppError('E_KEEPALIVED', `keepalived (process ${pid}) cannot be told to reload: ${reason}`, {
+    throw new AppError('E_KEEPALIVED', `keepalived (process ${pid}) cannot be reloaded: ${reason}`, {
       cause,
       hint,
     });

@@ -17,7 +17,7 @@ export async function printLostRows(io: Io, id: string, options: LostRowsOptions
   const { monitor, entry } = await findDivergence(io, options, id);
   const { tables } = entry;
   if (tables === undefined)
-    throw new AppError('E_USAGE', `${id} has no tables`, { hint: `ts lost show ${id} names its files.` });
+    throw new AppError('E_USAGE', `${id} has no tables`, { hint: `ts lost show ${id} lists its files.` });
   const names = options.csv === undefined ? tables.map(({ sql }) => sql) : [tableNamed(tables, options.csv).csv];
   const directory = join(
     readLocalConfig(io, options).lostAndFound.directory,

@@ -16,7 +16,7 @@ export async function printConfig(
   const { ownerOf, toQuorateYaml } = await import('../../../config/sentinel-conf/to-quorate-yaml.js');
   const { resolveHost } = await import('../../../platform/endpoint/resolve-host.js');
   const { localAddressTowards } = await import('../../../platform/endpoint/own-address.js');
-  const hint = 'Name the configuration file of a redis-sentinel.';
+  const hint = 'Specify a Redis Sentinel configuration file.';
   const conf = await readSentinelConf(file, { readText: (path) => readConfigFile(path, hint).text, resolveHost });
   const [first] = conf.groups.values();
   if (first === undefined) {
@@ -34,7 +34,7 @@ function findHost(monitors: readonly MonitorId[], named: string): MonitorId {
   const address = canonicalHost(named) ?? named;
   const found = monitors.find((monitor) => splitAddress(monitor).host === address);
   if (found !== undefined) return found;
-  throw new AppError('E_USAGE', `the file names no monitor on ${named}`, {
-    hint: `It names: ${monitors.map((monitor) => splitAddress(monitor).host).join(', ')}.`,
+  throw new AppError('E_USAGE', `the file lists no monitor on ${named}`, {
+    hint: `It lists: ${monitors.map((monitor) => splitAddress(monitor).host).join(', ')}.`,
   });
 }

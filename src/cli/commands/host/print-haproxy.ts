@@ -46,21 +46,21 @@ function haproxyFile(source: HaproxySource): string {
   return [HEAD, ...sections].join('');
 }
 
-const HEAD = `# haproxy.cfg for the groups of quorate.yaml, complete. Make it again when a host joins or leaves: ts print haproxy
-# Test it before you use it: haproxy -c -f FILE
+const HEAD = `# Complete haproxy.cfg for the groups in quorate.yaml. Regenerate it when a host joins or leaves: ts print haproxy
+# Validate it before use: haproxy -c -f FILE
 #
-# HAProxy asks the monitor on the host of each server. As soon as the monitor says that its server is not the master, new
-# connections go to another one. Only if the monitor does not answer for 3 s, open connections are closed, too.
+# HAProxy checks each server through its local monitor. New connections are redirected as soon as the monitor reports
+# that its server is not the master. Existing connections are closed only if the monitor does not respond for 3 s.
 #
-# Check these lines:
-# - bind: the port must be free. 127.0.0.1 serves only programs on this host; to serve others, write an address of this
-#   host, and open the port in the firewall. The ports follow the order of the groups, so add new groups at the end of
-#   quorate.yaml. With SELinux, HAProxy may use these ports only after: setsebool -P haproxy_connect_any 1
-# - stick: a client host stays with one replica, so that it never reads older data than before, or with one process, so
-#   that its users stay logged in. Without the two lines its connections spread over all of them.
-# - /replica: to leave out replicas that are far behind, add for example &lag=10MB.
-# - timeout client, timeout server: a connection on which nothing is sent for so long is closed. Connections in pools and
-#   those of subscribers may be idle for long.
+# Review these settings:
+# - bind: the port must be free. 127.0.0.1 serves only local clients; for remote ones, use another address of this host
+#   and open the port in the firewall. Ports follow the order of the groups, so add new groups at the end of
+#   quorate.yaml. With SELinux, also run: setsebool -P haproxy_connect_any 1
+# - stick: pins a client host to one replica, so that its reads never go back in time, or to one process, so that its
+#   users stay logged in. Remove both lines to balance each connection separately.
+# - /replica: to exclude lagging replicas, add a limit such as &lag=10MB.
+# - timeout client, timeout server: idle connections are closed after this time. Pooled connections and subscribers
+#   may need a longer timeout.
 
 global
     log /dev/log local0
@@ -87,7 +87,7 @@ function hasReaders({ engine }: GroupConfig): boolean {
 
 function masterListener(group: GroupConfig, port: number, source: HaproxySource): string {
   return `
-# ${group.name}: the server that takes writes
+# ${group.name}: the master, for writes
 listen ${group.name}-master
     bind 127.0.0.1:${port}
     option httpchk OPTIONS /primary?group=${group.name}
@@ -98,7 +98,7 @@ ${serverLines(group)}`;
 
 function replicasListener(group: GroupConfig, port: number, source: HaproxySource): string {
   return `
-# ${group.name}: the replicas, for reading; the master while there is none
+# ${group.name}: the replicas, for reads; falls back to the master
 listen ${group.name}-replicas
     bind 127.0.0.1:${port}
     use_backend ${group.name}-master if { nbsrv(${group.name}-replicas) eq 0 }
@@ -108,7 +108,7 @@ ${stickyBackend(group, '/replica', source)}`;
 
 function processesListener(group: GroupConfig, port: number, source: HaproxySource): string {
   return `
-# ${group.name}: all processes that run, for what the standbys do, too
+# ${group.name}: all running processes, including standbys
 listen ${group.name}-all
     bind 127.0.0.1:${port}
     balance roundrobin
@@ -117,7 +117,7 @@ ${stickyBackend(group, '/health', source)}`;
 
 function membersListener(group: GroupConfig, port: number, source: HaproxySource): string {
   return `
-# ${group.name}: all members that work
+# ${group.name}: all ready members
 listen ${group.name}
     bind 127.0.0.1:${port}
     balance roundrobin

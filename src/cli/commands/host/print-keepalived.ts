@@ -31,11 +31,11 @@ export async function printKeepalived(io: Io, options: PrintOptions): Promise<nu
 }
 
 function validateOptions({ write = false, reload = false, group, host }: PrintOptions): void {
-  if (reload && !write) throw usage('--reload needs --write', 'Add --write, or run systemctl reload keepalived.');
+  if (reload && !write) throw usage('--reload requires --write', 'Add --write, or run systemctl reload keepalived.');
   if (write && (group !== undefined || host !== undefined)) {
     throw usage(
       '--write cannot be used with --group or --host',
-      'The file of this host is written, with all of its groups.',
+      '--write always installs the local file, with all groups.',
     );
   }
 }
@@ -82,11 +82,11 @@ async function installLocal(io: Io, { config, files, options }: Installation): P
     if (code !== EXIT.ok || options.dryRun === true) return code;
     const hasSecret = movedGroups(config).some(({ keepalived }) => keepalived.password !== null);
     await replaceFile(configFile, local.text, hasSecret);
-    io.stdout.write(`${configFile} is written\n`);
+    io.stdout.write(`${configFile} was written\n`);
   }
   if (options.reload === true && options.dryRun !== true) {
-    io.stdout.write(`keepalived (process ${await reloadKeepalived(pidFile)}) reads it again\n`);
-  } else if (existing !== local.text) io.stdout.write('To use it: systemctl reload keepalived\n');
+    io.stdout.write(`keepalived (process ${await reloadKeepalived(pidFile)}) is reloading\n`);
+  } else if (existing !== local.text) io.stdout.write('To apply it: systemctl reload keepalived\n');
   return EXIT.ok;
 }
 
@@ -101,13 +101,13 @@ async function validateLocal(io: Io, { host, text }: KeepalivedFile, outcome: st
   const verdict = await checkWithKeepalived(program, text);
   switch (verdict.kind) {
     case 'accepted':
-      io.stderr.write(`keepalived -t accepts the file of this host, ${host}\n`);
+      io.stderr.write(`keepalived -t accepts the local file for ${host}\n`);
       return EXIT.ok;
     case 'missing':
-      io.stderr.write(`warning: keepalived is not installed here, so it did not check the file of ${host}\n`);
+      io.stderr.write(`warning: keepalived is not installed; skipped validation of the file for ${host}\n`);
       return EXIT.ok;
     case 'refused':
-      throw new AppError('E_KEEPALIVED', `keepalived -t refuses the file of this host, ${host}:\n${verdict.output}`, {
+      throw new AppError('E_KEEPALIVED', `keepalived -t rejects the local file for ${host}:\n${verdict.output}`, {
         hint: `${outcome}Correct the interface in quorate.yaml, or the network of this host.`,
       });
   }

@@ -31,7 +31,7 @@ export class GuardedProgram {
   start(env: Environment, leaseMs: number | null): Promise<number> {
     const { command, timers, say, onGuardLost } = this.#options;
     const onStuck = (processId: string): void =>
-      say(`process ${processId} survives SIGKILL: kill it as root. Another host leads when the lease has ended`);
+      say(`process ${processId} survived SIGKILL: kill it as root. Another host takes over when the lease expires`);
     const outputs = ['inherit', 'inherit'] as const;
     this.#tree = new ProcessTree({ command, mode: 'leased', timeoutMs: leaseMs, outputs, env, timers, onStuck });
     const ended = this.#tree.ended.then((end) => {

@@ -28,7 +28,7 @@ interface RunOptions extends GroupOptions {
 
 export async function run(io: Io, command: readonly string[], options: RunOptions): Promise<number> {
   const { group } = options;
-  if (group === undefined) throw usage('say to which group the program belongs', 'Add --group NAME.');
+  if (group === undefined) throw usage('--group is required', 'Add --group NAME.');
   const mode = modeOf(options);
   const { dataDir, engine } = await readRunConfig(options.config ?? io.configFile ?? DEFAULT_CONFIG_FILE, group);
   if (engine !== (command.length > 0 ? 'app' : 'command')) {
@@ -51,7 +51,7 @@ export async function run(io: Io, command: readonly string[], options: RunOption
     return await new Wrapper({ ...context, command, mode, identity, health: urlOf('--health', options.health) }).run();
   } catch (cause) {
     if (!(cause instanceof Refusal)) throw cause;
-    throw new AppError('E_NOT_ELIGIBLE', `the monitor does not take this member: ${cause.message}`, { cause });
+    throw new AppError('E_NOT_ELIGIBLE', `the monitor rejected this member: ${cause.message}`, { cause });
   }
 }
 
@@ -76,25 +76,25 @@ async function runAgent(io: Io, options: RunOptions, context: RunContext): Promi
 
 function modeOf({ standby, signal, hook, url, every }: RunOptions): RunMode {
   if ([standby, signal, hook, url, every].filter((each) => each !== undefined).length > 1)
-    throw usage('--standby, --signal, --hook, --url and --every exclude each other', 'Keep one of them.');
+    throw usage('--standby, --signal, --hook, --url and --every are mutually exclusive', 'Use only one of them.');
   if (hook !== undefined) return { kind: 'hook', hook };
   if (url !== undefined) return { kind: 'url', url: urlOf('--url', url) ?? url };
   if (signal !== undefined) return { kind: 'signal', signal: signalOf(signal) };
   if (every === undefined) return { kind: standby === true ? 'restart' : 'leader-only' };
   const period = duration('100ms', '365d').read(every);
   if ('value' in period) return { kind: 'every', periodMs: period.value };
-  throw usage(`--every: "${every}" ${period.problem}`, 'Write for example 30s, 5m or 1h.');
+  throw usage(`--every: "${every}" ${period.problem}`, 'For example: 30s, 5m or 1h.');
 }
 
 function signalOf(name: string): number {
   const found = Object.entries(constants.signals).find(([known]) => known === name || known === `SIG${name}`);
-  if (found === undefined) throw usage(`--signal: there is no signal "${name}"`, 'Write for example HUP or USR2.');
+  if (found === undefined) throw usage(`--signal: unknown signal "${name}"`, 'For example: HUP or USR2.');
   return found[1];
 }
 
 function urlOf(option: string, text: string | undefined): string | undefined {
   if (text === undefined || (/^https?:/.test(text) && URL.canParse(text))) return text;
-  throw usage(`${option}: "${text}" is no URL`, 'Write for example http://127.0.0.1:8080/role.');
+  throw usage(`${option}: "${text}" is not a valid URL`, 'For example: http://127.0.0.1:8080/role.');
 }
 
 function fingerprintOf(files: readonly string[] | undefined): string | undefined {
@@ -102,7 +102,7 @@ function fingerprintOf(files: readonly string[] | undefined): string | undefined
   try {
     return files && hashOf(files.map((file) => hashOf(readFileSync(file))).join()).slice(0, 12);
   } catch (error) {
-    throw usage(`--fingerprint: ${String(error)}`, 'Name files that this user may read.');
+    throw usage(`--fingerprint: ${String(error)}`, 'Specify files that this user can read.');
   }
 }
 

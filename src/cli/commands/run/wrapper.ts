@@ -69,8 +69,7 @@ export class Wrapper {
       onStandby: () => this.#standBy(),
       onAnswer: () => this.#onAnswer(),
       onProblem: (error) => {
-        if (this.#problem === '')
-          options.say((this.#problem = `waiting for the monitor of this host: ${String(error)}`));
+        if (this.#problem === '') options.say((this.#problem = `waiting for the local monitor: ${String(error)}`));
       },
     });
   }
@@ -78,9 +77,9 @@ export class Wrapper {
   /** Resolves with the program's exit code. Rejects if the monitor refuses the member. */
   async run(): Promise<number> {
     const { mode, signal, health } = this.#options;
-    signal.addEventListener('abort', () => this.#end(EXIT.ok, 'ending'));
+    signal.addEventListener('abort', () => this.#end(EXIT.ok, 'stopping'));
     const job = (slotUnixMs: number, token: number): void => this.#runJob(slotUnixMs, token);
-    const onClockSetBack = (): void => this.#options.say('the clock was set back: no run is repeated');
+    const onClockSetBack = (): void => this.#options.say('the clock was set back: past runs will not be repeated');
     const endSchedule = mode.kind === 'every' ? every(this.#member, { ...mode, job, onClockSetBack }) : null;
     if (health !== undefined) void this.#watchHealth(health);
     try {
@@ -104,7 +103,7 @@ export class Wrapper {
 
   #lead(token: number): void {
     const { mode, say } = this.#options;
-    say(`leader, with the token ${token}`);
+    say(`leader, with token ${token}`);
     this.#isWorking = true;
     this.#promotion = new AbortController();
     if (mode.kind !== 'every') this.#notifying = this.#promote(token);
@@ -120,7 +119,8 @@ export class Wrapper {
     while (this.#member.token === token) {
       const problem = await this.#notify(token, GRACE_MS);
       if (problem === null) return;
-      if (timers.nowMs() > untilMs) return this.#end(EXIT.failed, `the program does not take its role: ${problem}`);
+      if (timers.nowMs() > untilMs)
+        return this.#end(EXIT.failed, `the program did not confirm its promotion: ${problem}`);
       await pause(timers, 100);
     }
   }
@@ -133,7 +133,7 @@ export class Wrapper {
     await this.#notifying;
     const canConfirm = (mode.kind === 'hook' || mode.kind === 'url') && this.#program.processGroup !== undefined;
     const problem = canConfirm && this.#member.leftMs > 0 ? await this.#notify(null, this.#member.leftMs) : '';
-    if (problem !== null && problem !== '') say(`the program does not confirm that, so it is ended: ${problem}`);
+    if (problem !== null && problem !== '') say(`stopping the program, which did not confirm its demotion: ${problem}`);
     if (problem !== null) await this.#stop(this.#member.leftMs);
     this.#isWorking = false;
     this.#program.allow(null);
@@ -166,7 +166,7 @@ export class Wrapper {
     void this.#program.start(this.#publish(token), token === null ? null : this.#member.leftMs).then((code) => {
       // If the lease expired, it was the guard that killed the program.
       const isExpected = this.#isStopping || (this.#isWorking && this.#member.token === null);
-      if (!isExpected) this.#end(code, `the program has ended with ${code}`);
+      if (!isExpected) this.#end(code, `the program exited with ${code}`);
     });
   }
 
@@ -174,10 +174,10 @@ export class Wrapper {
     const { say } = this.#options;
     const slot = new Date(slotUnixMs).toISOString();
     if (this.#program.processGroup !== undefined)
-      return say(`the run of ${slot} is left out: the last one has not ended`);
+      return say(`the run of ${slot} was skipped: the previous one is still running`);
     this.#startedAtMs = this.#options.timers.nowMs();
     void this.#program.start({ ...this.#publish(token), QUORATE_SLOT: slot }, this.#member.leftMs).then((code) => {
-      if (code !== 0) say(`the run of ${slot} has ended with ${code}`);
+      if (code !== 0) say(`the run of ${slot} exited with ${code}`);
     });
   }
 
@@ -226,7 +226,7 @@ export class Wrapper {
 /** Returns null for a 2xx response. */
 function problemAt(url: string, timeoutMs: number, request: RequestInit = {}): Promise<string | null> {
   return fetch(url, { ...request, signal: AbortSignal.timeout(Math.ceil(timeoutMs)) }).then(
-    async ({ ok, status, body }) => (await body?.cancel(), ok ? null : `${url} answers with the status ${status}`),
-    (error: unknown) => `${url} does not answer (${String(error)})`,
+    async ({ ok, status, body }) => (await body?.cancel(), ok ? null : `${url} returned status ${status}`),
+    (error: unknown) => `${url} did not respond (${String(error)})`,
   );
 }

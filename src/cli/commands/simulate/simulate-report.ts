@@ -48,7 +48,7 @@ export function renderViolation(
   options: { command: string; lines: number },
 ): string {
   const { rule, text } = violation ?? { rule: 'none', text: 'no rule was broken' };
-  const head = `seed ${seed} breaks ${rule}: ${shorten(text)}\nrepeat it with: ${options.command}`;
+  const head = `seed ${seed} breaks ${rule}: ${shorten(text)}\nreproduce with: ${options.command}`;
   return `${head}\n${renderTrace(log, options.lines)}`;
 }
 

@@ -78,7 +78,7 @@ export function parseInteger(name: string, text: string | undefined, [min, max]:
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= min && value <= max) return value;
   const range = max === UNLIMITED ? `of at least ${min}` : `from ${min} to ${max}`;
-  throw new AppError('E_USAGE', `${name} needs a whole number ${range}, not "${text}"`, { hint: 'See --help.' });
+  throw new AppError('E_USAGE', `${name} must be an integer ${range}, not "${text}"`, { hint: 'See --help.' });
 }
 
 /** Turns parsed options back into command-line arguments. */

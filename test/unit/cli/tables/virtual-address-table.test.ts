@@ -39,22 +39,22 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
     text: string,
   ])[] = [
     [
-      'two hosts have it',
+      'two hosts hold it',
       [answerOf('10.0.0.5', here), answerOf('10.0.0.6', here)],
       [],
-      '2 hosts have it: 10.0.0.5 and 10.0.0.6',
+      '2 hosts hold it: 10.0.0.5 and 10.0.0.6',
     ],
     [
-      'three hosts have it',
+      'three hosts hold it',
       [answerOf('10.0.0.5', here), answerOf('10.0.0.6', here), answerOf('10.0.0.7', here)],
       [],
-      '3 hosts have it: 10.0.0.5, 10.0.0.6 and 10.0.0.7',
+      '3 hosts hold it: 10.0.0.5, 10.0.0.6 and 10.0.0.7',
     ],
     [
       'a host with a server has another configuration',
       [unaware('10.0.0.6'), answerOf('10.0.0.5', here)],
       [],
-      '! 10.0.0.100/32: 10.0.0.6 does not know it: write the same virtual_addresses into its quorate.yaml',
+      '! 10.0.0.100/32: 10.0.0.6 is not configured for it: add the same virtual_addresses to its quorate.yaml',
     ],
     ['no host has it', [answerOf('10.0.0.5'), answerOf('10.0.0.6')], [], 'nowhere'],
     ['another host has it', [answerOf('10.0.0.5'), answerOf('10.0.0.6', here)], [], '10.0.0.6'],

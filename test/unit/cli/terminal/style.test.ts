@@ -38,7 +38,7 @@ describe('colours of ts', () => {
     const { exitCode, stderr } = await ts(['show', 'group', '--color', 'red']);
     expect([exitCode, stderr.split('\n')[0]]).to.deep.equal([
       64,
-      'ts: --color needs auto, always or never, not "red" [E_USAGE]',
+      'ts: --color must be auto, always or never, not "red" [E_USAGE]',
     ]);
   });
 });

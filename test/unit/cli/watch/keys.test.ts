@@ -47,7 +47,7 @@ describe('the keys of ts watch', () => {
 
   it('pause automatic failovers, or end the pause', () => {
     expect(confirm(state, 'p').running?.command).to.equal(
-      "ts pause --for 30m --reason 'asked for in ts watch' --group telemetry",
+      "ts pause --for 30m --reason 'requested in ts watch' --group telemetry",
     );
     const paused = { kind: 'paused', untilUnixMs: 1, reason: 'new disks', isMasterDown: false } as const;
     expect(confirm(watching({ notes: [paused] }), 'p').running?.command).to.equal('ts resume --group telemetry');

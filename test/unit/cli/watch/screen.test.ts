@@ -135,7 +135,7 @@ q quit  ? help  Enter details
 
   it('shows what a change will do before it is made', () => {
     const asked = ['down', 'm'].reduce(pressKey, watching({}));
-    expect(drawn(asked)).to.include('\n\nAsking what would happen ...\n\n');
+    expect(drawn(asked)).to.include('\n\nLoading the preview ...\n\n');
     const { page } = asked;
     const answered =
       page.kind === 'action' ? applyPreview(asked, page.action, '10.0.0.6 would become the master.') : asked;
@@ -147,9 +147,9 @@ Make 10.0.0.6 the master of telemetry?
 
 10.0.0.6 would become the master.
 
-The same as: ts switchover 10.0.0.6 --group telemetry
+Equivalent command: ts switchover 10.0.0.6 --group telemetry
 (15 empty lines)
-y do it  other keys: no
+y confirm  other keys: cancel
 `);
   });
 
@@ -175,14 +175,19 @@ other keys: back
   });
 
   for (const [situation, changes, options, expected] of [
-    ['is frozen', { isFrozen: true }, { ageMs: 61_000 }, 'FROZEN: this is 1m:01s old.'],
+    ['is frozen', { isFrozen: true }, { ageMs: 61_000 }, 'FROZEN: data is 1m:01s old.'],
     [
       'has no answer yet',
       {},
       { ageMs: 3000, isLate: true },
-      'OLD: this is 3s old; 10.0.0.5:8379 has not answered yet.',
+      'STALE: data is 3s old; 10.0.0.5:8379 has not responded yet.',
     ],
-    ['has no answer', { failure: 'no monitor answered:\n  it' }, {}, 'OLD: this is 0s old; no monitor answered:\n  it'],
+    [
+      'has no answer',
+      { failure: 'no monitor responded:\n  it' },
+      {},
+      'STALE: data is 0s old; no monitor responded:\n  it',
+    ],
   ] as const) {
     it(`says that it is old when it ${situation}`, () => {
       expect(drawn({ ...watching({}), ...changes }, options)).to.include(`\ntelemetry: ok\n${expected}\n\n`);

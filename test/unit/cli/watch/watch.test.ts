@@ -65,7 +65,7 @@ describe('ts watch', () => {
   it('says why its snapshot is old when no monitor answers', async () => {
     await whileWatching(async ({ screen }) => {
       for (const { server } of beds) await server.close();
-      await waitFor('the reason', () => /OLD: this is \ds old; no monitor answered:/.test(screen()));
+      await waitFor('the reason', () => /STALE: data is \ds old; no monitor responded:/.test(screen()));
       expect(screen()).to.include('nothing listens there').and.to.include('> 10.0.0.5  master');
     });
   });
@@ -106,7 +106,7 @@ describe('ts watch', () => {
       terminal.type('y');
       await waitFor('the request', () => beds[0]!.supervisor.requests.length > 0);
     });
-    expect(stderr).to.equal('ts: interrupted, but the monitors may go on with the change: see ts show server\n');
+    expect(stderr).to.equal('ts: interrupted, but the monitors may still complete the change: see ts show server\n');
   });
 
   it('draws anew when the terminal gets another size', async () => {
@@ -120,7 +120,7 @@ describe('ts watch', () => {
     const { exitCode, stderr } = await ts(['watch', ...at], { openTerminal: () => null });
     expect([exitCode, stderr]).to.deep.equal([
       64,
-      'ts: ts watch needs a terminal [E_USAGE]\nWithout one, use ts show server.\n',
+      'ts: ts watch requires a terminal [E_USAGE]\nWithout one, use ts show server.\n',
     ]);
   });
 
@@ -128,7 +128,7 @@ describe('ts watch', () => {
     it(`refuses an interval of ${interval}`, async () => {
       const { exitCode, stderr } = await ts(['watch', '--interval', interval, ...at]);
       expect(exitCode).to.equal(64);
-      expect(stderr).to.include(`--interval needs a number of seconds from 0.1 to 3600, not "${interval}"`);
+      expect(stderr).to.include(`--interval must be a number of seconds from 0.1 to 3600, not "${interval}"`);
     });
   }
 });

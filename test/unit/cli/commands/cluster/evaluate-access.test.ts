@@ -8,16 +8,16 @@ const stranger = reportOf('master', { instance: 'other' });
 const servers = new Map<string, ProbeResult>([[S(5), master]]);
 
 const CASES: readonly (readonly [what: string, change: Partial<Access>, results: string, text: string])[] = [
-  ['leads to the master', {}, 'pass', 'leads to the master 10.0.0.5:6379'],
+  ['routes to the master', {}, 'pass', 'routes to the master 10.0.0.5:6379'],
   ['is a name of one server', { resolved: [S(5)] }, 'warn pass', 'does not follow a failover'],
   ['is the own server by loopback', { resolved: ['127.0.0.1:6379'] }, 'warn pass', 'does not follow a failover'],
-  ['leads to the master only at times', { answers: [master, stranger, master] }, 'fail pass', 'not in this group'],
-  ['leads to one of two masters', { servers: new Map([...servers, [S(6), stranger]]) }, 'fail', 'takes writes, too'],
+  ['routes to the master only at times', { answers: [master, stranger, master] }, 'fail pass', 'not in this group'],
+  ['routes to one of two masters', { servers: new Map([...servers, [S(6), stranger]]) }, 'fail', 'also accepts writes'],
   ['is an unknown name', { resolved: [] }, 'fail', 'cannot be resolved'],
   ['is silent', { answers: [{ kind: 'silent' }] }, 'fail', 'does not answer'],
-  ['leads to a fenced master', { answers: [{ ...master, isFenced: true }] }, 'fail', 'refuses writes'],
-  ['leads to a full master', { answers: [{ ...master, refusal: 'memory-full' }] }, 'fail', 'refuses writes'],
-  ['leads to another group', { answers: [stranger] }, 'fail', 'not in this group'],
+  ['routes to a fenced master', { answers: [{ ...master, isFenced: true }] }, 'fail', 'refuses writes'],
+  ['routes to a full master', { answers: [{ ...master, refusal: 'memory-full' }] }, 'fail', 'refuses writes'],
+  ['routes to another group', { answers: [stranger] }, 'fail', 'not in this group'],
   ['may lead to a silent server', { servers: new Map([[S(5), { kind: 'silent' }]]) }, 'unverified', 'none of the'],
 ];
 

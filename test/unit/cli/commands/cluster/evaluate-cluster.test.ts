@@ -6,7 +6,7 @@ import { sampleCheck } from '../../../../kit/monitor/sample-diagnosis.js';
 
 type Change = Partial<CheckDocument> | AppError;
 const [A, B, C] = ['10.0.0.5', '10.0.0.6', '10.0.0.7'] as const;
-const SILENT = new AppError('E_UNREACHABLE', 'no answer within 2s');
+const SILENT = new AppError('E_UNREACHABLE', 'no response within 2s');
 
 /** A healthy cluster with these changes: its results but `pass`, each as one text, or all results. */
 function judge(changes: Readonly<Record<string, Change>>, { isWhole = false } = {}): readonly string[] {
@@ -39,15 +39,15 @@ describe('the check of a cluster', () => {
       `pass ${A} ${B} ${C}: reaches every server`,
       `pass ${A} ${B} ${C}: the same secret`,
       `pass ${A} ${B} ${C}: Quorate 0.1.0`,
-      `pass ${A} ${B} ${C}: the same settings of the group`,
-      `pass ${A} ${B} ${C}: the same time on all clocks`,
-      `pass ${A} ${B} ${C}: its configuration, rights and server are right`,
+      `pass ${A} ${B} ${C}: group settings match`,
+      `pass ${A} ${B} ${C}: clocks are synchronized`,
+      `pass ${A} ${B} ${C}: configuration, privileges and server are valid`,
     ]);
   });
 
   it('never passes a host that did not answer', () => {
     const results = judge({ [C]: SILENT }, { isWhole: true });
-    expect(results[0]).to.equal(`unverified ${C}: not checked: no answer within 2s`);
+    expect(results[0]).to.equal(`unverified ${C}: not checked: no response within 2s`);
     expect(results.slice(1).join()).to.not.include(C);
     expect(judge({ [A]: SILENT, [B]: SILENT, [C]: SILENT }, { isWhole: true })).to.have.length(1);
   });
@@ -55,7 +55,7 @@ describe('the check of a cluster', () => {
   it('names a missing link once, with the reason of the monitor that opens it', () => {
     const caller = unlinked(A, C, 'the secrets differ');
     const called = unlinked(C, A, 'has not connected yet');
-    const secret = `unverified ${A} ${B} ${C}: monitors without a link cannot prove that they have the same secret`;
+    const secret = `unverified ${A} ${B} ${C}: secrets cannot be compared without a link`;
     expect(judge({ [A]: caller, [C]: called })).to.deep.equal([
       `fail ${A}: no link to the monitor ${C}:26379: the secrets differ`,
       secret,
@@ -68,7 +68,7 @@ describe('the check of a cluster', () => {
   it('puts together what several hosts have in common', () => {
     const servers = [{ server: `${C}:6379`, problem: 'does not answer', hint: null }];
     expect(judge({ [A]: { servers }, [B]: { servers } })).to.deep.equal([
-      `fail ${A} ${B}: does not reach the server ${C}:6379: does not answer`,
+      `fail ${A} ${B}: cannot reach the server ${C}:6379: does not answer`,
     ]);
   });
 
@@ -89,7 +89,7 @@ describe('the check of a cluster', () => {
     const findings = [finding('no such interface', true), finding('is slow', false)];
     expect(judge({ [A]: { findings }, [B]: { findings: null } })).to.deep.equal([
       `fail ${A}: no such interface`,
-      `unverified ${B}: its server and its rights could not be checked in time`,
+      `unverified ${B}: the server and privilege checks timed out`,
       `warn ${A}: is slow`,
     ]);
   });

@@ -42,7 +42,7 @@ To confirm, repeat the command with --yes.
     });
     expect(await reset('--dry-run')).to.deep.equal({
       exitCode: 0,
-      stdout: `Hosts that do not answer, and would be removed one by one: 10.0.0.7\n${effect}\n`,
+      stdout: `Unreachable hosts that would be removed one at a time: 10.0.0.7\n${effect}\n`,
       stderr: '',
     });
     expect(bed.supervisor.requests).to.deep.equal([]);
@@ -54,9 +54,7 @@ To confirm, repeat the command with --yes.
 
   it('says with --dry-run which removals would be refused', async () => {
     bed.supervisor.snapshots = [snapshotWithout(['10.0.0.5'], ['10.0.0.5'])];
-    expect(
-      (await reset('--dry-run')).stdout,
-    ).to.equal(`Hosts that do not answer, and would be removed one by one: 10.0.0.5
+    expect((await reset('--dry-run')).stdout).to.equal(`Unreachable hosts that would be removed one at a time: 10.0.0.5
 The removal of 10.0.0.5 would be refused: it is the master.
 `);
   });
@@ -89,7 +87,7 @@ The removal of 10.0.0.5 would be refused: it is the master.
   it('does nothing when every host answers', async () => {
     expect(await reset('--yes')).to.include({
       exitCode: 0,
-      stdout: 'Every host of telemetry answers: there is nothing to remove.\n',
+      stdout: 'Every host of telemetry is reachable: there is nothing to remove.\n',
     });
     expect(bed.supervisor.requests).to.deep.equal([]);
   });

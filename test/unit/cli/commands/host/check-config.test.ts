@@ -32,7 +32,7 @@ groups:
     return ts(['check', 'config', file, ...words], { host: fakeHost(change) });
   }
 
-  const RIGHT = 'is right: monitor 10.0.0.5:26379, groups telemetry (2 servers)\n';
+  const RIGHT = 'is valid: monitor 10.0.0.5:26379, groups telemetry (2 servers)\n';
   const down: Partial<HostView> = { inspectInterface: () => Promise.resolve(interfaceWith({ state: 'down' })) };
 
   it('says that a host is ready', async () => {

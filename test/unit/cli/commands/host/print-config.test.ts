@@ -78,7 +78,7 @@ groups:
 `);
     expect(await check(stdout)).to.deep.equal({
       exitCode: 0,
-      said: 'quorate.yaml is right: monitor 10.0.0.5:26379, groups telemetry (3 servers)\n',
+      said: 'quorate.yaml is valid: monitor 10.0.0.5:26379, groups telemetry (3 servers)\n',
     });
   });
 
@@ -89,7 +89,7 @@ groups:
     expect(await print(SENTINEL_CONF, '--host', '10.0.0.9')).to.deep.equal({
       exitCode: 64,
       stdout: '',
-      stderr: 'ts: the file names no monitor on 10.0.0.9 [E_USAGE]\nIt names: 10.0.0.5, 10.0.0.6, 10.0.0.7.\n',
+      stderr: 'ts: the file lists no monitor on 10.0.0.9 [E_USAGE]\nIt lists: 10.0.0.5, 10.0.0.6, 10.0.0.7.\n',
     });
   });
 

@@ -106,7 +106,7 @@ groups:
   const WRONG: readonly (readonly [words: readonly string[], code: number, says: string])[] = [
     [['--group', 'nothing'], 64, 'group nothing does not use keepalived for its addresses [E_UNKNOWN_GROUP]'],
     [['--host', '10.0.0.9'], 64, 'The hosts are: 10.0.0.6, 10.0.0.5, 10.0.0.7.'],
-    [['--reload'], 64, '--reload needs --write'],
+    [['--reload'], 64, '--reload requires --write'],
     [['--write', '--group', 'events'], 64, '--write cannot be used with --group or --host'],
     [['--write', '--host', '10.0.0.5'], 64, '--write cannot be used with --group or --host'],
   ];
@@ -129,11 +129,9 @@ groups:
     expect(existsSync(at('keepalived.conf'))).to.equal(false);
   });
 
-  it('says whether keepalived accepts the file of this host, and does not check the files of other hosts', async () => {
+  it('says whether keepalived accepts the local file for and does not check the files of other hosts', async () => {
     configure();
-    expect((await print([], program(CONTENT))).stderr).to.include(
-      'keepalived -t accepts the file of this host, 10.0.0.5',
-    );
+    expect((await print([], program(CONTENT))).stderr).to.include('keepalived -t accepts the local file for 10.0.0.5');
     expect((await print(['--host', '10.0.0.6'], program(DISCONTENT))).stderr).to.equal('');
     expect((await print([], null)).stderr).to.include('keepalived is not installed here');
     const { exitCode, stderr } = await print([], program(DISCONTENT));
@@ -213,14 +211,11 @@ groups:
       writeFileSync(at('pid'), `${process.pid}\n`);
       const wrong = await print(['--write', '--reload']);
       expect(wrong.exitCode).to.equal(1);
-      expect(wrong.stderr).to.include('no keepalived runs here according to').and.include('E_KEEPALIVED');
+      expect(wrong.stderr).to.include('keepalived is not running according to').and.include('E_KEEPALIVED');
       writeFileSync(at('pid'), `${running.pid}\n`);
       const ended = once(running, 'exit');
       const { exitCode, stdout } = await print(['--write', '--reload']);
-      expect([exitCode, stdout.split('\n')[1]]).to.deep.equal([
-        0,
-        `keepalived (process ${running.pid}) reads it again`,
-      ]);
+      expect([exitCode, stdout.split('\n')[1]]).to.deep.equal([0, `keepalived (process ${running.pid}) is reloading`]);
       expect(await ended).to.deep.equal([null, 'SIGHUP']);
     } finally {
       running.kill('SIGKILL');
