@@ -37,8 +37,12 @@ export async function resolveGroupNames(client: MonitorClient, group: string | u
 export async function fetchGroups(client: MonitorClient, group: string | undefined): Promise<readonly GroupDocument[]> {
   const names = await resolveGroupNames(client, group);
   const documents: GroupDocument[] = [];
-  for (const name of names) documents.push(await client.get(groupPath(name), groupDocumentSchema));
+  for (const name of names) documents.push(await fetchGroup(client, name));
   return documents;
+}
+
+export function fetchGroup(client: MonitorClient, group: string): Promise<GroupDocument> {
+  return client.get(groupPath(group), groupDocumentSchema);
 }
 
 /** The group may be omitted only if the monitor has exactly one. */

@@ -1,10 +1,9 @@
 // The commands for planned maintenance and for recovery.
 
-import { EXIT } from '../../platform/errors.js';
-import { withMonitor } from '../client/session.js';
-import { resolveGroup, groupPath } from '../client/requests.js';
+import { AppError } from '../../platform/errors.js';
+import { groupPath } from '../client/requests.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry } from './definition.js';
-import { renderDone } from '../terminal/json-output.js';
+import { changeGroup } from './group-change.js';
 import { LOST } from './lost.js';
 
 export const MAINTENANCE_COMMANDS: readonly Entry[] = [
@@ -42,7 +41,12 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
     args: '<command...>',
     summary: 'drain each host in turn, run a command, and undrain it',
     example: 'rolling -- ssh {host} apt-get -y upgrade',
-    options: { ...TIMEOUT, '--resume <hosts>': 'resume a stopped run on these comma-separated hosts', ...DRY_RUN },
+    options: {
+      ...TIMEOUT,
+      '--resume <hosts>': 'resume a stopped run on these comma-separated hosts',
+      ...DRY_RUN,
+      ...JSON_OUTPUT,
+    },
     isChange: true,
     run: async (io, options, command) => (await import('./drain/rolling.js')).rolling(io, command, options),
   }),
@@ -50,15 +54,17 @@ export const MAINTENANCE_COMMANDS: readonly Entry[] = [
     name: 'rebalance',
     summary: 'spread RabbitMQ queue leaders across the nodes',
     example: 'rebalance --group broker',
-    options: { ...GROUP, ...JSON_OUTPUT },
+    options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
     isChange: true,
     async run(io, options) {
       const { post } = await import('./drain/drain.js');
-      const done = await withMonitor(io, options, async (client) =>
-        post(client, `${groupPath(await resolveGroup(client, options.group))}/rebalance`),
-      );
-      io.stdout.write(renderDone(done, options));
-      return EXIT.ok;
+      return changeGroup(io, options, {
+        describe({ group, engine }) {
+          if (engine !== 'rabbitmq') throw new AppError('E_NOT_STEERED', `${group} has no queue leaders to rebalance`);
+          return `rebalance the queue leaders of ${group}`;
+        },
+        send: (client, group) => post(client, `${groupPath(group)}/rebalance`),
+      });
     },
   }),
   LOST,

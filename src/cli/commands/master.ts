@@ -5,7 +5,7 @@ import { parseAddress } from '../../platform/endpoint/host-port.js';
 import type { GroupDocument } from '../../api/group.js';
 import { CHANGE_INTERRUPTED, type Io } from '../terminal/io.js';
 import { renderDone, renderJson } from '../terminal/json-output.js';
-import { withMonitor, type GroupOptions, type ShowOptions, type ChangeOptions } from '../client/session.js';
+import { withMonitor, type GroupOptions, type ChangeOptions } from '../client/session.js';
 import { orderAdvice } from './order-advice.js';
 import {
   fetchGroups,
@@ -27,6 +27,7 @@ import { retry } from '../client/retry.js';
 import { doneDocumentSchema } from '../../api/change.js';
 import { factDocumentSchema } from '../../api/fact.js';
 import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, YES, type Entry, type OptionsOf } from './definition.js';
+import { changeGroup, requireQuorum } from './group-change.js';
 
 const SWITCHOVER_OPTIONS = {
   ...GROUP,
@@ -47,6 +48,7 @@ const PAUSE_OPTIONS = {
   ...GROUP,
   '--for <duration>': 'length of the pause, such as 30m (required)',
   '--reason <text>': 'reason, shown in the status output (required)',
+  ...DRY_RUN,
   ...JSON_OUTPUT,
 };
 
@@ -96,7 +98,7 @@ export const MASTER_COMMANDS: readonly Entry[] = [
     name: 'resume',
     summary: 'resume automatic failover',
     example: 'resume',
-    options: { ...GROUP, ...JSON_OUTPUT },
+    options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
     isChange: true,
     run: resumeFailovers,
   }),
@@ -249,23 +251,33 @@ export async function pauseFailovers(io: Io, options: Partial<OptionsOf<typeof P
       hint: "For example: ts pause --for 30m --reason 'new disks'",
     });
   }
-  const done = await withMonitor(io, options, async (client) =>
-    requestPause(client, await resolveGroup(client, options.group), { for: length, reason }),
-  );
-  io.stdout.write(renderDone(done, options));
-  return EXIT.ok;
+  if (options.dryRun === true) {
+    const lengths = (await import('../../platform/values/quantity.js')).duration('1m', '7d');
+    if (!('value' in lengths.read(length)))
+      throw new AppError('E_USAGE', `--for must be ${lengths.form}`, { hint: 'For example: 30m' });
+  }
+  return changeGroup(io, options, {
+    describe(group) {
+      requireQuorum(group);
+      return `pause automatic failovers of ${group.group} for ${length}: ${reason}`;
+    },
+    send: (client, group) => requestPause(client, group, { for: length, reason }),
+  });
 }
 
-export async function resumeFailovers(io: Io, options: ShowOptions): Promise<number> {
-  const done = await withMonitor(io, options, async (client) =>
-    requestResume(client, await resolveGroup(client, options.group)),
-  ).catch((cause: unknown) => {
+export function resumeFailovers(io: Io, options: ChangeOptions): Promise<number> {
+  return changeGroup(io, options, {
+    describe(group) {
+      requireQuorum(group);
+      const isPaused = group.notes.some(({ kind }) => kind === 'paused');
+      return `resume automatic failovers of ${group.group}${isPaused ? '' : ', which are not paused'}`;
+    },
+    send: requestResume,
+  }).catch((cause: unknown) => {
     if (!(cause instanceof AppError) || cause.code !== 'E_NO_REPLICA') throw cause;
     throw new AppError(cause.code, `failovers remain paused because the master is down and ${cause.message}`, {
       hint: cause.hint,
       cause,
     });
   });
-  io.stdout.write(renderDone(done, options));
-  return EXIT.ok;
 }

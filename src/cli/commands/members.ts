@@ -1,15 +1,15 @@
 // The commands that change the membership of a group.
 
-import { EXIT, AppError } from '../../platform/errors.js';
+import { AppError } from '../../platform/errors.js';
 import { parseAddress, joinAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Io } from '../terminal/io.js';
-import { renderDone } from '../terminal/json-output.js';
-import { withMonitor, type ShowOptions } from '../client/session.js';
-import { requestAddMember, resolveGroup, requestRemoveMember, fetchGroups } from '../client/requests.js';
+import type { ChangeOptions } from '../client/session.js';
+import { requestAddMember, requestRemoveMember, fetchGroup } from '../client/requests.js';
 import type { GroupDocument } from '../../api/group.js';
 import { pause, systemTimers, type Timers } from '../../platform/timers.js';
 import type { MonitorClient } from '../client/monitor-client.js';
-import { defineCommand, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
+import { defineCommand, DRY_RUN, GROUP, JSON_OUTPUT, TIMEOUT, type Entry } from './definition.js';
+import { changeGroup, requireQuorum } from './group-change.js';
 
 export const MEMBER_COMMANDS: readonly Entry[] = [
   {
@@ -21,7 +21,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         args: '<address>',
         summary: 'add a voting monitor and its replica',
         example: 'add host 10.0.0.8',
-        options: { ...GROUP, ...JSON_OUTPUT },
+        options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
         isChange: true,
         run: (io, options, address) => addMember(io, 'host', address, options),
       }),
@@ -30,7 +30,7 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         args: '<address>',
         summary: 'add a voting monitor without a server',
         example: 'add arbiter 10.0.0.9',
-        options: { ...GROUP, ...JSON_OUTPUT },
+        options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
         isChange: true,
         run: (io, options, address) => addMember(io, 'arbiter', address, options),
       }),
@@ -45,17 +45,10 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         args: '<address>',
         summary: 'remove a host or an arbiter from a group',
         example: 'remove host 10.0.0.7',
-        options: { ...GROUP, ...JSON_OUTPUT },
+        options: { ...GROUP, ...DRY_RUN, ...JSON_OUTPUT },
         isChange: true,
         completes: 'servers',
-        async run(io, options, address) {
-          parseAddress(address);
-          const text = await withMonitor(io, options, async (client) =>
-            requestRemoveMember(client, await resolveGroup(client, options.group), address),
-          );
-          io.stdout.write(renderDone(text, options));
-          return EXIT.ok;
-        },
+        run: removeHost,
       }),
     ],
   },
@@ -68,45 +61,70 @@ export const MEMBER_COMMANDS: readonly Entry[] = [
         args: '<old> <new>',
         summary: 'add a host, let it sync, and remove the old one',
         example: 'replace host 10.0.0.7 10.0.0.8',
-        options: { ...GROUP, ...TIMEOUT, ...JSON_OUTPUT },
+        options: { ...GROUP, ...TIMEOUT, ...DRY_RUN, ...JSON_OUTPUT },
         isChange: true,
         completes: 'servers',
-        async run(io, options, former, next) {
-          // Completed steps are skipped, so an interrupted replacement can be repeated.
-          const [oldHost, newHost] = [parseAddress(former).host, parseAddress(next).host];
-          if (oldHost === newHost)
-            throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Specify two different hosts.' });
-          const waitMs = readWait(options.timeout);
-          const timers = io.timers ?? systemTimers;
-          const text = await withMonitor(io, options, async (client) => {
-            const name = await resolveGroup(client, options.group);
-            const step = { client, name, timers, untilMs: timers.nowMs() + waitMs };
-            const before = await fetchGroup(step);
-            refuseMaster(before, oldHost);
-            await addInItsPlace(step, before, { oldHost, newAddress: next });
-            await waitForCopy(step, newHost);
-            return requestRemoveMember(client, name, former);
-          });
-          io.stdout.write(renderDone(text, options));
-          return EXIT.ok;
-        },
+        run: replaceHost,
       }),
     ],
   },
 ];
 
-async function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: ShowOptions): Promise<number> {
-  parseAddress(address);
-  const text = await withMonitor(io, options, async (client) =>
-    requestAddMember(client, await resolveGroup(client, options.group), { [kind]: address }),
-  );
-  io.stdout.write(renderDone(text, options));
-  return EXIT.ok;
+function addMember(io: Io, kind: 'host' | 'arbiter', address: string, options: ChangeOptions): Promise<number> {
+  const { host } = parseAddress(address);
+  return changeGroup(io, options, {
+    describe(group) {
+      requireQuorum(group);
+      return `add ${kind} ${address} to ${group.group}${isMember(group, host) ? ', of which it is already a member' : ''}`;
+    },
+    send: (client, group) => requestAddMember(client, group, { [kind]: address }),
+  });
 }
 
-const LOOK_MS = 500;
+function removeHost(io: Io, options: ChangeOptions, address: string): Promise<number> {
+  const { host } = parseAddress(address);
+  return changeGroup(io, options, {
+    describe(group) {
+      requireQuorum(group);
+      refuseMaster(group, host);
+      return `remove ${address} from ${group.group}${isMember(group, host) ? '' : ', of which it is not a member'}`;
+    },
+    send: (client, group) => requestRemoveMember(client, group, address),
+  });
+}
 
-const WAIT_MS = 600_000;
+/** Skips completed steps, so that an interrupted replacement can be repeated. */
+function replaceHost(
+  io: Io,
+  options: ChangeOptions & { readonly timeout: string | undefined },
+  former: string,
+  next: string,
+): Promise<number> {
+  const [oldHost, newHost] = [parseAddress(former).host, parseAddress(next).host];
+  if (oldHost === newHost)
+    throw new AppError('E_USAGE', 'a host cannot replace itself', { hint: 'Specify two different hosts.' });
+  const timeoutMs = readTimeoutMs(options.timeout);
+  const timers = io.timers ?? systemTimers;
+  return changeGroup(io, options, {
+    describe(group) {
+      const addition = planReplacement(group, oldHost, next);
+      requireQuorum(group);
+      if (addition === null) return `complete the removal of ${former} from ${group.group}, without adding a host`;
+      return 'arbiter' in addition
+        ? `add arbiter ${next} to ${group.group}, then remove ${former}`
+        : `add host ${next} to ${group.group} and, once it has synced, remove ${former}`;
+    },
+    async send(client, name) {
+      const untilMs = timers.nowMs() + timeoutMs;
+      const addition = planReplacement(await fetchGroup(client, name), oldHost, next);
+      if (addition !== null) await requestAddMember(client, name, addition);
+      await waitForSync({ client, name, timers, untilMs }, newHost);
+      return requestRemoveMember(client, name, former);
+    },
+  });
+}
+
+const POLL_INTERVAL_MS = 500;
 
 interface Step {
   readonly client: MonitorClient;
@@ -125,50 +143,44 @@ function refuseMaster({ servers }: GroupDocument, host: string): void {
 }
 
 /** An arbiter replaces an arbiter; a server takes its predecessor's rank in the order. */
-async function addInItsPlace(
-  { client, name }: Step,
-  { servers, monitors, former }: GroupDocument,
-  { oldHost, newAddress }: { readonly oldHost: string; readonly newAddress: string },
-): Promise<void> {
+function planReplacement(group: GroupDocument, oldHost: string, newAddress: string): Record<string, string> | null {
+  refuseMaster(group, oldHost);
+  const { group: name, servers, monitors, former } = group;
   const server = servers.find(({ host }) => host === oldHost);
-  const isArbiter = server === undefined && monitors.some(({ monitor }) => splitAddress(monitor).host === oldHost);
+  if (server !== undefined) return { host: newAddress, before: joinAddress(server.host, server.port) };
+  if (isMember(group, oldHost)) return { arbiter: newAddress };
   const isGone = former.some(({ monitor, server: gone }) => isOn(oldHost, monitor) || isOn(oldHost, gone));
-  if (server === undefined && !isArbiter && !isGone) {
+  if (!isGone) {
     throw new AppError('E_UNKNOWN_SERVER', `${oldHost} is not a member of ${name}`, {
       hint: `Its monitors are ${monitors.map(({ monitor }) => monitor).join(', ')}.`,
     });
   }
   // The old host was already removed by an earlier attempt, which had added the new one.
-  if (server === undefined && !isArbiter) return;
-  const index = server === undefined ? {} : { before: joinAddress(server.host, server.port) };
-  await requestAddMember(client, name, isArbiter ? { arbiter: newAddress } : { host: newAddress, ...index });
+  return null;
 }
 
-async function waitForCopy(step: Step, host: string): Promise<void> {
+async function waitForSync(step: Step, host: string): Promise<void> {
   for (;;) {
-    const server = (await fetchGroup(step)).servers.find((each) => each.host === host);
+    const server = (await fetchGroup(step.client, step.name)).servers.find((each) => each.host === host);
     if (server === undefined || server.is_ok) return;
     if (step.timers.nowMs() >= step.untilMs) {
       throw new AppError('E_TIMEOUT', `${host} is a member now, but not ready: ${server.status.text}`, {
         hint: 'Nothing was removed. Repeat the command to continue.',
       });
     }
-    await pause(step.timers, LOOK_MS);
+    await pause(step.timers, POLL_INTERVAL_MS);
   }
 }
 
-async function fetchGroup({ client, name }: Step): Promise<GroupDocument> {
-  const [group] = await fetchGroups(client, name);
-  if (group === undefined) throw new AppError('E_BAD_ANSWER', 'the monitor returned no group', {});
-  return group;
+function isMember({ servers, monitors }: GroupDocument, host: string): boolean {
+  return servers.some((server) => server.host === host) || monitors.some(({ monitor }) => isOn(host, monitor));
 }
 
 function isOn(host: string, id: string | null): boolean {
   return id !== null && splitAddress(id).host === host;
 }
 
-function readWait(text: string | undefined): number {
-  if (text === undefined) return WAIT_MS;
+function readTimeoutMs(text = '600'): number {
   const seconds = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(seconds * 1000)) return seconds * 1000;
   throw new AppError('E_USAGE', `--timeout must be a whole number of seconds, not "${text}"`, {

@@ -132,6 +132,15 @@ Id                                 On Host     Lost Writes                 Size 
     expect(stderr).to.contain('has no diverged writes of 10.0.0.5:6379 that it could not save [E_NO_DIVERGED_WRITES]');
     expect((await run('discard', '10.0.0.9', '--yes')).stderr).to.contain('[E_UNKNOWN_SERVER]');
   });
+
+  it('drop deletes nothing with --dry-run, and reports in JSON whether it did', async () => {
+    const drop = async (...args: string[]): Promise<unknown> =>
+      JSON.parse((await run('drop', '20270115T080000000Z-10.0.0.5-6379', '--json', ...args)).stdout);
+    expect(await drop('--dry-run')).to.include({ done: false });
+    expect(shelves[0].entries).to.have.length(1);
+    expect(await drop()).to.include({ done: true });
+    expect(shelves[0].entries).to.have.length(0);
+  });
 });
 
 const SURROUNDINGS = {

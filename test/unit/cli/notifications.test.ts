@@ -77,6 +77,7 @@ describe('the receivers of events', () => {
       exitCode: 1,
       stdout: 'webhook example.org: 10.0.0.5:26379 cannot send: the receiver answered 500\n',
     });
+    expect(JSON.parse((await run('check', 'notifications', '--json')).stdout)).to.deep.include({ tests });
     tests = [];
     const { exitCode, stderr } = await run('check', 'notifications');
     expect(exitCode).to.equal(64);

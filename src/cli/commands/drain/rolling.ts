@@ -12,6 +12,7 @@ import type { MonitorClient } from '../../client/monitor-client.js';
 import { operatorName } from '../../client/operator.js';
 import { retry } from '../../client/retry.js';
 import type { Io } from '../../terminal/io.js';
+import { renderJson } from '../../terminal/json-output.js';
 import { awaitAll, readGroups, readTimeoutMs, faultOf, type WaitOptions } from './await-groups.js';
 import {
   withHostMonitor,
@@ -43,7 +44,8 @@ export async function rolling(io: Io, command: readonly string[], options: Rolli
   // The host where the earlier run stopped may be unhealthy, and the command may be what repairs it.
   if (!isTakeover) await requireHealthy(io, options);
   const owner = `${OWNER_PREFIX}${randomBytes(4).toString('hex')} (${operatorName(io.env).slice(0, 64)})`;
-  const log = (line: string): void => void io.stdout.write(`${printable(line)}\n`);
+  const log = (line: string): void =>
+    void (options.json === true ? io.stderr : io.stdout).write(`${printable(line)}\n`);
   for (const [index, host] of hosts.entries()) {
     const args = command.map((arg) => arg.replaceAll('{host}', host));
     log(`Host ${index + 1} of ${hosts.length}, ${host}: ${args.join(' ')}`);
@@ -63,11 +65,9 @@ export async function rolling(io: Io, command: readonly string[], options: Rolli
       throw new AppError(cause.code, cause.message, { hint, cause });
     });
   }
-  log(
-    options.dryRun === true
-      ? 'Nothing was changed.'
-      : `All ${hosts.length} hosts are done, and all groups are healthy.`,
-  );
+  const done = options.dryRun !== true;
+  const text = done ? `All ${hosts.length} hosts are done, and all groups are healthy.` : 'Nothing was changed.';
+  io.stdout.write(options.json === true ? renderJson({ done, text, hosts }) : `${text}\n`);
   return EXIT.ok;
 }
 
@@ -134,15 +134,21 @@ async function rollHost(io: Io, options: RollingOptions, given: Draining, args: 
     const found = await drainHost(io, client, owned);
     if (!found.is_safe) throw new AppError('E_UNSAFE', verdictOf(host, found).join(' '));
   });
-  await runFor(io, host, args);
+  await runFor(io, options, host, args);
   await persist(Number.POSITIVE_INFINITY, (client) => undrainGroups(io, client, owned));
   await awaitAll(io, options, () => firstFault(io, options, host));
   await persist(SHORT_FAULT_MS, (client) => post(client, '/api/v1/host/undrain', owned.claim));
   log(`${host} is back in service.`);
 }
 
-async function runFor({ env }: Io, host: string, [program = '', ...args]: readonly string[]): Promise<void> {
-  const child = spawn(program, args, { stdio: 'inherit', env: { ...env, QUORATE_HOST: host } });
+async function runFor(
+  { env }: Io,
+  { json }: RollingOptions,
+  host: string,
+  [program = '', ...args]: readonly string[],
+): Promise<void> {
+  // With --json, stdout is reserved for the result.
+  const child = spawn(program, args, { stdio: [0, json === true ? 2 : 1, 2], env: { ...env, QUORATE_HOST: host } });
   const problem = await once(child, 'exit').then(
     () => (child.exitCode === 0 ? null : `it exited with ${child.exitCode ?? child.signalCode}`),
     String,

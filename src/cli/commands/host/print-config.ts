@@ -4,12 +4,13 @@ import type { MonitorId } from '../../../../sentinel/index.js';
 import { canonicalHost, splitAddress } from '../../../platform/endpoint/host-port.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
+import { renderJson } from '../../terminal/json-output.js';
 import { printableLines } from '../../../platform/values/printable.js';
 
 export async function printConfig(
   io: Io,
   file: string,
-  { host }: { readonly host: string | undefined },
+  { host, json }: { readonly host: string | undefined; readonly json: boolean | undefined },
 ): Promise<number> {
   const { readConfigFile } = await import('../../../config/read.js');
   const { readSentinelConf } = await import('../../../config/sentinel-conf/read.js');
@@ -26,7 +27,8 @@ export async function printConfig(
   const owner = ownerOf(conf, await localAddressTowards(first.master));
   const monitors = [...new Set([owner, ...conf.peers])];
   const self = host === undefined ? owner : findHost(monitors, host);
-  io.stdout.write(printableLines(toQuorateYaml(conf, self, monitors)));
+  const text = printableLines(toQuorateYaml(conf, self, monitors));
+  io.stdout.write(json === true ? renderJson({ text }) : text);
   return EXIT.ok;
 }
 

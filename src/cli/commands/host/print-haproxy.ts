@@ -2,20 +2,22 @@
 
 import { EXIT } from '../../../platform/errors.js';
 import { readHostConfig } from '../../client/host-config.js';
-import type { GroupOptions } from '../../client/session.js';
+import type { ShowOptions } from '../../client/session.js';
 import type { Io } from '../../terminal/io.js';
+import { renderJson } from '../../terminal/json-output.js';
 import { groupsNamed, localConfigFile, readLocalConfig } from './local-config.js';
 import { hostOf, type ServerId } from '../../../../sentinel/index.js';
 import type { GroupConfig } from '../../../config/config.js';
 import { shownAddresses } from '../../../platform/endpoint/host-port.js';
 import { engineOf } from '../../../engines/registry.js';
 
-export async function printHaproxy(io: Io, options: GroupOptions): Promise<number> {
+export async function printHaproxy(io: Io, options: ShowOptions): Promise<number> {
   const { groups, httpPort } = readLocalConfig(io, options);
   const wanted = groupsNamed(groups, options.group);
   const tls = (await readHostConfig(localConfigFile(io, options)))?.tls ?? null;
   const caFile = tls === null ? null : (tls.caFile ?? '@system-ca');
-  io.stdout.write(haproxyFile({ groups, wanted, httpPort, caFile }));
+  const text = haproxyFile({ groups, wanted, httpPort, caFile });
+  io.stdout.write(options.json === true ? renderJson({ text }) : text);
   return EXIT.ok;
 }
 

@@ -6,16 +6,16 @@ import { canonicalHost } from '../../../platform/endpoint/host-port.js';
 import type { MonitorConfig } from '../../../config/config.js';
 import { AppError, EXIT } from '../../../platform/errors.js';
 import type { Io } from '../../terminal/io.js';
+import { renderDone, renderJson } from '../../terminal/json-output.js';
 import { readExisting, replaceFile, checkWithKeepalived, reloadKeepalived } from './keepalived-install.js';
 import { readLocalConfig } from './local-config.js';
-import type { GroupOptions } from '../../client/session.js';
+import type { ChangeOptions } from '../../client/session.js';
 import { printableLines } from '../../../platform/values/printable.js';
 
-interface PrintOptions extends GroupOptions {
+interface PrintOptions extends ChangeOptions {
   readonly host: string | undefined;
   readonly write: boolean | undefined;
   readonly reload: boolean | undefined;
-  readonly dryRun: boolean | undefined;
 }
 
 export async function printKeepalived(io: Io, options: PrintOptions): Promise<number> {
@@ -23,9 +23,18 @@ export async function printKeepalived(io: Io, options: PrintOptions): Promise<nu
   const config = readLocalConfig(io, options);
   const { keepalivedFiles } = await import('../../../host/virtual-address/keepalived/keepalived-files.js');
   const files = keepalivedFiles({ ...config, groups: wantedGroups(config, options) });
-  if (options.write === true) return installLocal(io, { config, files, options });
+  if (options.write === true) {
+    if (options.json !== true) return installLocal(io, { config, files, options });
+    let output = '';
+    const code = await installLocal(
+      { ...io, stdout: { write: (text) => (output += text) } },
+      { config, files, options },
+    );
+    io.stdout.write(renderDone(output.trimEnd(), options));
+    return code;
+  }
   const shown = options.host === undefined ? files : [findHost(files, options.host)];
-  io.stdout.write(shown.map(({ text }) => text).join('\n'));
+  io.stdout.write(options.json === true ? renderJson({ files: shown }) : shown.map(({ text }) => text).join('\n'));
   const local = shown.find(({ host }) => host === config.address);
   return local === undefined ? EXIT.ok : validateLocal(io, local, '');
 }

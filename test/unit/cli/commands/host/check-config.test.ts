@@ -112,4 +112,14 @@ groups:
       stderr: 'note: 10.0.0.5 is not an address of this host, so only the file was checked\n',
     });
   });
+
+  it('reports problems as JSON with the same exit code', async () => {
+    const { exitCode, stdout, stderr } = await check(down, { words: ['--json'] });
+    expect([exitCode, stderr]).to.deep.equal([1, '']);
+    expect(JSON.parse(stdout)).to.nested.include({
+      file,
+      is_ok: false,
+      'messages[2]': 'this host is not ready: 1 problem',
+    });
+  });
 });

@@ -154,4 +154,10 @@ groups:
     const { status, stderr } = spawnSync(program, ['print', 'config', join(dir, 'none')], { encoding: 'utf8' });
     expect([status, /no such file or directory.*\[E_CONFIG_FILE\]/.test(stderr)]).to.deep.equal([64, true]);
   });
+
+  it('wraps the file in JSON with --json', async () => {
+    expect(JSON.parse((await print(SENTINEL_CONF, '--json')).stdout)).to.deep.equal({
+      text: (await print(SENTINEL_CONF)).stdout,
+    });
+  });
 });

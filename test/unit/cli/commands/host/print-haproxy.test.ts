@@ -97,4 +97,8 @@ describe('ts print haproxy', () => {
     expect([exitCode, stdout]).to.deep.equal([64, '']);
     expect(stderr).to.include('there is no group "nope" [E_UNKNOWN_GROUP]').and.include('telemetry, reports, events');
   });
+
+  it('wraps the file in JSON with --json', async () => {
+    expect(JSON.parse((await print(['--json'])).stdout)).to.deep.equal({ text: (await print()).stdout });
+  });
 });

@@ -221,4 +221,15 @@ groups:
       running.kill('SIGKILL');
     }
   });
+
+  it('prints JSON, and neither writes nor reloads with --dry-run', async () => {
+    configure();
+    const json = async (...args: string[]): Promise<unknown> => JSON.parse((await print([...args, '--json'])).stdout);
+    const { stdout: text } = await print(['--host', '10.0.0.6']);
+    expect(await json('--host', '10.0.0.6')).to.deep.equal({ files: [{ host: '10.0.0.6', text }] });
+    expect(await json('--write', '--reload', '--dry-run')).to.include({ done: false });
+    expect(existsSync(at('keepalived.conf'))).to.equal(false);
+    expect(await json('--write')).to.include({ done: true });
+    expect(existsSync(at('keepalived.conf'))).to.equal(true);
+  });
 });

@@ -1,0 +1,136 @@
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect } from 'chai';
+import type { GroupDocument } from '../../../src/api/group.js';
+import { COMMANDS } from '../../../src/cli/sections.js';
+import { ask, startHttpBed } from '../../kit/monitor/http-bed.js';
+import { ts } from './ts-bed.js';
+
+const HOST = {
+  monitor: '10.0.0.5:26379',
+  is_drained: false,
+  drain: null,
+  is_safe: false,
+  groups: [{ group: 'telemetry', engine: 'redis', leads: true, obstacle: null }],
+};
+
+describe('ts --dry-run and --json', () => {
+  let healthy: GroupDocument;
+  let group: GroupDocument;
+  let methods: Set<string | undefined>;
+  /** A stub that records the method of every request, so that no change can go unnoticed. */
+  let monitor: Server;
+
+  before(async () => {
+    const bed = await startHttpBed();
+    healthy = (await ask(bed, '/api/v1/groups/telemetry')).json as GroupDocument;
+    const groups = (await ask(bed, '/api/v1/groups')).json;
+    await bed.server.close();
+    monitor = createServer(({ method, url = '' }, response) => {
+      methods.add(method);
+      const documents: Record<string, unknown> = {
+        '/api/v1/groups': groups,
+        '/api/v1/groups/telemetry': group,
+        '/api/v1/host': HOST,
+      };
+      const other = method === 'GET' ? { kind: 'preview', text: 'the preview' } : { done: true, text: 'the result' };
+      response.end(JSON.stringify(documents[url] ?? other));
+    });
+    await once(monitor.listen(0, '127.0.0.1'), 'listening');
+  });
+  beforeEach(() => {
+    [group, methods] = [healthy, new Set()];
+  });
+  after(() => monitor.close());
+
+  const run = (line: string) =>
+    ts([...line.split(' '), '--monitor', `127.0.0.1:${(monitor.address() as AddressInfo).port}`]);
+  const withStatus = (kind: string) => ({
+    servers: healthy.servers.map((each) =>
+      each.host === '10.0.0.6' ? { ...each, status: { kind, text: kind } } : each,
+    ),
+  });
+
+  it('every change accepts --dry-run', () => {
+    const missing = COMMANDS.filter(({ isChange, options }) => isChange === true && !('--dry-run' in options));
+    expect(missing.map(({ name }) => name)).to.deep.equal([]);
+  });
+
+  type Case = readonly [line: string, expected: string, state?: () => Partial<GroupDocument>];
+
+  const PREVIEWS: readonly Case[] = [
+    ['switchover', 'the preview'],
+    ['switchover 10.0.0.6 --at 03:00', 'the preview'],
+    ['switchover --local', 'telemetry: the preview', () => ({ lease: { ...healthy.lease, is_on: true } })],
+    ['failover', 'the preview'],
+    ['failover 10.0.0.6 --force --yes', 'the preview'],
+    ['pause --for 30m --reason disks', 'pause automatic failovers of telemetry for 30m: disks.'],
+    ['resume', 'which are not paused'],
+    ['resume', 'resume automatic failovers of telemetry.', () => ({ notes: [{ kind: 'paused', text: '' }] })],
+    ['rejoin', '10.0.0.6 would become a replica', () => withStatus('failed')],
+    ['rejoin', 'the preview', () => ({ ...withStatus('failed'), state: 'no-master' })],
+    ['drain 127.0.0.1', 'telemetry would move to another host'],
+    ['undrain 127.0.0.1', 'is not drained'],
+    ['rolling false {host}', 'Host 3 of 3, 10.0.0.5: false 10.0.0.5'],
+    ['rebalance', 'rebalance the queue leaders of telemetry.', () => ({ engine: 'rabbitmq' })],
+    ['lost discard 10.0.0.6 --yes', 'would be destroyed', () => withStatus('diverged-writes-not-saved')],
+    ['add host 10.0.0.8', 'add host 10.0.0.8 to telemetry.'],
+    ['add host 10.0.0.7', 'already a member'],
+    ['add arbiter 10.0.0.8', 'add arbiter 10.0.0.8 to telemetry.'],
+    ['remove host 10.0.0.7', 'remove 10.0.0.7 from telemetry.'],
+    ['remove host 10.0.0.9', 'not a member'],
+    ['replace host 10.0.0.7 10.0.0.8', 'add host 10.0.0.8 to telemetry and, once it has synced, remove 10.0.0.7.'],
+    ['replace host 10.0.0.7 10.0.0.8', 'add arbiter 10.0.0.8', () => ({ servers: healthy.servers.slice(0, 2) })],
+  ];
+  for (const [line, expected, state] of PREVIEWS) {
+    it(`a dry run of ${line} sends no change and prints "${expected}"`, async () => {
+      group = { ...healthy, ...state?.() };
+      const [text, json] = [await run(`${line} --dry-run`), await run(`${line} --dry-run --json`)];
+      expect([text.exitCode, json.exitCode], text.stderr).to.deep.equal([0, 0]);
+      expect(text.stdout).to.include(expected);
+      expect(JSON.stringify(JSON.parse(json.stdout))).not.to.include('"done":true');
+      expect([...methods]).to.deep.equal(['GET']);
+    });
+  }
+
+  const REFUSALS: readonly Case[] = [
+    ['pause --for 8d --reason disks', 'E_USAGE'],
+    ['resume', 'E_NO_QUORUM', () => ({ has_quorum: false })],
+    ['rebalance', 'E_NOT_STEERED'],
+    ['add host 10.0.0.8', 'E_NO_QUORUM', () => ({ has_quorum: false })],
+    ['add host 10.0.0.8', 'E_NOT_MEMBER', () => ({ notes: [{ kind: 'not-member', text: '' }] })],
+    ['remove host 10.0.0.5', 'E_IS_MASTER'],
+    ['replace host 10.0.0.5 10.0.0.8', 'E_IS_MASTER'],
+    ['replace host 10.0.0.9 10.0.0.8', 'E_UNKNOWN_SERVER'],
+  ];
+  for (const [line, code, state] of REFUSALS) {
+    it(`a dry run of ${line} reports ${code}`, async () => {
+      group = { ...healthy, ...state?.() };
+      expect((await run(`${line} --dry-run`)).stderr).to.include(`[${code}]`);
+      expect([...methods]).not.to.include('POST');
+    });
+  }
+
+  for (const line of [
+    'switchover',
+    'pause --for 30m --reason disks',
+    'resume',
+    'rejoin',
+    'rebalance',
+    'undrain 127.0.0.1',
+  ]) {
+    it(`${line} --json sends the change and prints only JSON`, async () => {
+      group = { ...healthy, ...withStatus('failed') };
+      expect(JSON.parse((await run(`${line} --json`)).stdout)).to.include({ done: true });
+      expect([...methods]).not.to.deep.equal(['GET']);
+    });
+  }
+
+  it('check quorum --json counts the voting monitors', async () => {
+    expect(JSON.parse((await run('check quorum --json')).stdout)).to.nested.include({
+      'groups[0].has_quorum': true,
+      'groups[0].voting': 3,
+    });
+  });
+});
