@@ -59,7 +59,7 @@ describe('web servers that all work, beside an application group,', () => {
       said: `jobs is still active on this host.\n${address} is NOT safe to restart. Run ts drain ${address} first.\n`,
     });
     expect((await fleet.ts(other, 'drain', address)).said).to.match(
-      /\[3\/3\] jobs \(app\): moving[^]*is safe to restart/,
+      /\[3\/3\] jobs \(app\): draining[^]*is safe to restart/,
     );
     await fleet.order(other, 'drain', '--check', address);
     expect((await probes('/readiness?group=ui'))[host - 1]).to.equal('503');
@@ -89,7 +89,7 @@ describe('web servers that all work, beside an application group,', () => {
     await fleet.settle('jobs');
     const failed = await fleet.ts(1, 'rolling', '--', 'false');
     expect(failed.said)
-      .to.match(/has failed: it exited with 1[^]*is still drained/)
+      .to.match(/failed: it exited with 1[^]*is still drained/)
       .and.not.include('Host 2');
     const [, left = '', stuck = ''] = /--resume (([\d.]+)[\d.,]*\d)/.exec(failed.said) ?? [];
     expect((await fleet.ts(1, 'undrain', stuck)).said).to.include('E_NOT_OWNER');

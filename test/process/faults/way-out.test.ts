@@ -62,7 +62,7 @@ describe('the way out when Quorate cannot decide', function () {
       (await site.ts(2, 'reset-cluster', '--dry-run')).stdout.includes('promoted'),
     );
     const { stdout, stderr } = await site.ts(2, 'reset-cluster', '--yes');
-    expect(stdout, stderr).to.include(`${site.address(2)} takes writes`);
+    expect(stdout, stderr).to.include(`${site.address(2)} accepts writes`);
     await write(2, 'alone');
     await powerOn(1, 3);
     const isRemoved = async (n: number): Promise<boolean> => {

@@ -47,7 +47,7 @@ describe('ts', () => {
     expect(bed.supervisor.requests).to.deep.equal([{ group: 'telemetry', change: { kind: 'order', order } }]);
   });
 
-  it('changes nothing for a host name, and says that an address is required', async () => {
+  it('changes nothing for a host name, and reports that an address is required', async () => {
     const { exitCode, stderr } = await ts(['add', 'server', 'ts02', '10.0.0.5', ...at]);
     expect(exitCode).to.equal(64);
     expect(stderr).to.match(/^ts: "ts02" is not an IP address \[E_HOST_NAME\]\nUse an address such as 10\.0\.0\.5 /);
@@ -112,7 +112,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
     });
   });
 
-  it('changes nothing while the future master still copies its data, and says that this takes time', async () => {
+  it('changes nothing while the future master still copies its data, and reports that this takes time', async () => {
     bed.supervisor.answer = { isDone: false, code: 'E_NOT_ELIGIBLE', text: '10.0.0.6:6379 cannot be master' };
     const { servers } = sampleSnapshot();
     const copying = servers.map((server) =>
@@ -207,7 +207,7 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
       });
     }
 
-    it('are refused without the secret, and ts says what to do', async () => {
+    it('are refused without the secret, and ts prints a hint', async () => {
       const { exitCode, stderr } = await ts(addServer, { configFile: join(directory, 'quorate.yaml') });
       expect(exitCode).to.equal(3);
       expect(stderr).to.include('only when they are signed with its secret').and.to.include('secret_file');

@@ -24,7 +24,7 @@ describe('ts drain', () => {
     return ts(['drain', address, '--monitor', address]);
   }
 
-  it('repeats a move that a late answer has undone', async () => {
+  it('retries a switchover that a late response has undone', async () => {
     const { exitCode } = await drain({ isDone: false, code: 'E_ROLLED_BACK', text: 'too late' });
     expect([exitCode, marks]).to.deep.equal([0, [true]]);
   });

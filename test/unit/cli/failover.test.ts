@@ -44,7 +44,7 @@ describe('ts switchover and ts failover', () => {
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 
-  it('--local moves only the masters of the first monitor, and reports each move that is refused', async () => {
+  it('--local switches over only the masters of the first monitor, and reports each refusal', async () => {
     const leading = (leads: boolean) => () => ({
       monitor: '10.0.0.5:26379',
       is_drained: false,
@@ -79,7 +79,7 @@ describe('ts switchover and ts failover', () => {
     'failover 10.0.0.6',
     'add server 10.0.0.6 10.0.0.5 10.0.0.7',
   ]) {
-    it(`changes nothing with --dry-run, and says what would happen: ${command}`, async () => {
+    it(`changes nothing with --dry-run, and reports what would happen: ${command}`, async () => {
       const interruptMessage: string[] = [];
       const setInterruptMessage = (text: string): void => void interruptMessage.push(text);
       const { exitCode, stdout } = await ts([...command.split(' '), '--dry-run', ...asked], { setInterruptMessage });
@@ -118,7 +118,7 @@ describe('ts switchover and ts failover', () => {
     expect(stderr).to.include('[E_UNAUTHORIZED]').and.not.include('Waiting until');
   });
 
-  it('--at says at once what would happen, waits, and moves the master then', async () => {
+  it('--at prints a preview immediately, waits, and then switches over', async () => {
     const timers = createManualTimers();
     let told = '';
     const stderr = { write: (text: string) => (told += text), columns: 80 };

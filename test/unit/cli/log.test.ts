@@ -75,7 +75,7 @@ describe('ts history --all', () => {
   });
 
   for (const last of ['0', '1000000', '1.5', 'all']) {
-    it(`and ts history refuse --last ${last}, and say what is possible`, async () => {
+    it(`and ts history refuse --last ${last}, and state the valid range`, async () => {
       for (const command of [['history', '--all'], ['history']]) {
         const { exitCode, stderr } = await ask(...command, '--last', last);
         expect(exitCode).to.equal(64);

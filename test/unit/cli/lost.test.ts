@@ -10,7 +10,7 @@ import { ts } from './ts-bed.js';
 
 const HOSTS = ['127.0.81.1', '127.0.81.2'] as const;
 
-/** The histories that one monitor has kept, and the server that it does not let follow the master. */
+/** The diverged writes that one monitor has saved, and the server that it does not let follow the master. */
 interface Shelf {
   entries: Manifest[];
   heldBack: ServerId | null;
@@ -45,7 +45,7 @@ describe('ts lost', () => {
 
   const run = (...words: readonly string[]) => ts(['lost', ...words, '--monitor', `${HOSTS[0]}:${port}`]);
 
-  it('list shows the histories of all monitors, newest first', async () => {
+  it('list shows the diverged writes of all monitors, newest first', async () => {
     const { exitCode, stdout } = await run('list');
     expect(exitCode).to.equal(0);
     expect(stdout).to.equal(`\
@@ -58,7 +58,7 @@ Id                                 On Host     Lost Writes                 Size 
     expect(lost.map(({ monitor }) => monitor)).to.deep.equal(['127.0.81.2', '127.0.81.1']);
   });
 
-  it('list names the monitors that did not answer, because they may have more histories', async () => {
+  it('list names the monitors that did not respond, because they may have more diverged writes', async () => {
     await servers[1]?.close();
     const { exitCode, stdout, stderr } = await run('list');
     expect({ exitCode, stderr }).to.deep.equal({
@@ -68,12 +68,12 @@ Id                                 On Host     Lost Writes                 Size 
     expect(stdout).to.contain('127.0.81.1').and.not.contain('127.0.81.2');
   });
 
-  it('list says that there are no histories', async () => {
+  it('list reports that there are no diverged writes', async () => {
     for (const shelf of shelves) shelf.entries = [];
     expect(await run('list')).to.deep.equal({ exitCode: 0, stdout: 'No diverged writes are saved.\n', stderr: '' });
   });
 
-  it('show has all details, also of a history on another host', async () => {
+  it('show has all details, also of an entry on another host', async () => {
     const { stdout } = await run('show', '20270116T080000000Z-10.0.0.6-6379');
     expect(stdout)
       .to.match(/^On host: +127\.0\.81\.2$/m)
@@ -83,7 +83,7 @@ Id                                 On Host     Lost Writes                 Size 
       .and.match(/^Remark: +something$/m);
   });
 
-  it('show and drop refuse an unknown history, and name the monitors that did not answer', async () => {
+  it('show and drop refuse an unknown ID, and name the monitors that did not respond', async () => {
     for (const word of ['show', 'drop']) {
       expect(await run(word, 'nothing')).to.deep.include({
         exitCode: 1,
@@ -95,7 +95,7 @@ Id                                 On Host     Lost Writes                 Size 
     expect((await run('show', 'nothing')).stderr).to.contain('No response from 127.0.81.2.');
   });
 
-  it('drop removes a history on the host that has it', async () => {
+  it('drop removes an entry on the host that has it', async () => {
     const { exitCode, stdout } = await run('drop', '20270116T080000000Z-10.0.0.6-6379');
     expect({ exitCode, stdout }).to.deep.equal({
       exitCode: 0,
@@ -112,7 +112,7 @@ Id                                 On Host     Lost Writes                 Size 
     expect(shelves[1].heldBack).not.to.equal(null);
   });
 
-  it('discard finds the monitor that could not keep the history', async () => {
+  it('discard finds the monitor that could not save the diverged writes', async () => {
     shelves[1].heldBack = serverId('10.0.0.5:6379');
     const { exitCode, stdout, stderr } = await run('discard', '10.0.0.5', '--yes');
     expect({ exitCode, stderr }).to.deep.equal({ exitCode: 0, stderr: '' });

@@ -97,14 +97,14 @@ Options: ts help add server
     [['simulate', '--seeds', '1', '--exhaustive'], 'Use npm run simulate'],
     [['completion', 'fish'], 'Use bash or zsh.'],
   ] as const) {
-    it(`exits with 64 on "${argv.join(' ')}" and says what is wrong`, async () => {
+    it(`exits with 64 on "${argv.join(' ')}" and explains the error`, async () => {
       const { exitCode, stdout, stderr } = await ts(argv);
       expect([exitCode, stdout]).to.deep.equal([64, '']);
       expect(stderr).to.include(text);
     });
   }
 
-  it('reports a defect with its stack and exits with 70', async () => {
+  it('reports a bug with its stack and exits with 70', async () => {
     const broken = {
       write: () => {
         throw new Error('no terminal');
@@ -135,7 +135,7 @@ Options: ts help add server
       ]);
     });
 
-    it('names every mistake in a file, and exits with 64', async () => {
+    it('names every error in a file, and exits with 64', async () => {
       const file = join(directory, 'quorate.yaml');
       writeFileSync(
         file,
@@ -146,7 +146,7 @@ Options: ts help add server
       expect(stderr)
         .to.include('monitor.address')
         .and.to.include('down_after')
-        .and.to.match(/\nCorrect these lines\.\n$/);
+        .and.to.match(/\nFix these errors\.\n$/);
     });
 
     it('requires the name of a file', async () => {

@@ -44,7 +44,7 @@ describe('ts', () => {
     expect(kinds()).to.deep.equal([]);
   });
 
-  it('adds the new host at the same place with replace host, and removes the old one when the copy is complete', async () => {
+  it('adds the new host at the same rank with replace host, and removes the old one when the copy is complete', async () => {
     withServer8('ok');
     const { exitCode, stdout } = await ts(['replace', 'host', '10.0.0.7', '10.0.0.8', ...at]);
     expect([exitCode, stdout]).to.deep.equal([0, 'done so\n']);
@@ -92,7 +92,7 @@ describe('ts', () => {
     expect(kinds()).to.deep.equal(['remove']);
   });
 
-  it('asks the next monitor when one is not a member', async () => {
+  it('tries the next monitor when one is not a member', async () => {
     const other = await startHttpBed({ host: '127.0.0.2' });
     other.supervisor.answer = { isDone: false, code: 'E_NOT_MEMBER', text: 'not one of us' };
     const outside = ['--monitor', `127.0.0.2:${other.server.port}`];

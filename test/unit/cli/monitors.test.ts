@@ -49,7 +49,7 @@ function createHandTimers() {
   return { timers, pending, fire: () => pending.forEach(({ run }) => run()) };
 }
 
-describe('the monitors that ts asks', () => {
+describe('the monitors that ts queries', () => {
   let bed: HttpBed;
   let good: string;
   let directory: string;
@@ -67,11 +67,11 @@ describe('the monitors that ts asks', () => {
 
   const show = ['show', 'server'];
 
-  it('are asked one after the other until one answers', async () => {
+  it('are tried in turn until one responds', async () => {
     expect((await ts([...show, '--monitor', '127.0.0.1:1', '--monitor', good])).exitCode).to.equal(0);
   });
 
-  it('are listed with the reason for each when none answers, and ts says what to do', async () => {
+  it('are listed with the reason for each when none responds, and ts prints a hint', async () => {
     const html = await startStub((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\n<h1>')),
     );
@@ -88,7 +88,7 @@ describe('the monitors that ts asks', () => {
     expect(stderr).to.equal(
       'ts: no monitor responded:\n' +
         '  127.0.0.1:1  connection refused\n' +
-        `  127.0.0.1:${html.port}  answered with status 200 and no JSON; it is no Quorate monitor\n` +
+        `  127.0.0.1:${html.port}  not a Quorate monitor: status 200 without JSON\n` +
         `  127.0.0.1:${rude.port}  connection closed without a response; the monitor may require TLS (monitor.tls)\n` +
         `  127.0.0.1:${json.port}  expected type array at response.groups [E_UNREACHABLE]\n` +
         'Start quorated there, or specify another monitor with --monitor HOST[:HTTP_PORT] or QUORATE_MONITOR.\n',
@@ -96,7 +96,7 @@ describe('the monitors that ts asks', () => {
     await Promise.all([html.close(), rude.close(), json.close()]);
   });
 
-  it('have 2 s to answer; then the next one is asked', async () => {
+  it('have 2 s to respond; then the next one is tried', async () => {
     const hand = createHandTimers();
     const silent = await startStub((socket) => socket.once('data', () => hand.fire()));
     const { exitCode } = await ts([...show, '--monitor', `127.0.0.1:${silent.port}`, '--monitor', good], {
@@ -136,7 +136,7 @@ describe('the monitors that ts asks', () => {
     expect((await ts(show, { env: { QUORATE_MONITOR: `127.0.0.1:1, ${good},` } })).exitCode).to.equal(0);
   });
 
-  it('come from the configuration of this host: first its own monitor, then the peers', async () => {
+  it('come from the configuration of this host: first the local monitor, then the peers', async () => {
     const configFile = join(directory, 'quorate.yaml');
     const peers = `peers: ['127.0.0.1:26379', 7]`;
     writeFileSync(configFile, `monitor: { address: 127.0.0.9, http_port: ${bed.server.port}, ${peers} }\n`);
@@ -153,7 +153,7 @@ describe('the monitors that ts asks', () => {
   });
 
   for (const content of ['', '[]', 'monitor: 7', 'monitor: { address: 7, peers: 7 }']) {
-    it(`are only the monitor of this host when the configuration says only "${content}"`, async () => {
+    it(`are only the monitor of this host when the configuration contains only "${content}"`, async () => {
       const configFile = join(directory, 'quorate.yaml');
       writeFileSync(configFile, content);
       const { stderr } = await ts([...show, '--config', configFile], { env: { QUORATE_MONITOR: '' } });
@@ -166,7 +166,7 @@ describe('the monitors that ts asks', () => {
     writeFileSync(broken, 'monitor: [');
     const { exitCode, stderr } = await ts(show, { configFile: broken });
     expect(exitCode).to.equal(64);
-    expect(stderr).to.include(`${broken} cannot be read`).and.to.include('ts check config');
+    expect(stderr).to.include(`${broken} is not a valid configuration`).and.to.include('ts check config');
     expect((await ts([...show, '--config', join(directory, 'missing.yaml')])).exitCode).to.equal(64);
   });
 

@@ -93,7 +93,7 @@ describe('the receivers of events', () => {
     expect(outcomes).to.deep.equal(['done ', 'failed mail: no route']);
   });
 
-  it('get no sample from a stranger', async () => {
+  it('get no sample from an unauthenticated client', async () => {
     await bed.server.close();
     bed = await startHttpBed({ secret: 'sixteen characters and more' });
     expect((await run('check', 'notifications')).stderr).to.contain('[E_UNAUTHORIZED]');

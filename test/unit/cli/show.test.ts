@@ -132,7 +132,7 @@ Monitor         Sees    Down    Role     Last answer
     );
   });
 
-  it('server ADDRESS asks for the group if several groups have that address', async () => {
+  it('server ADDRESS requires the group if several groups have that address', async () => {
     bed.supervisor.snapshots = [sampleSnapshot(), sampleSnapshot({ group: 'billing' })];
     const { exitCode, stderr } = await ts(['show', 'server', '10.0.0.5', ...at]);
     expect(exitCode).to.equal(64);

@@ -46,7 +46,7 @@ total       2.7 s      -
     expect([exitCode, stderr]).to.deep.equal([0, '']);
   });
 
-  it('says by how much a replica is too far behind', async () => {
+  it('reports by how much a replica is too far behind', async () => {
     const { state } = Lab.well({ record: recordOf({ highWaterMark: at(9000) }) });
     bed.supervisor.forecast = () => forecast(state);
     const { stdout } = await ts(asked);
@@ -64,7 +64,7 @@ total       2.7 s      -
     expect((await ts([...asked, '--group', 'telemetry'])).exitCode).to.equal(1);
   });
 
-  it('says that it cannot know what servers do that elect their master themselves', async () => {
+  it('reports that it cannot know what servers do that elect their master themselves', async () => {
     bed.supervisor.forecast = () => null;
     expect((await ts(asked)).stdout).to.equal(`No master change has been recorded.
 

@@ -132,7 +132,7 @@ describe('the table of servers', () => {
     });
   }
 
-  it('has no blanks at the ends of its lines', () => {
+  it('has no trailing whitespace', () => {
     expect(tableOf({})).not.to.match(/ $/m);
   });
 

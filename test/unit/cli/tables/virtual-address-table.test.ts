@@ -64,7 +64,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
       [],
       '10.0.0.5: eth0 is down',
     ],
-    ['a host does not answer', [answerOf('10.0.0.5', here)], ['10.0.0.6:26379'], '10.0.0.6:26379 does not answer'],
+    ['a host did not respond', [answerOf('10.0.0.5', here)], ['10.0.0.6:26379'], '10.0.0.6:26379 does not answer'],
   ];
   for (const [what, answers, silent, text] of cases) {
     it(`reports a problem when ${what}`, () => {
@@ -74,7 +74,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
     });
   }
 
-  it('is complete although the host that answers first has no server and knows no address', () => {
+  it('is complete although the host that responds first has no server and knows no address', () => {
     const views = viewsOf([unaware('10.0.0.1'), answerOf('10.0.0.5', here)]);
     expect(views).to.have.length(1);
     expect(views[0]).to.deep.include({ group: 'telemetry', is_at: ['10.0.0.5'], is_ok: true });
@@ -89,11 +89,11 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
     const json = await ts(['show', 'address', '--json', '--monitor', monitor]);
     await bed.server.close();
     expect(result).to.include({ exitCode: 0, stderr: '' });
-    expect(result.stdout).to.match(/^There is no virtual address\. .*virtual_addresses .*\n$/);
+    expect(result.stdout).to.match(/^No virtual addresses are configured\. .*virtual_addresses .*\n$/);
     expect([json.exitCode, JSON.parse(json.stdout)]).to.deep.equal([0, { addresses: [] }]);
   });
 
-  it('says that nothing is known when no monitor of the group answers', async () => {
+  it('reports that nothing is known when no monitor of the group responds', async () => {
     const bed = await startHttpBed();
     const self = monitorId('127.0.0.9:26379');
     bed.supervisor.snapshots = [sampleSnapshot({ self, monitors: [sampleMonitor({ monitor: self })] })];
@@ -109,7 +109,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
     expect(views[0]?.confirmed_by).to.deep.equal([]);
   });
 
-  it('asks every monitor of the group', async () => {
+  it('queries every monitor of the group', async () => {
     const bed = await startHttpBed();
     const report = { address: '10.0.0.100/32', interfaceName: 'eth0', isHere: true, heldForMs: 50_900 };
     const rest = { kernelSeconds: 3, seenAt: MAC, problem: null };
@@ -123,6 +123,6 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
     expect(result.exitCode).to.equal(1);
     const { addresses } = JSON.parse(result.stdout) as { addresses: object[] };
     expect(addresses[0]).to.deep.include({ should_be_at: '127.0.0.1', is_at: ['127.0.0.1'], held_seconds: 50 });
-    expect(result.stdout).to.include('127.0.0.9:26379 does not answer');
+    expect(result.stdout).to.include('127.0.0.9:26379 did not respond');
   });
 });

@@ -7,7 +7,7 @@ import { seenGroups, watching } from './sample-state.js';
 
 const press = (state: WatchState, ...keys: readonly string[]): WatchState => keys.reduce(pressKey, state);
 
-/** Asks for a change, sees what it would do, and says yes. */
+/** Previews and confirms a change. */
 function confirm(state: WatchState, ...keys: readonly string[]): WatchState {
   const asked = press(state, ...keys);
   return asked.page.kind === 'action' ? press(applyPreview(asked, asked.page.action, 'this and that'), 'y') : asked;
@@ -58,7 +58,7 @@ describe('the keys of ts watch', () => {
     expect([running, page.kind]).to.deep.equal([null, 'action']);
   });
 
-  it('discard only writes that could not be kept', () => {
+  it('discard only writes that could not be saved', () => {
     const server = serverId('10.0.0.7:6379');
     const servers = [sampleServer({ server, role: 'replica', status: { kind: 'divergedWritesNotSaved' } })];
     expect(confirm(watching({ servers }), 'g').running?.command).to.equal(
@@ -66,12 +66,12 @@ describe('the keys of ts watch', () => {
     );
   });
 
-  it('begin no second change while one is under way', () => {
+  it('start no second change while one is in progress', () => {
     const busy = confirm(state, 'm');
     expect(confirm(busy, 'down', 'm').running).to.equal(busy.running);
   });
 
-  it('show a group as soon as its answer comes, and no late answer about another', () => {
+  it('show a group as soon as its response comes, and no late response about another', () => {
     const switched = press(state, 'tab');
     expect(applySnapshot(switched, seenGroups({})).snapshot).to.equal(state.snapshot);
     expect(applySnapshot(switched, seenGroups({ group: 'billing' })).snapshot.group.group).to.equal('billing');

@@ -3,7 +3,7 @@ import { groupDocument, groupSummary } from '../../../../src/api/group.js';
 import { initialState, type Snapshot, type WatchState } from '../../../../src/cli/watch/watch-state.js';
 import { NOW_UNIX_MS, sampleSnapshot } from '../../../kit/monitor/sample-snapshot.js';
 
-/** What a monitor with these groups answers about the first one. */
+/** What a monitor with these groups reports about the first one. */
 export function seenGroups(...changes: readonly Partial<GroupSnapshot>[]): Snapshot {
   const documents = changes.map((each) =>
     groupDocument({ snapshot: sampleSnapshot(each), engine: 'redis', nowUnixMs: NOW_UNIX_MS }),
@@ -11,7 +11,7 @@ export function seenGroups(...changes: readonly Partial<GroupSnapshot>[]): Snaps
   return { monitor: '10.0.0.5:8379', atMs: 0, groups: documents.map(groupSummary), group: documents[0]!, history: [] };
 }
 
-/** The state of `ts watch` after its first answer. */
+/** The state of `ts watch` after its first response. */
 export function watching(...changes: readonly Partial<GroupSnapshot>[]): WatchState {
   return initialState(seenGroups(...changes));
 }

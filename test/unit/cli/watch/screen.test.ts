@@ -33,7 +33,7 @@ function troubled(status: Status): Partial<GroupSnapshot> {
 const DEGRADED = troubled({ kind: 'degraded' });
 
 describe('the screen of ts watch', () => {
-  it('has every column with 80x24, and the other groups that are not well', () => {
+  it('has every column with 80x24, and the other groups that are unhealthy', () => {
     expect(drawn(watching({}, { group: 'billing', hasQuorum: false }, { group: 'mail' }))).to.equal(`
 telemetry: ok   billing: no-quorum
 From 10.0.0.5:8379, 0s ago. Lease: off. 3 of 3 monitors live.
@@ -102,7 +102,7 @@ q quit  ? help  Enter details
 `);
   });
 
-  it('says that there is more below, and scrolls to what is selected', () => {
+  it('reports that there is more below, and scrolls to what is selected', () => {
     const small = { width: 40, height: 11 };
     const state = watching(DEGRADED);
     expect(drawn(state, small)).to.match(/\n {2}10\.0\.0\.6 .*\nDown more {2}q quit .*\n$/);
@@ -119,7 +119,7 @@ q quit  ? help  Enter details
     expect(text).to.include(`\n\n  On 10.0.0.5 eth0 is down.\n\n${line}\n${line}\n`);
   });
 
-  it('has as many changes as there is room for', () => {
+  it('has as many changes as fit', () => {
     const at = '2027-01-15T08:00:00.000Z';
     const state = watching({});
     const history = Array.from({ length: 50 }, (_, place) => ({
@@ -160,8 +160,8 @@ telemetry: ok
 From 10.0.0.5:8379, 0s ago. Lease: off.
 3 of 3 monitors live.
 
-f      freeze the screen: stop asking
-       the monitors, or go on
+       could not be saved
+f      freeze or unfreeze the screen
 Up     select the line above
 Down   select the line below
 other keys: back
@@ -189,12 +189,12 @@ other keys: back
       'STALE: data is 0s old; no monitor responded:\n  it',
     ],
   ] as const) {
-    it(`says that it is old when it ${situation}`, () => {
+    it(`reports that it is stale when it ${situation}`, () => {
       expect(drawn({ ...watching({}), ...changes }, options)).to.include(`\ntelemetry: ok\n${expected}\n\n`);
     });
   }
 
-  it('has colours beside the words where they are wanted', () => {
+  it('uses colours when they are enabled', () => {
     const text = drawn(watching(troubled({ kind: 'noQuorum' })), { hasColor: true });
     expect(text).to.include('telemetry: \u001B[33mdegraded\u001B[39m\n');
     expect(text).to.include('  \u001B[31mno quorum\u001B[39m  ');

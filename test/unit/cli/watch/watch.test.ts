@@ -53,24 +53,24 @@ describe('ts watch', () => {
     expect(result).to.deep.equal({ exitCode: 0, stdout: '', stderr: '' });
   });
 
-  it('goes on with another monitor when one does not answer, and says so', async () => {
+  it('continues with another monitor when one does not respond, and reports it', async () => {
     await whileWatching(async ({ screen }) => {
       const [gone, next] = beds.map(({ server }) => `127.0.0.1:${server.port}`);
       await beds[0]!.server.close();
-      await waitFor('the message', () => screen().includes(`${gone} did not answer. Now ${next} is asked.`));
+      await waitFor('the message', () => screen().includes(`${gone} did not respond. Switched to ${next}.`));
       expect(screen()).to.include(`From ${next}, 0s ago.`);
     });
   });
 
-  it('says why its snapshot is old when no monitor answers', async () => {
+  it('reports why its snapshot is stale when no monitor responds', async () => {
     await whileWatching(async ({ screen }) => {
       for (const { server } of beds) await server.close();
       await waitFor('the reason', () => /STALE: data is \ds old; no monitor responded:/.test(screen()));
-      expect(screen()).to.include('nothing listens there').and.to.include('> 10.0.0.5  master');
+      expect(screen()).to.include('connection refused').and.to.include('> 10.0.0.5  master');
     });
   });
 
-  /** Asks to move the master, and waits for what that would do. */
+  /** Starts a switchover and waits for its preview. */
   async function askToMove({ type, screen }: ReturnType<typeof createTerminal>): Promise<void> {
     const [master, former] = ['10.0.0.6:6379', '10.0.0.5:6379'].map(serverId);
     beds[0]!.supervisor.preview = () => ({ kind: 'switchover', master: master!, former: former!, timeoutMs: 5000 });
@@ -79,7 +79,7 @@ describe('ts watch', () => {
     expect(beds[0]!.supervisor.requests).to.deep.equal([]);
   }
 
-  it('says what a change would do, makes it after a yes, and shows what came of it', async () => {
+  it('previews a change, applies it once confirmed, and shows the result', async () => {
     await whileWatching(async (terminal) => {
       await askToMove(terminal);
       terminal.type('y');
@@ -99,7 +99,7 @@ describe('ts watch', () => {
     });
   });
 
-  it('says that a change may go on when the operator quits before its end', async () => {
+  it('reports that a change may still complete if the operator quits early', async () => {
     const { stderr } = await whileWatching(async (terminal) => {
       beds[0]!.supervisor.answer = new Promise(() => undefined);
       await askToMove(terminal);

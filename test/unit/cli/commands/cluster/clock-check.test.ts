@@ -4,7 +4,7 @@ import { sampleCheck } from '../../../../kit/monitor/sample-diagnosis.js';
 
 const START_MS = Date.UTC(2027, 0, 15);
 
-/** A monitor whose clock is ahead by `aheadMs`. The request and the answer take these times, the work 2 s. */
+/** A monitor whose clock is ahead by `aheadMs`. The request and the response take these times, the work 2 s. */
 function answer(host: string, { aheadMs = 0, thereMs = 1, backMs = 1 }) {
   const askedAtMs = START_MS + aheadMs + thereMs;
   const document = {

@@ -14,7 +14,7 @@ const CASES: readonly (readonly [what: string, change: Partial<Access>, results:
   ['routes to the master only at times', { answers: [master, stranger, master] }, 'fail pass', 'not in this group'],
   ['routes to one of two masters', { servers: new Map([...servers, [S(6), stranger]]) }, 'fail', 'also accepts writes'],
   ['is an unknown name', { resolved: [] }, 'fail', 'cannot be resolved'],
-  ['is silent', { answers: [{ kind: 'silent' }] }, 'fail', 'does not answer'],
+  ['is silent', { answers: [{ kind: 'silent' }] }, 'fail', 'does not respond'],
   ['routes to a fenced master', { answers: [{ ...master, isFenced: true }] }, 'fail', 'refuses writes'],
   ['routes to a full master', { answers: [{ ...master, refusal: 'memory-full' }] }, 'fail', 'refuses writes'],
   ['routes to another group', { answers: [stranger] }, 'fail', 'not in this group'],

@@ -33,11 +33,11 @@ function unlinked(host: string, other: string, problem: string): Partial<CheckDo
 const at = (time: string) => ({ asked_at: `2027-01-15T${time}Z`, answered_at: `2027-01-15T${time}Z` });
 
 describe('the check of a cluster', () => {
-  it('passes when every monitor finds nothing wrong and all say the same', () => {
+  it('passes when every monitor finds nothing wrong and all agree', () => {
     expect(judge({}, { isWhole: true })).to.deep.equal([
       `pass ${A} ${B} ${C}: linked with all other monitors`,
       `pass ${A} ${B} ${C}: reaches every server`,
-      `pass ${A} ${B} ${C}: the same secret`,
+      `pass ${A} ${B} ${C}: secrets match`,
       `pass ${A} ${B} ${C}: Quorate 0.1.0`,
       `pass ${A} ${B} ${C}: group settings match`,
       `pass ${A} ${B} ${C}: clocks are synchronized`,
@@ -45,7 +45,7 @@ describe('the check of a cluster', () => {
     ]);
   });
 
-  it('never passes a host that did not answer', () => {
+  it('never passes a host that did not respond', () => {
     const results = judge({ [C]: SILENT }, { isWhole: true });
     expect(results[0]).to.equal(`unverified ${C}: not checked: no response within 2s`);
     expect(results.slice(1).join()).to.not.include(C);
@@ -84,7 +84,7 @@ describe('the check of a cluster', () => {
     expect(judge(clocks)).to.deep.equal([`warn ${B} ${C}: the clock of ${C} is 3.2 s ahead of that of ${B}`]);
   });
 
-  it('fails for an obstacle on a host, warns of a mistake, and says when a host was not checked', () => {
+  it('fails for an obstacle on a host, warns of a mistake, and reports when a host was not checked', () => {
     const finding = (text: string, is_blocking: boolean) => ({ text, hint: '', is_blocking });
     const findings = [finding('no such interface', true), finding('is slow', false)];
     expect(judge({ [A]: { findings }, [B]: { findings: null } })).to.deep.equal([

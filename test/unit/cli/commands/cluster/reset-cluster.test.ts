@@ -5,7 +5,7 @@ import { sampleMonitor, sampleSnapshot, sampleView } from '../../../../kit/monit
 import { M, S } from '../../../../kit/worlds/lab.js';
 import { ts } from '../../ts-bed.js';
 
-/** The group while these monitors and these servers do not answer. */
+/** The group while these monitors and these servers do not respond. */
 function snapshotWithout(monitors: readonly string[], servers: readonly string[]): GroupSnapshot {
   const snapshot = sampleSnapshot();
   const isIn = (hosts: readonly string[], id: string) => hosts.some((host) => id.startsWith(host));
@@ -29,7 +29,7 @@ describe('ts reset-cluster', () => {
   const reset = (...words: readonly string[]) =>
     ts(['reset-cluster', ...words, '--monitor', `127.0.0.1:${bed.server.port}`]);
 
-  it('removes each host whose monitor and server do not answer, after a confirmation', async () => {
+  it('removes each host whose monitor and server do not respond, after a confirmation', async () => {
     bed.supervisor.snapshots = [snapshotWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.7'])];
     bed.supervisor.answer = { isDone: true, text: '10.0.0.7 is removed' };
     const effect = 'With 2 voters the group survives no more failures than with 1: add an arbiter, or remove a voter.';
@@ -52,7 +52,7 @@ To confirm, repeat the command with --yes.
     ]);
   });
 
-  it('says with --dry-run which removals would be refused', async () => {
+  it('reports with --dry-run which removals would be refused', async () => {
     bed.supervisor.snapshots = [snapshotWithout(['10.0.0.5'], ['10.0.0.5'])];
     expect((await reset('--dry-run')).stdout).to.equal(`Unreachable hosts that would be removed one at a time: 10.0.0.5
 The removal of 10.0.0.5 would be refused: it is the master.
@@ -70,21 +70,21 @@ The removal of 10.0.0.5 would be refused: it is the master.
     expect(bed.supervisor.requests).to.deep.equal([]);
   });
 
-  it('removes an arbiter that does not answer', async () => {
+  it('removes an arbiter that does not respond', async () => {
     const snapshot = sampleSnapshot();
     const arbiter = sampleMonitor({ monitor: monitorId('10.0.0.9:26379'), isLive: false });
     bed.supervisor.snapshots = [{ ...snapshot, monitors: [...snapshot.monitors, arbiter] }];
     expect((await reset('--dry-run')).stdout).to.match(/: 10\.0\.0\.9\n$/);
   });
 
-  it('ends with the first refusal', async () => {
+  it('stops at the first refusal', async () => {
     bed.supervisor.snapshots = [snapshotWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.6', '10.0.0.7'])];
     bed.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: 'too few monitors' };
     expect(await reset('--yes')).to.include({ exitCode: 2, stderr: 'ts: too few monitors [E_NO_QUORUM]\n' });
     expect(bed.supervisor.requests).to.have.length(1);
   });
 
-  it('does nothing when every host answers', async () => {
+  it('does nothing when every host responds', async () => {
     expect(await reset('--yes')).to.include({
       exitCode: 0,
       stdout: 'Every host of telemetry is reachable: there is nothing to remove.\n',

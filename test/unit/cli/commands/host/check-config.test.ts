@@ -35,7 +35,7 @@ groups:
   const RIGHT = 'is valid: monitor 10.0.0.5:26379, groups telemetry (2 servers)\n';
   const down: Partial<HostView> = { inspectInterface: () => Promise.resolve(interfaceWith({ state: 'down' })) };
 
-  it('says that a host is ready', async () => {
+  it('reports that a host is ready', async () => {
     expect(await check({})).to.deep.equal({
       exitCode: 0,
       stdout: `${file} ${RIGHT}this host is ready for 1 virtual address\n`,
@@ -43,7 +43,7 @@ groups:
     });
   });
 
-  it('names each problem of the host with its place in the file, and exits with 1', async () => {
+  it('names each problem of the host with its location in the file, and exits with 1', async () => {
     const { exitCode, stdout, stderr } = await check(down);
     expect([exitCode, stdout]).to.deep.equal([1, `${file} ${RIGHT}`]);
     expect(stderr.split('\n')).to.deep.equal([
@@ -105,7 +105,7 @@ groups:
     });
   });
 
-  it('says that the file is for another host', async () => {
+  it('reports that the file is for another host', async () => {
     expect(await check({ ...down, isOwnAddress: () => false })).to.deep.equal({
       exitCode: 0,
       stdout: `${file} ${RIGHT}`,

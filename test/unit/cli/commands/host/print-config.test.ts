@@ -140,7 +140,7 @@ groups:
     expect((await print(`include ${dir}/sentinel.conf\n`)).stderr).to.include('includes itself');
   });
 
-  it('says what is missing in a file that no Sentinel has rewritten', async () => {
+  it('reports what is missing in a file that no Sentinel has rewritten', async () => {
     const { stdout } = await print('bind 10.0.0.5\nsentinel monitor telemetry 10.0.0.5 6379 1\n');
     expect(stdout)
       .to.include('no other monitor is known: add all of them to peers')

@@ -52,7 +52,7 @@ describe('ts print haproxy', () => {
     ]);
   });
 
-  it('has a group asked by its name, at the HTTP port of the monitors', async () => {
+  it('checks a group by name, at the HTTP port of the monitors', async () => {
     const { stdout } = await print(['--group', 'telemetry']);
     expect(stdout).to.include('option httpchk OPTIONS /primary?group=telemetry\n');
     expect(stdout).to.include('option httpchk OPTIONS /replica?group=telemetry\n');
@@ -70,7 +70,7 @@ describe('ts print haproxy', () => {
     expect(stdout.match(/^ +bind .*/gm)).to.deep.equal(['    bind 127.0.0.1:5004', '    bind 127.0.0.1:5005']);
   });
 
-  it('names the servers for which no monitor can answer', async () => {
+  it('names the servers for which no monitor can respond', async () => {
     const { stdout } = await print(['--group', 'events']);
     const marked = [...stdout.matchAll(/# Check: the next server gets no connections.*\n +server \S+ (\S+)/g)];
     expect(marked.slice(0, 3).map(([, server]) => server)).to.deep.equal([
@@ -80,7 +80,7 @@ describe('ts print haproxy', () => {
     ]);
   });
 
-  it('has the monitors asked over TLS where they speak it, and their certificates checked', async () => {
+  it('checks the monitors over TLS if enabled, and verifies their certificates', async () => {
     const certificates = await makeCertificates(['10.0.0.5']);
     const { files } = certificates;
     const own = `, tls: { cert_file: ${files.cert}, key_file: ${files.key}`;

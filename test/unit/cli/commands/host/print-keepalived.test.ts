@@ -129,11 +129,11 @@ groups:
     expect(existsSync(at('keepalived.conf'))).to.equal(false);
   });
 
-  it('says whether keepalived accepts the local file for and does not check the files of other hosts', async () => {
+  it('reports whether keepalived accepts the local file, and does not check the files of other hosts', async () => {
     configure();
     expect((await print([], program(CONTENT))).stderr).to.include('keepalived -t accepts the local file for 10.0.0.5');
     expect((await print(['--host', '10.0.0.6'], program(DISCONTENT))).stderr).to.equal('');
-    expect((await print([], null)).stderr).to.include('keepalived is not installed here');
+    expect((await print([], null)).stderr).to.include('keepalived is not installed');
     const { exitCode, stderr } = await print([], program(DISCONTENT));
     expect(exitCode).to.equal(1);
     expect(stderr).to.include('(Line 9) WARNING - interface eth0 does not exist [E_KEEPALIVED]');
@@ -141,7 +141,7 @@ groups:
     expect(stderr).to.include('\nCorrect the interface in quorate.yaml').and.not.include('Nothing was written');
   });
 
-  it('shows and writes a missing file, and says how to activate it', async () => {
+  it('shows and writes a missing file, and reports how to activate it', async () => {
     configure();
     const { exitCode, stdout } = await print(['--write'], program(CONTENT));
     expect(exitCode).to.equal(0);
@@ -151,7 +151,7 @@ groups:
     expect(readdirSync(dir).filter((name) => name.includes('new'))).to.deep.equal([]);
   });
 
-  it('writes nothing when the file is already right', async () => {
+  it('writes nothing when the file is up to date', async () => {
     configure();
     await print(['--write']);
     const { ino } = statSync(at('keepalived.conf'));
@@ -193,13 +193,13 @@ groups:
     expect(statSync(at('keepalived.conf')).mode & 0o777).to.equal(0o640);
   });
 
-  it('says why it cannot write', async () => {
+  it('reports why it cannot write', async () => {
     configure();
     const text = readFileSync(at('quorate.yaml'), 'utf8');
     writeFileSync(at('quorate.yaml'), text.replace(at('keepalived.conf'), at('nowhere/keepalived.conf')));
     const { exitCode, stderr } = await print(['--write']);
     expect(exitCode).to.equal(1);
-    expect(stderr).to.include('E_KEEPALIVED_FILE').and.include('make the directory');
+    expect(stderr).to.include('E_KEEPALIVED_FILE').and.include('create the directory');
   });
 
   it('reloads the running keepalived, and no other process', async () => {
