@@ -1,30 +1,32 @@
+// The HTTP connection over which a program polls its local monitor for a lease.
+
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 
-/** The monitor does not take this program, and says why. Another attempt would get the same answer. */
+/** The monitor rejected this program. Retrying would give the same result. */
 export class Refusal extends Error {
   override readonly name = 'Refusal';
 }
 
-/** The one connection of a program to the monitor of its host. It is opened again when it was lost. */
+/** A single persistent connection, reopened when it is lost. */
 export class Connection {
   readonly #socketPath: () => string;
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
 
-  /** A function is asked before each request. */
+  /** A function is evaluated before each request. */
   constructor(socketPath: string | (() => string)) {
     this.#socketPath = typeof socketPath === 'string' ? () => socketPath : socketPath;
   }
 
-  /** Sends one request. It has no timeout: to close the connection would give the lease up. */
-  async ask(statement: object): Promise<unknown> {
+  /** Has no timeout, because closing the connection would release the lease. */
+  async send(heartbeat: object): Promise<unknown> {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const target = { socketPath: this.#socketPath(), agent: this.#agent, method: 'POST', path: '/lease' };
-      request(target, resolve).on('error', reject).end(JSON.stringify(statement));
+      request(target, resolve).on('error', reject).end(JSON.stringify(heartbeat));
     });
-    const answer = await json(response);
-    if (response.statusCode === 200) return answer;
-    throw new Refusal(String(fieldOf(fieldOf(answer, 'error'), 'message')));
+    const reply = await json(response);
+    if (response.statusCode === 200) return reply;
+    throw new Refusal(String(fieldOf(fieldOf(reply, 'error'), 'message')));
   }
 
   close(): void {
@@ -32,7 +34,6 @@ export class Connection {
   }
 }
 
-/** One field of a JSON document; undefined where it has none. */
 export function fieldOf(document: unknown, name: string): unknown {
   return typeof document === 'object' && document !== null ? Reflect.get(document, name) : undefined;
 }

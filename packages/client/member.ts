@@ -1,27 +1,28 @@
+// The client side of the lease protocol (docs/reference/app.md).
+
 import { randomUUID } from 'node:crypto';
 import { uptime } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection, Refusal, fieldOf } from './connection.js';
 
-/** How a program takes part in its group. */
 export interface MemberOptions {
-  /** The socket of the group on this host: `/run/quorate-members/GROUP/socket`; or a function that finds it. */
+  /** The group's socket, `/run/quorate-members/GROUP/socket`, or a function that returns its path. */
   readonly socket: string | (() => string);
-  /** No other program, in any group, may have this name. */
+  /** Must be unique across all groups. */
   readonly name?: string | undefined;
   /** What the program is for. All members of a group must have the same role. */
   readonly role?: string | undefined;
-  /** A hash of its configuration. The table says so when the members have different ones. */
+  /** A hash of the program's configuration. `ts show server` reports members that differ. */
   readonly fingerprint?: string | undefined;
-  /** Begin the work of the leader, and return at once. Send the token with everything that you write. */
+  /** Start the leader's work and return immediately. Send the token with every write. */
   readonly onLeader?: (token: number) => void;
-  /** End that work. In a switchover the next leader waits for this, at most until the lease ends. */
+  /** Stop that work. In a switchover the next leader waits for this, at most until the lease expires. */
   readonly onStandby?: () => Promise<void> | void;
-  /** The monitor has answered: the lease may be longer now. */
+  /** Called after each response from the monitor, which may have extended the lease. */
   readonly onAnswer?: () => void;
-  /** The monitor does not answer. The member goes on trying, and leads until its lease ends. */
+  /** Called when the monitor is unreachable. The member keeps retrying, and leads until its lease expires. */
   readonly onProblem?: (error: unknown) => void;
-  /** Whether it serves in its present role. Until then its status is `not ready`. Default: always. */
+  /** Whether the program is serving in its current role. If not, its status is `not ready`. Default: true. */
   readonly isReady?: (() => boolean) | undefined;
   /** The process group that does the work, if it could outlive this process. */
   readonly processGroup?: () => number | undefined;
@@ -31,7 +32,7 @@ const RETRY_MS = 50;
 
 /** One program of a group with `engine: app`. At most one member of the group has a token at any time. */
 export class Member {
-  /** Resolves after `leave`. Rejects with a `Refusal` of the monitor, or with the error of a callback. */
+  /** Resolves after `leave`. Rejects with a `Refusal` from the monitor, or with an error thrown by a callback. */
   readonly ended: Promise<void>;
   readonly #options: MemberOptions;
   readonly #connection: Connection;
@@ -46,32 +47,32 @@ export class Member {
   constructor(options: MemberOptions) {
     this.#options = options;
     this.#connection = new Connection(options.socket);
-    this.ended = this.#live();
+    this.ended = this.#runUntilClosed();
   }
 
-  /** The fencing token while this program leads; otherwise null. Read it right before each piece of work. */
+  /** The fencing token while this program leads, otherwise null. Read it immediately before each unit of work. */
   get token(): number | null {
     return this.leftMs > 0 ? (this.#term?.token ?? null) : null;
   }
 
-  /** For how much longer no other program can lead, in ms. */
+  /** The remaining time during which no other program can lead. */
   get leftMs(): number {
     return Math.max(0, this.#untilMs - nowMs());
   }
 
-  /** Since when it leads, as Unix time in ms by the present setting of the clock; null if it does not. */
+  /** When this program became leader, by the current setting of the wall clock; null on a standby. */
   get sinceUnixMs(): number | null {
     return this.token === null || this.#term === null ? null : Math.round(Date.now() - nowMs() + this.#term.sinceMs);
   }
 
-  /** Ends the work, and then lets another program lead at once. */
+  /** Stops the work, then releases the lease so that another program can lead immediately. */
   async leave(): Promise<void> {
     this.#isLeaving = true;
     await this.#close();
     await this.ended;
   }
 
-  async #live(): Promise<void> {
+  async #runUntilClosed(): Promise<void> {
     try {
       await this.#run();
     } finally {
@@ -84,31 +85,31 @@ export class Member {
     await this.#stopping;
     while (!this.#isLeaving) {
       const sentAtMs = nowMs();
-      const answer = await this.#ask();
+      const reply = await this.#poll();
       await this.#stopping;
-      if (answer === null) await sleep(RETRY_MS);
-      else if (!this.#isLeaving) await this.#obey(answer, sentAtMs);
+      if (reply === null) await sleep(RETRY_MS);
+      else if (!this.#isLeaving) await this.#apply(reply, sentAtMs);
     }
   }
 
-  /** Null if the monitor does not answer. */
-  #ask(): Promise<unknown> {
+  /** Resolves with null if the monitor is unreachable. */
+  #poll(): Promise<unknown> {
     const { name, role, fingerprint, processGroup, isReady, onProblem } = this.#options;
-    const statement = { instance: this.#instance, token: this.token, name, role, fingerprint, ready: isReady?.() };
-    return this.#connection.ask({ ...statement, process_group: processGroup?.() }).catch((error: unknown) => {
+    const heartbeat = { instance: this.#instance, token: this.token, name, role, fingerprint, ready: isReady?.() };
+    return this.#connection.send({ ...heartbeat, process_group: processGroup?.() }).catch((error: unknown) => {
       if (error instanceof Refusal) throw error;
       if (!this.#isLeaving) onProblem?.(error);
       return null;
     });
   }
 
-  async #obey(answer: unknown, sentAtMs: number): Promise<void> {
-    const [token, validMs] = [fieldOf(answer, 'token'), fieldOf(answer, 'valid_ms')];
+  async #apply(reply: unknown, sentAtMs: number): Promise<void> {
+    const [token, validMs] = [fieldOf(reply, 'token'), fieldOf(reply, 'valid_ms')];
     if (token !== this.token) await this.#stop();
     if (typeof token === 'number' && typeof validMs === 'number' && !this.#isLeaving) {
       this.#untilMs = Math.max(this.#untilMs, sentAtMs + validMs);
       clearTimeout(this.#expiry);
-      // The loop gets an error of the callback, too.
+      // An error from the callback also reaches the polling loop.
       this.#expiry = setTimeout(() => void this.#stop().catch(() => undefined), this.leftMs);
       if (this.#term === null && this.leftMs > 0) {
         this.#term = { token, sinceMs: nowMs() };
@@ -134,7 +135,7 @@ export class Member {
   }
 }
 
-/** The time since the boot. Unlike the timers of Node it goes on while the host is suspended. It is exact to 10 ms. */
+/** Time since boot, accurate to 10 ms. Unlike Node's timers, it advances while the host is suspended. */
 function nowMs(): number {
   return uptime() * 1000;
 }

@@ -1,36 +1,37 @@
+// Periodic jobs that run only on the leader.
+
 import type { Member } from './member.js';
 
-/** Work that the leader does at fixed times. */
 export interface Schedule {
-  /** It is due whenever the Unix time in ms is a multiple of this. */
+  /** The job is due whenever the Unix time is a multiple of this period. */
   readonly periodMs: number;
-  /** By how much the clocks of the hosts may differ, in ms. Default: 1000. */
+  /** Maximum clock skew between the hosts. Default: 1000. */
   readonly skewMs?: number;
-  /** `slotUnixMs`: the time at which it was due. */
+  /** `slotUnixMs` is the time at which the job was due. */
   readonly job: (slotUnixMs: number, token: number) => void;
-  /** The clock was set back to this slot. Slots that have been due before are not run again. */
+  /** Called when the clock was set back to this slot. Slots that were already due do not run again. */
   readonly onClockSetBack?: (slotUnixMs: number) => void;
 }
 
-/** Node cannot wait for longer than 24 days, and the clock may be set meanwhile. */
+/** Node's timers are limited to 24 days, and the clock may be adjusted during a wait. */
 const MAX_WAIT_MS = 60_000;
 
 /**
- * Runs the job at most once for each slot, in the whole group. A new leader skips the slots that the old one may have
- * begun. So a slot that is due during a failover is not run.
- * @returns the function that ends the schedule
+ * Runs the job at most once per slot across the group. A new leader skips any slot that its predecessor may have
+ * started, so a slot that falls due during a failover does not run.
+ * @returns a function that cancels the schedule
  */
 export function every(
   member: Pick<Member, 'token' | 'sinceUnixMs'>,
   { periodMs, skewMs = 1000, job, onClockSetBack }: Schedule,
 ): () => void {
-  const presentSlot = (): number => Date.now() - (Date.now() % periodMs);
+  const currentSlot = (): number => Date.now() - (Date.now() % periodMs);
   const waitMs = (): number => Math.min(MAX_WAIT_MS, periodMs - (Date.now() % periodMs));
-  let last = presentSlot();
+  let last = currentSlot();
   let past: readonly Span[] = [{ from: last, to: last }];
   const tick = (): void => {
     timer = setTimeout(tick, waitMs());
-    const slot = presentSlot();
+    const slot = currentSlot();
     if (slot < last) onClockSetBack?.(slot);
     last = slot;
     if (past.some(({ from, to }) => from <= slot && slot <= to)) return;
@@ -42,7 +43,7 @@ export function every(
   return () => clearTimeout(timer);
 }
 
-/** Slots that were due one after the other. A clock that jumps ahead begins a new span, and the gap can still be run. */
+/** Consecutive slots that were due. A forward clock jump starts a new span, so the skipped slots can still run. */
 interface Span {
   readonly from: number;
   readonly to: number;

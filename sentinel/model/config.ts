@@ -35,7 +35,7 @@ export interface CoreConfig {
   /** How many replicas must have a write before the master acknowledges it. Absent or 0: replication is asynchronous. */
   readonly acknowledgements?: number;
   /** How many times as often as the others the server on the own host is probed. Absent: 10. */
-  readonly ownProbes?: number;
+  readonly localProbeFactor?: number;
   /** How long the quorum must find the master down before it is replaced automatically. Absent: not at all. */
   readonly confirmDelayMs?: number;
   /** `manual`: the first server of the order stays out after a failover, until the order is changed. */
@@ -129,7 +129,7 @@ export function periodsOf(config: CoreConfig): Periods {
   const probeMs = clamp(config.downAfterMs / 4, 50, 2000);
   const lengthMs = config.lease?.lengthMs ?? config.downAfterMs;
   const heartbeatMs = clamp(lengthMs / 4, 50, 2000);
-  const ownProbeMs = Math.max(100, probeMs / (config.ownProbes ?? 10));
+  const ownProbeMs = Math.max(100, probeMs / (config.localProbeFactor ?? 10));
   const tiltTriggerMs = clamp(config.downAfterMs / 2, 250, 2000);
   // Half of the time that counts as a pause, so that a slightly late tick does not count as one.
   const tickMs = Math.min(250, tiltTriggerMs / 2);

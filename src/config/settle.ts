@@ -97,7 +97,7 @@ function settleGroup(
     switchoverTimeoutMs: group.switchover_timeout,
     actionTimeoutMs: group.action_timeout ?? led?.actionTimeoutMs ?? 1000,
     ...(led?.acknowledgements === undefined ? {} : { acknowledgements: led.acknowledgements(engineKeys) }),
-    ...(led?.ownProbes === undefined ? {} : { ownProbes: led.ownProbes }),
+    ...(led?.localProbeFactor === undefined ? {} : { localProbeFactor: led.localProbeFactor }),
     ...ownRulesOf(group, engineKeys),
     lease: isWatched ? null : settleLease(group, kind.unfenceableMs(engineKeys)),
     // A program without data stops by itself when its lease ends.

@@ -1,4 +1,5 @@
-// All engines. A new one is a folder beside this file and a line here.
+// The list of engines. To add one, create a folder next to this file and export its kind here.
+
 export { appKind as app } from './app/app-kind.js';
 export { commandKind as command } from './command/command-kind.js';
 export { httpKind as http } from './http/http-kind.js';

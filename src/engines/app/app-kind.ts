@@ -18,14 +18,14 @@ export const appKind: LedKind<'app', typeof keys> = {
   heldWrites: 'wait',
   keys,
   actionTimeoutMs: 5000,
-  ownProbes: 1,
-  // The lease of a program ends before that of its monitor.
+  localProbeFactor: 1,
+  // A program's lease expires before its monitor's.
   unfenceableMs: () => 0,
   open: (settings, caller) =>
     createMemberEngine({
       settings,
       caller,
-      createOwn: (place) => new LeasedProgram(place),
+      createLocal: (context) => new LeasedProgram(context),
       complete: compareMembers(caller.home),
     }),
 };

@@ -1,10 +1,12 @@
+// Detects programs whose name, role or configuration fingerprint conflicts with that of other members.
+
 import type { Concern, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { Home, Identity } from '../contract/engine-kind.js';
 import type { MemberState } from '../member/member-state.js';
 
 type Known = ReadonlyMap<ServerId, Identity>;
 
-/** The function that notes what each program says of itself, and adds to its report where that does not fit the others. */
+/** Returns a function that records each program's identity and adds any conflicts to its report. */
 export function compareMembers(home: Home | undefined) {
   return (server: ServerId, state: MemberState, result: ProbeResult): ProbeResult => {
     if (home?.identities === undefined) return result;
@@ -21,12 +23,12 @@ export function compareMembers(home: Home | undefined) {
   };
 }
 
-/** Why the program does not fit to the others; null when it does. A name counts in all groups. */
+/** Describes the first conflict, if any. Names must be unique across all groups. */
 export function conflictOf(server: ServerId, own: Identity, known: Known): string | null {
   for (const [other, { group, name, role }] of known) {
     if (other === server) continue;
     if (name !== undefined && name === own.name)
-      return `${[server, other].toSorted().join(' and ')} both have the name ${name}: give each program its own`;
+      return `${[server, other].toSorted().join(' and ')} both have the name ${name}: give each program a unique name`;
     if (group !== own.group || role === own.role) continue;
     const both = [roleText(server, own), roleText(other, { name, role })].toSorted().join(', but ');
     return `${both}: all members of the group ${group} must have the same role`;
@@ -42,5 +44,5 @@ function fingerprintText(group: string, known: Known): string | null {
   const members = [...known].filter(([, each]) => each.group === group);
   if (new Set(members.map(([, { fingerprint }]) => fingerprint)).size <= 1) return null;
   const list = members.map(([server, { fingerprint = 'none' }]) => `${server} has ${fingerprint}`).toSorted();
-  return `The members have different configurations (${list.slice(0, 10).join(', ')}). Make the files the same, and restart the programs`;
+  return `The members have different configurations (${list.slice(0, 10).join(', ')}). Synchronize the files and restart the programs`;
 }

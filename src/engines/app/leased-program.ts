@@ -1,52 +1,54 @@
+// The monitor's side of the lease protocol (docs/reference/app.md). The local program works only while it holds a
+// lease, which expires before the monitor's own.
+
 import * as z from 'zod/mini';
 import type { ActionResult, ServerId } from '../../../sentinel/index.js';
 import { errorCode } from '../../platform/errors.js';
 import type { Cancel } from '../../platform/timers.js';
 import type { GroupNote, LeaseNote, PromoteOptions, UnfenceOptions } from '../contract/engine.js';
-import { doneAt, type Actions, type MemberPlace, type OwnMember } from '../member/member-engine.js';
+import { doneAt, type Actions, type MemberContext, type LocalMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
-import { identityFields, wordSchema, type MemberState } from '../member/member-state.js';
+import { identityFields, nameSchema, type MemberState } from '../member/member-state.js';
 import { conflictOf } from './identities.js';
 
-const statementSchema = z.object({
-  instance: wordSchema,
+const heartbeatSchema = z.object({
+  instance: nameSchema,
   token: z.nullable(z.int()),
   ready: z.optional(z.boolean()),
   process_group: z.optional(z.int().check(z.gt(1), z.lt(2 ** 31))),
   ...identityFields,
 });
 
-type Statement = z.output<typeof statementSchema>;
+type Heartbeat = z.output<typeof heartbeatSchema>;
 
-/** The lease of a program ends earlier by this part of the whole, so that it has time to stop. */
-const STOP_PART = 0.05;
+/** The program's lease is shortened by this fraction, to give it time to stop. */
+const STOP_FRACTION = 0.05;
 
 /** Programs have no data, so all have the same position. */
 const DONE = doneAt(0);
 
-/** The program of a group on this host. It works only while it has a lease, which ends before that of the monitor. */
-export class LeasedProgram implements OwnMember {
-  readonly #place: MemberPlace;
-  readonly #socket: MemberSocket<Statement>;
-  /** Until when a lease of the last run of this monitor may last; 0 once that is accounted for. */
+export class LeasedProgram implements LocalMember {
+  readonly #context: MemberContext;
+  readonly #socket: MemberSocket<Heartbeat>;
+  /** The latest expiry of a lease granted before this monitor restarted; 0 once it is accounted for. */
   #inheritedUntilMs: number;
   #leaseUntilMs = 0;
   #master: ServerId | null = null;
   #follows: ServerId | null = null;
-  /** Null while it is fenced. */
+  /** Null while fenced. */
   #token: number | null = null;
   #cancelHold: Cancel | null = null;
-  /** Until when the present program may work, by all that it was told. */
+  /** The latest expiry granted to the connected program. */
   #grantedUntilMs = 0;
-  /** Whether it was told to stop. Its next request says that it has. */
-  #isToldToStop = false;
-  /** A program that is not connected any more, but may still work. */
+  /** The program's next request confirms that it has stopped. */
+  #isStopRequested = false;
+  /** A program that has disconnected but may still be working. */
   #former: { readonly untilMs: number; readonly processGroup?: number } | null = null;
 
   readonly actions: Actions = {
     isUnblockable: true,
     promote: (options) => this.#promote(options),
-    unfence: (options) => Promise.resolve(this.#open(options)),
+    unfence: (options) => Promise.resolve(this.#unfence(options)),
     fence: async ({ timeoutMs }) => {
       const result = await this.#fence(timeoutMs);
       return result.isDone ? { ...result, doubt: null } : { ...result, server: 'silent' };
@@ -58,25 +60,25 @@ export class LeasedProgram implements OwnMember {
     },
     hold: (forMs, timeoutMs) => {
       this.#cancelHold?.();
-      this.#cancelHold = this.#place.timers.after(forMs, () => this.#endHold());
+      this.#cancelHold = this.#context.timers.after(forMs, () => this.#endHold());
       return this.#awaitStop(timeoutMs);
     },
     resume: () => Promise.resolve((this.#endHold(), DONE)),
   };
 
-  constructor(place: MemberPlace) {
-    this.#place = place;
-    this.#inheritedUntilMs = place.timers.nowMs() + place.leaseMs;
+  constructor(context: MemberContext) {
+    this.#context = context;
+    this.#inheritedUntilMs = context.timers.nowMs() + context.leaseMs;
     this.#socket = new MemberSocket({
-      ...place,
-      path: memberSocketOf(place.home.directory, place.home.group),
-      shape: statementSchema,
-      admit: (statement) => this.#admit(statement),
-      onStatement: () => {
-        if (this.#isToldToStop) this.#grantedUntilMs = 0;
+      ...context,
+      path: memberSocketOf(context.home.directory, context.home.group),
+      schema: heartbeatSchema,
+      admit: (heartbeat) => this.#admit(heartbeat),
+      onHeartbeat: () => {
+        if (this.#isStopRequested) this.#grantedUntilMs = 0;
       },
       onEnd: (last, isByProgram) => void this.#end(last, isByProgram),
-      answer: (askedAtMs) => this.#answer(askedAtMs),
+      respond: (requestedAtMs) => this.#respond(requestedAtMs),
     });
   }
 
@@ -91,7 +93,7 @@ export class LeasedProgram implements OwnMember {
 
   noteGroup({ master }: GroupNote): void {
     this.#master = master;
-    if (master !== null && master !== this.#place.server) this.#former = null;
+    if (master !== null && master !== this.#context.server) this.#former = null;
   }
 
   noteLease({ untilMs, mayHaveOpened }: LeaseNote): void {
@@ -99,73 +101,73 @@ export class LeasedProgram implements OwnMember {
       [this.#former, this.#inheritedUntilMs] = [{ untilMs: this.#inheritedUntilMs }, 0];
     const isLonger = untilMs > this.#leaseUntilMs;
     this.#leaseUntilMs = untilMs;
-    if (isLonger && this.#token !== null) this.#socket.tell();
+    if (isLonger && this.#token !== null) this.#socket.notify();
   }
 
-  async look(timeoutMs: number): Promise<MemberState> {
-    if (!(await this.#socket.isHeard(timeoutMs))) return { kind: 'silent' };
+  async readState(timeoutMs: number): Promise<MemberState> {
+    if (!(await this.#socket.isResponsive(timeoutMs))) return { kind: 'silent' };
     if (this.#mayFormerWork()) return { kind: 'loading' };
-    const { statement } = this.#socket;
-    if (statement === null) return { kind: 'refused' };
-    const { instance, name, role, fingerprint, ready } = statement;
+    const { heartbeat } = this.#socket;
+    if (heartbeat === null) return { kind: 'refused' };
+    const { instance, name, role, fingerprint, ready } = heartbeat;
     const token = this.#token ?? undefined;
-    // What it has said as a standby does not count for the leader.
-    const isUnready = ready === false || (ready === true && token !== undefined && statement.token !== token);
-    // A standby copies nothing: its link is its connection to this monitor.
+    // Readiness reported as a standby does not carry over to the leader role.
+    const isUnready = ready === false || (ready === true && token !== undefined && heartbeat.token !== token);
+    // A standby replicates nothing: its link is its connection to this monitor.
     const upstream = this.#follows && { follows: this.#follows, isLinked: true, downMs: 0 };
     const state = { upstream, isFenced: token === undefined, offset: 0, token, isUnready };
     return { kind: 'answered', instance, name, role, fingerprint, ...state };
   }
 
-  #admit(statement: Statement): string | null {
-    const { server, home, onChange, timers } = this.#place;
-    const conflict = conflictOf(server, { ...statement, group: home.group }, home.identities ?? new Map());
+  #admit(heartbeat: Heartbeat): string | null {
+    const { server, home, onChange, timers } = this.#context;
+    const conflict = conflictOf(server, { ...heartbeat, group: home.group }, home.identities ?? new Map());
     if (conflict !== null) return conflict;
-    this.#follows = this.#master === server || !this.#place.joinsAsStandby ? null : this.#master;
-    this.#isToldToStop = false;
+    this.#follows = this.#master === server || !this.#context.joinsAsStandby ? null : this.#master;
+    this.#isStopRequested = false;
     const untilMs = this.#former?.untilMs ?? this.#inheritedUntilMs;
-    if (statement.token !== null && timers.nowMs() < untilMs) {
-      // It has led all the time, while the monitor was restarted.
-      [this.#token, this.#follows] = [statement.token, null];
+    if (heartbeat.token !== null && timers.nowMs() < untilMs) {
+      // The program kept leading while the monitor restarted.
+      [this.#token, this.#follows] = [heartbeat.token, null];
       [this.#grantedUntilMs, this.#former, this.#inheritedUntilMs] = [untilMs, null, 0];
     }
     timers.after(0, onChange);
     return null;
   }
 
-  /** A program that closes its connection has stopped its work, except for the processes that it has named. */
-  async #end({ process_group: processGroup }: Statement, isByProgram: boolean): Promise<void> {
+  /** A program that closes its connection has stopped working, except for the process group that it reported. */
+  async #end({ process_group: processGroup }: Heartbeat, isByProgram: boolean): Promise<void> {
     if (!isByProgram) this.#former ??= { untilMs: this.#grantedUntilMs };
     else if (processGroup !== undefined) this.#former ??= { untilMs: this.#grantedUntilMs, processGroup };
     this.#grantedUntilMs = 0;
-    await this.#fence(this.#place.leaseMs);
-    this.#place.onChange();
+    await this.#fence(this.#context.leaseMs);
+    this.#context.onChange();
   }
 
-  #answer(askedAtMs: number): object {
-    this.#isToldToStop = this.#token === null || this.#cancelHold !== null;
-    if (this.#isToldToStop) return { role: 'standby', leader: this.#follows };
+  #respond(requestedAtMs: number): object {
+    this.#isStopRequested = this.#token === null || this.#cancelHold !== null;
+    if (this.#isStopRequested) return { role: 'standby', leader: this.#follows };
     this.#grantedUntilMs = Math.max(this.#grantedUntilMs, this.#leaseUntilMs);
-    const validMs = this.#leaseUntilMs - askedAtMs - STOP_PART * this.#place.leaseMs;
+    const validMs = this.#leaseUntilMs - requestedAtMs - STOP_FRACTION * this.#context.leaseMs;
     return { role: 'leader', token: this.#token, valid_ms: Math.max(0, Math.floor(validMs)) };
   }
 
   async #promote({ timeoutMs, isReturn }: PromoteOptions): Promise<ActionResult> {
     if (isReturn === true && this.#follows === null) return DONE;
-    const isThere = (await this.#socket.isHeard(timeoutMs)) && this.#socket.statement !== null;
-    if (!isThere) return this.#failed(`has no program that answers within ${Math.round(timeoutMs)} ms`);
+    const isConnected = (await this.#socket.isResponsive(timeoutMs)) && this.#socket.heartbeat !== null;
+    if (!isConnected) return this.#failed(`has no program that responds within ${Math.round(timeoutMs)} ms`);
     this.#follows = null;
     return DONE;
   }
 
-  #open({ token, isWanted }: UnfenceOptions): ActionResult {
+  #unfence({ token, isWanted }: UnfenceOptions): ActionResult {
     if (this.#token !== null) return DONE;
-    if (this.#socket.statement === null || this.#follows !== null || this.#mayFormerWork())
-      return this.#failed('has no program that could lead');
+    if (this.#socket.heartbeat === null || this.#follows !== null || this.#mayFormerWork())
+      return this.#failed('has no program that can lead');
     if (token === undefined) return this.#failed('has no fencing token yet');
-    if (isWanted?.() === false) return this.#failed('was fenced meanwhile');
+    if (isWanted?.() === false) return this.#failed('was fenced in the meantime');
     this.#token = token;
-    this.#socket.tell();
+    this.#socket.notify();
     return DONE;
   }
 
@@ -177,28 +179,28 @@ export class LeasedProgram implements OwnMember {
   }
 
   async #awaitStop(timeoutMs: number): Promise<ActionResult> {
-    this.#socket.tell();
-    const hasStopped = (): boolean => this.#place.timers.nowMs() >= this.#grantedUntilMs && !this.#mayFormerWork();
+    this.#socket.notify();
+    const hasStopped = (): boolean => this.#context.timers.nowMs() >= this.#grantedUntilMs && !this.#mayFormerWork();
     return (await this.#socket.until(hasStopped, timeoutMs))
-      ? { ...DONE, text: 'it has stopped its work, or its lease is over' }
-      : this.#failed(`has not stopped its work within ${Math.round(timeoutMs)} ms`);
+      ? { ...DONE, text: 'it stopped working, or its lease expired' }
+      : this.#failed(`did not stop working within ${Math.round(timeoutMs)} ms`);
   }
 
   #endHold(): void {
     this.#cancelHold?.();
     this.#cancelHold = null;
-    this.#socket.tell();
+    this.#socket.notify();
   }
 
   #mayFormerWork(): boolean {
     const { untilMs = 0, processGroup } = this.#former ?? {};
-    if (this.#place.timers.nowMs() >= untilMs || (processGroup !== undefined && !exists(processGroup)))
+    if (this.#context.timers.nowMs() >= untilMs || (processGroup !== undefined && !exists(processGroup)))
       this.#former = null;
     return this.#former !== null;
   }
 
   #failed(reason: string): ActionResult {
-    return { isDone: false, reason: `${this.#place.server} ${reason}` };
+    return { isDone: false, reason: `${this.#context.server} ${reason}` };
   }
 }
 

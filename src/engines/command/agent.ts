@@ -1,3 +1,6 @@
+// The agent of `engine: command`. It runs the operator's programs for the local monitor, and fences the server on its
+// own when the lease expires.
+
 import { randomUUID } from 'node:crypto';
 import { Connection, Refusal } from 'quorate-client';
 import type * as z from 'zod/mini';
@@ -8,67 +11,65 @@ import { runToEnd } from '../../platform/processes/run-command.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import type { CommandSettings } from './keys.js';
 import {
-  agentAnswerSchema,
+  agentResponseSchema,
   checkSchema,
   positionSchema,
-  type AgentStatement,
+  type AgentHeartbeat,
   type Check,
   type AgentCommand,
-  type Sight,
+  type Observation,
 } from './messages.js';
 
 export interface CommandAgentOptions {
   readonly socket: string | (() => string);
-  /** Whether the configuration of this host has the server in this group. May throw. */
+  /** Whether the local configuration lists the server in this group. May throw. */
   readonly isListed: (server: string) => boolean;
   readonly settings: CommandSettings;
   readonly leaseMs: number;
-  /** The environment of the programs. */
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly timers: Timers;
   readonly say: (text: string) => void;
-  /** Ends the agent. */
+  /** Stops the agent. */
   readonly signal: AbortSignal;
 }
 
 const RETRY_MS = 100;
-/** An agent that starts beside an open server fences it unless the monitor gives a lease within this time, in ms. */
-const FIRST_ANSWER_MS = 250;
+/** A server that is writable when the agent starts is fenced unless the monitor grants a lease within this time. */
+const FIRST_LEASE_TIMEOUT_MS = 250;
 
-/** Runs the operator's programs for the monitor of this host. It fences the server by itself when the lease ends. */
 export class CommandAgent {
   readonly #options: CommandAgentOptions;
   readonly #instance = randomUUID();
   readonly #inOrder = createMutex();
-  #sight: Sight = { kind: 'unclear', reason: 'its check has not run yet' };
-  #done: AgentStatement['done'] = null;
+  #observation: Observation = { kind: 'unclear', reason: 'its check has not run yet' };
+  #done: AgentHeartbeat['done'] = null;
   #commandId = '';
-  /** Cancels the program that runs, unless it is a fence. */
+  /** Cancels the running program, unless it is a fence. */
   #running = new AbortController();
-  /** When the server last was a linked replica; null if that is not known. */
+  /** When the server was last a linked replica; null if unknown. */
   #linkedAtMs: number | null = null;
   #untilMs = 0;
-  #mayBeOpen = false;
+  #mayBeWritable = false;
   #isFencing = false;
-  #said = '';
+  #lastMessage = '';
 
   constructor(options: CommandAgentOptions) {
     this.#options = options;
   }
 
-  /** Resolves after the signal, and leaves the server as it is. Rejects with a Refusal of the monitor. */
+  /** Resolves after the signal, leaving the server unchanged. Rejects with a `Refusal` from the monitor. */
   async run(): Promise<void> {
     const { settings, signal } = this.#options;
     const connection = new Connection(this.#options.socket);
     const end = new AbortController();
     const ended = AbortSignal.any([signal, end.signal]);
     signal.addEventListener('abort', () => connection.close());
-    await this.#look();
-    this.#untilMs = this.#options.timers.nowMs() + FIRST_ANSWER_MS;
-    void this.#repeat(ended, settings.check_interval, () => this.#inOrder(() => this.#look()));
+    await this.#readState();
+    this.#untilMs = this.#options.timers.nowMs() + FIRST_LEASE_TIMEOUT_MS;
+    void this.#repeat(ended, settings.check_interval, () => this.#inOrder(() => this.#readState()));
     void this.#repeat(ended, Math.min(RETRY_MS, this.#options.leaseMs / 40), () => this.#guard());
     try {
-      while (!signal.aborted) await this.#ask(connection);
+      while (!signal.aborted) await this.#poll(connection);
     } finally {
       end.abort();
       connection.close();
@@ -80,100 +81,102 @@ export class CommandAgent {
       await work();
   }
 
-  async #ask(connection: Connection): Promise<void> {
+  async #poll(connection: Connection): Promise<void> {
     const { timers, signal } = this.#options;
     const sentAtMs = timers.nowMs();
     try {
-      const statement = { instance: this.#instance, sight: this.#sight, done: this.#done };
-      const { valid_ms, command } = agentAnswerSchema.parse(await connection.ask(statement));
+      const heartbeat = { instance: this.#instance, observation: this.#observation, done: this.#done };
+      const { valid_ms, command } = agentResponseSchema.parse(await connection.send(heartbeat));
       this.#untilMs = Math.max(this.#untilMs, sentAtMs + valid_ms);
-      if (command !== null && command.id !== this.#commandId) void this.#obey(command);
+      if (command !== null && command.id !== this.#commandId) void this.#apply(command);
     } catch (error) {
       if (error instanceof Refusal) throw error;
-      if (!signal.aborted) this.#say(`the monitor does not answer: ${String(error)}`);
+      if (!signal.aborted) this.#log(`the monitor is not responding: ${String(error)}`);
       await pause(timers, RETRY_MS);
     }
   }
 
-  async #obey(command: AgentCommand): Promise<void> {
+  async #apply(command: AgentCommand): Promise<void> {
     this.#commandId = command.id;
     if (command.kind === 'fence') this.#running.abort();
     await this.#inOrder(async () => {
       if (command.id !== this.#commandId) return;
-      const problem = await this.#carryOut(command);
-      await this.#look();
+      const problem = await this.#execute(command);
+      await this.#readState();
       this.#done = { id: command.id, problem };
     });
   }
 
   async #guard(): Promise<void> {
-    if (!this.#mayBeOpen || this.#options.timers.nowMs() < this.#untilMs) return;
-    this.#say('the server has no lease, so it is fenced');
+    if (!this.#mayBeWritable || this.#options.timers.nowMs() < this.#untilMs) return;
+    this.#log('the server has no lease; fencing it');
     this.#running.abort();
     await this.#inOrder(async () => {
-      await this.#carryOut({ kind: 'fence' });
-      await this.#look();
+      await this.#execute({ kind: 'fence' });
+      await this.#readState();
     });
     await pause(this.#options.timers, RETRY_MS);
   }
 
-  /** @returns why it has failed */
-  async #carryOut({ kind, master }: Omit<AgentCommand, 'id'>): Promise<string | null> {
+  /** @returns the reason for a failure, or null */
+  async #execute({ kind, master }: Omit<AgentCommand, 'id'>): Promise<string | null> {
     const refusal = kind === 'follow' || master !== undefined ? this.#whyNotListed(master ?? '') : null;
     if (refusal !== null) return refusal;
     if (kind === 'unfence' && this.#options.timers.nowMs() >= this.#untilMs) return 'it has no lease';
-    if (kind === 'unfence' && (this.#sight.kind !== 'seen' || this.#sight.check.role !== 'master'))
-      return 'its check does not say that it is a master';
+    if (kind === 'unfence' && (this.#observation.kind !== 'seen' || this.#observation.check.role !== 'master'))
+      return 'its check does not report it as master';
     const unfenced =
-      (kind === 'follow' || kind === 'promote') && this.#mayBeOpen ? await this.#carryOut({ kind: 'fence' }) : null;
+      (kind === 'follow' || kind === 'promote') && this.#mayBeWritable ? await this.#execute({ kind: 'fence' }) : null;
     if (unfenced !== null) return unfenced;
-    this.#mayBeOpen ||= kind === 'unfence';
+    this.#mayBeWritable ||= kind === 'unfence';
     this.#isFencing = kind === 'fence';
     const { problem } = await this.#start(this.#options.settings[kind], master);
     this.#isFencing = false;
-    if (kind === 'fence' && problem === null) this.#mayBeOpen = false;
-    this.#say(`${[kind, master ?? []].flat().join(' ')}: ${problem ?? 'done'}`);
+    if (kind === 'fence' && problem === null) this.#mayBeWritable = false;
+    this.#log(`${[kind, master ?? []].flat().join(' ')}: ${problem ?? 'done'}`);
     return problem;
   }
 
-  /** The programs have more rights than the monitor, so they get no address on its word alone. */
+  /** The programs are more privileged than the monitor, so addresses from the monitor are not trusted. */
   #whyNotListed(master: string): string | null {
-    let refusal = `${master.slice(0, 300)} is not in servers of this group: add it to quorate.yaml on that host`;
+    let refusal = `${master.slice(0, 300)} is not listed in this group's servers: add it to quorate.yaml on that host`;
     try {
       if (this.#options.isListed(master)) return null;
     } catch {
-      refusal += ', and correct what ts check config reports';
+      refusal += ', and fix the errors that ts check config reports';
     }
-    this.#say(refusal);
+    this.#log(refusal);
     return refusal;
   }
 
-  async #look(): Promise<void> {
+  async #readState(): Promise<void> {
     const { check: command, position } = this.#options.settings;
     const check = await this.#read('check', command, checkSchema);
-    const place =
+    const progress =
       'kind' in check || position.length === 0
         ? { offset: null }
         : await this.#read('position', position, positionSchema);
-    // A check that was cancelled for a fence says nothing about the server.
+    // A check that was cancelled by a fence has no valid result.
     if (this.#running.signal.aborted) return;
-    // Without a position nothing shows whether a server has come back with its data.
+    // Without a position, there is no evidence that a restarted server still has its data.
     if ('kind' in check && check.kind === 'down' && position.length === 0) this.#linkedAtMs = null;
-    if ('kind' in check) this.#sight = check;
+    if ('kind' in check) this.#observation = check;
     else
-      this.#sight =
-        'kind' in place ? place : { kind: 'seen', check, ...place, downMs: this.#downMs(check), ...this.#lack() };
-    if (this.#sight.kind === 'seen') this.#mayBeOpen ||= this.#sight.check.writable;
-    else this.#say(this.#sight.reason);
+      this.#observation =
+        'kind' in progress
+          ? progress
+          : { kind: 'seen', check, ...progress, downMs: this.#downMs(check), ...this.#missingProgram() };
+    if (this.#observation.kind === 'seen') this.#mayBeWritable ||= this.#observation.check.writable;
+    else this.#log(this.#observation.reason);
   }
 
   /** These programs run only in a failover, which is too late to find out that one is missing. */
-  #lack(): { lack?: string } {
+  #missingProgram(): { missingProgram?: string } {
     const { settings, env } = this.#options;
     for (const name of ['promote', 'follow', 'fence', 'unfence'] as const) {
       const [program = ''] = settings[name];
       const why = whyNotRun(program, env['PATH'] ?? '/usr/bin:/bin');
-      if (why !== null) return { lack: `its program ${name}, ${program.slice(0, 300)}, ${why}` };
+      if (why !== null) return { missingProgram: `its ${name} program, ${program.slice(0, 300)}, ${why}` };
     }
     return {};
   }
@@ -189,13 +192,13 @@ export class CommandAgent {
   async #read<T extends object>(
     name: keyof typeof EXPECTED,
     command: readonly string[],
-    shape: z.ZodMiniType<T>,
-  ): Promise<T | Trouble> {
+    schema: z.ZodMiniType<T>,
+  ): Promise<T | FailedCheck> {
     const { problem, exitCode, output = '' } = await this.#start(command);
     const isDown = name === 'check' && exitCode !== null && exitCode < NOT_STARTED;
-    if (problem !== null) return { kind: isDown ? 'down' : 'unclear', reason: `its ${name} has failed: ${problem}` };
+    if (problem !== null) return { kind: isDown ? 'down' : 'unclear', reason: `its ${name} failed: ${problem}` };
     const reason = `its ${name} prints ${JSON.stringify(output.trim().slice(0, 100))}, which is not ${EXPECTED[name]}`;
-    return shape.safeParse(parseJson(output)).data ?? { kind: 'unclear', reason };
+    return schema.safeParse(parseJson(output)).data ?? { kind: 'unclear', reason };
   }
 
   #start(command: readonly string[], master?: string) {
@@ -212,8 +215,8 @@ export class CommandAgent {
     });
   }
 
-  #say(text: string): void {
-    if (text !== this.#said) this.#options.say((this.#said = text));
+  #log(text: string): void {
+    if (text !== this.#lastMessage) this.#options.say((this.#lastMessage = text));
   }
 }
 
@@ -222,7 +225,7 @@ const EXPECTED = {
   position: 'JSON with offset',
 };
 
-type Trouble = Exclude<Sight, { kind: 'seen' }>;
+type FailedCheck = Exclude<Observation, { kind: 'seen' }>;
 
-/** A shell ends with this code or a higher one if it cannot run a program. */
+/** A shell exits with this code or higher if it cannot run a program. */
 const NOT_STARTED = 126;

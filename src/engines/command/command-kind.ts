@@ -1,9 +1,10 @@
+// The engine for any service that the operator's programs can check and control. An agent on each host runs them.
+
 import type { LedKind } from '../contract/engine-kind.js';
 import { createMemberEngine } from '../member/member-engine.js';
 import { COMMAND_KEYS } from './keys.js';
 import { ScriptedServer } from './scripted-server.js';
 
-/** Any server that the operator's programs can check and change. An agent on its host runs them: `ts run`. */
 export const commandKind: LedKind<'command', typeof COMMAND_KEYS> = {
   name: 'command',
   defaultPort: 2049,
@@ -14,8 +15,9 @@ export const commandKind: LedKind<'command', typeof COMMAND_KEYS> = {
   keys: COMMAND_KEYS,
   neededKeys: ['command'],
   actionTimeoutMs: 5000,
-  ownProbes: 2,
-  // Without its monitor the agent begins to fence when the lease ends.
+  localProbeFactor: 2,
+  // Without its monitor, the agent starts fencing when the lease expires.
   unfenceableMs: ({ command }) => command?.timeout ?? 0,
-  open: (settings, caller) => createMemberEngine({ settings, caller, createOwn: (place) => new ScriptedServer(place) }),
+  open: (settings, caller) =>
+    createMemberEngine({ settings, caller, createLocal: (context) => new ScriptedServer(context) }),
 };

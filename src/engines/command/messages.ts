@@ -1,10 +1,12 @@
+// Schemas for the output of the operator's programs, and for the messages between agent and monitor.
+
 import * as z from 'zod/mini';
-import { addressSchema, wordSchema } from '../member/member-state.js';
+import { addressSchema, nameSchema } from '../member/member-state.js';
 
 const count = z.int().check(z.gte(0));
 const reason = z.string().check(z.maxLength(500));
 
-/** What the program `check` prints. */
+/** The output of `check`. */
 export const checkSchema = z.union([
   z.object({ role: z.literal('master'), writable: z.boolean() }),
   z.object({
@@ -18,43 +20,42 @@ export const checkSchema = z.union([
 
 export type Check = z.output<typeof checkSchema>;
 
-/** What the program `position` prints. */
+/** The output of `position`. */
 export const positionSchema = z.object({ offset: count });
 
-const sightSchema = z.union([
-  /** `offset`: null without the program `position`. `downMs`: null unless it is known to have been linked. */
+const observationSchema = z.union([
+  /** `offset` is null without a `position` program. `downMs` is null unless the link is known to have been up. */
   z.object({
     kind: z.literal('seen'),
     check: checkSchema,
     offset: z.nullable(count),
     downMs: z.nullable(count),
-    /** Which program of a failover cannot be run. */
-    lack: z.optional(reason),
+    /** Describes a program that a failover needs but that cannot be run. */
+    missingProgram: z.optional(reason),
   }),
-  /** `down`: the check has failed. `unclear`: a program hangs, or has printed nonsense. */
+  /** `down`: the check failed. `unclear`: a program timed out or printed invalid output. */
   z.object({ kind: z.enum(['down', 'unclear']), reason }),
 ]);
 
-/** What the agent has found last. */
-export type Sight = z.output<typeof sightSchema>;
+/** The result of the agent's latest check. */
+export type Observation = z.output<typeof observationSchema>;
 
-/** A request of the agent. `done`: the last command that it has finished; `sight` is from after that. */
-export const agentStatementSchema = z.object({
-  instance: wordSchema,
-  sight: sightSchema,
-  done: z.nullable(z.object({ id: wordSchema, problem: z.nullable(reason) })),
+/** `done` is the last command that the agent finished; `observation` was made after it. */
+export const agentHeartbeatSchema = z.object({
+  instance: nameSchema,
+  observation: observationSchema,
+  done: z.nullable(z.object({ id: nameSchema, problem: z.nullable(reason) })),
 });
 
-export type AgentStatement = z.output<typeof agentStatementSchema>;
+export type AgentHeartbeat = z.output<typeof agentHeartbeatSchema>;
 
 const commandSchema = z.object({
-  id: wordSchema,
+  id: nameSchema,
   kind: z.enum(['promote', 'follow', 'fence', 'unfence']),
   master: z.optional(addressSchema),
 });
 
-/** A program that the agent is to run. */
 export type AgentCommand = z.output<typeof commandSchema>;
 
-/** The answer of the monitor. `valid_ms`: how long the server may take writes, from the time of the request. */
-export const agentAnswerSchema = z.object({ valid_ms: z.number(), command: z.nullable(commandSchema) });
+/** `valid_ms` is how long the server may accept writes, measured from the request. */
+export const agentResponseSchema = z.object({ valid_ms: z.number(), command: z.nullable(commandSchema) });

@@ -1,36 +1,37 @@
+// The monitor's side of `engine: command`: observes and controls the local server through its agent.
+
 import { randomUUID } from 'node:crypto';
 import type { ActionResult } from '../../../sentinel/index.js';
 import type { Cancel } from '../../platform/timers.js';
 import type { GroupNote, LeaseNote } from '../contract/engine.js';
-import { doneAt, type Actions, type MemberPlace, type OwnMember } from '../member/member-engine.js';
+import { doneAt, type Actions, type MemberContext, type LocalMember } from '../member/member-engine.js';
 import { MemberSocket, memberSocketOf } from '../member/member-socket.js';
 import type { MemberState } from '../member/member-state.js';
-import { agentStatementSchema, type AgentStatement, type AgentCommand, type Sight } from './messages.js';
+import { agentHeartbeatSchema, type AgentHeartbeat, type AgentCommand, type Observation } from './messages.js';
 
-/** While a command is carried out the agent is asked this often for its result, in ms. */
+/** How often the agent is polled while it executes a command. */
 const BUSY_PERIOD_MS = 5;
 
 interface Job {
   readonly command: AgentCommand;
-  /** How many actions wait for it. If none does, it is not sent any more. */
+  /** The number of actions waiting for the command. At 0 it is no longer sent. */
   waiting: number;
-  end: AgentStatement | null;
+  end: AgentHeartbeat | null;
 }
 
-/** The server on this host, as its agent sees and changes it. */
-export class ScriptedServer implements OwnMember {
-  readonly #place: MemberPlace;
-  readonly #socket: MemberSocket<AgentStatement>;
-  /** Null until the group runs. */
+export class ScriptedServer implements LocalMember {
+  readonly #context: MemberContext;
+  readonly #socket: MemberSocket<AgentHeartbeat>;
+  /** Null until the group has started. */
   #lease: LeaseNote | null = null;
   #isMaster = false;
-  /** Whether a check has worked since the start of this monitor. */
+  /** Whether a check has succeeded since this monitor started. */
   #hasSeen = false;
   /** The latest command, until it is done. */
   #job: Job | null = null;
-  /** Grows with each fence, so that a command that waits for its turn can give up. */
+  /** Counts fences, so that a queued unfence can detect that it is obsolete. */
   #fences = 0;
-  #hold: { readonly cancel: Cancel; readonly wasOpen: boolean } | null = null;
+  #hold: { readonly cancel: Cancel; readonly wasWritable: boolean } | null = null;
 
   readonly actions: Actions = {
     promote: ({ timeoutMs, isReturn }) =>
@@ -44,37 +45,39 @@ export class ScriptedServer implements OwnMember {
     },
     stop: (timeoutMs) => this.#fence(timeoutMs),
     unfence: ({ timeoutMs, isWanted }) => {
-      if (isWanted?.() === false) return Promise.resolve(this.#failed('stays fenced: opening it is no longer wanted'));
+      if (isWanted?.() === false) return Promise.resolve(this.#failed('stays fenced: the unfence was cancelled'));
       if (this.#hold === null) return this.#run({ kind: 'unfence' }, timeoutMs);
-      this.#hold = { ...this.#hold, wasOpen: true };
+      this.#hold = { ...this.#hold, wasWritable: true };
       return Promise.resolve(doneAt(this.#seen()?.offset ?? null));
     },
     hold: (forMs, timeoutMs) => {
-      const wasOpen = this.#forgetHold() || this.#seen()?.check.writable === true;
-      this.#hold = { wasOpen, cancel: this.#place.timers.after(forMs, () => void this.#resume(timeoutMs)) };
+      const wasWritable = this.#forgetHold() || this.#seen()?.check.writable === true;
+      this.#hold = { wasWritable, cancel: this.#context.timers.after(forMs, () => void this.#resume(timeoutMs)) };
       return this.#run({ kind: 'fence' }, timeoutMs);
     },
     resume: ({ timeoutMs }) => this.#resume(timeoutMs),
   };
 
-  constructor(place: MemberPlace) {
-    this.#place = place;
-    const { home, timers, onChange } = place;
+  constructor(context: MemberContext) {
+    this.#context = context;
+    const { home, timers, onChange } = context;
     this.#socket = new MemberSocket({
-      ...place,
+      ...context,
       path: memberSocketOf(home.directory, home.group),
-      shape: agentStatementSchema,
+      schema: agentHeartbeatSchema,
       admit: () => (timers.after(0, onChange), null),
-      onStatement: (statement) => {
-        if (this.#job !== null && statement.done?.id === this.#job.command.id)
-          [this.#job.end, this.#job] = [statement, null];
-        if (this.#wanted() !== null) timers.after(BUSY_PERIOD_MS, () => this.#socket.tell());
+      onHeartbeat: (heartbeat) => {
+        if (this.#job !== null && heartbeat.done?.id === this.#job.command.id)
+          [this.#job.end, this.#job] = [heartbeat, null];
+        if (this.#wanted() !== null) timers.after(BUSY_PERIOD_MS, () => this.#socket.notify());
       },
       onEnd: onChange,
-      answer: (askedAtMs) => ({
-        // Before the first table nobody can have replaced the server.
+      respond: (requestedAtMs) => ({
+        // Before the first group state, the server cannot have been replaced.
         valid_ms:
-          this.#lease?.hasGroupState === false ? place.leaseMs : Math.max(0, (this.#lease?.untilMs ?? 0) - askedAtMs),
+          this.#lease?.hasGroupState === false
+            ? context.leaseMs
+            : Math.max(0, (this.#lease?.untilMs ?? 0) - requestedAtMs),
         command: this.#wanted(),
       }),
     });
@@ -90,32 +93,35 @@ export class ScriptedServer implements OwnMember {
   }
 
   noteGroup({ master }: GroupNote): void {
-    this.#isMaster = master === this.#place.server;
+    this.#isMaster = master === this.#context.server;
   }
 
   noteLease(lease: LeaseNote): void {
     const isLonger = this.#lease === null || lease.untilMs > this.#lease.untilMs;
     this.#lease = lease;
-    if (isLonger) this.#socket.tell();
+    if (isLonger) this.#socket.notify();
   }
 
-  async look(timeoutMs: number): Promise<MemberState> {
-    this.#socket.tell();
-    const isHeard = await this.#socket.isHeard(timeoutMs / 2);
-    const { statement } = this.#socket;
-    if (!isHeard || statement === null) return { kind: 'faulty', fault: 'no-agent', detail: `it ${this.#noAgent()}` };
-    const { sight, instance } = statement;
-    // A master that this monitor has never seen gets no lease. So it is fenced, and must be replaced.
-    if (sight.kind === 'down' || (sight.kind === 'unclear' && this.#isMaster && !this.#hasSeen))
+  async readState(timeoutMs: number): Promise<MemberState> {
+    this.#socket.notify();
+    const isResponsive = await this.#socket.isResponsive(timeoutMs / 2);
+    const { heartbeat } = this.#socket;
+    if (!isResponsive || heartbeat === null)
+      return { kind: 'faulty', fault: 'no-agent', detail: `it ${this.#noAgent()}` };
+    const { observation, instance } = heartbeat;
+    // A master that this monitor has never seen gets no lease, so it is fenced and must be replaced.
+    if (observation.kind === 'down' || (observation.kind === 'unclear' && this.#isMaster && !this.#hasSeen))
       return { kind: 'silent' };
-    if (sight.kind !== 'seen') return { kind: 'faulty', fault: 'bad-script', detail: sight.reason };
+    if (observation.kind !== 'seen') return { kind: 'faulty', fault: 'bad-script', detail: observation.reason };
     this.#hasSeen = true;
-    const { check, offset, downMs, lack } = sight;
+    const { check, offset, downMs, missingProgram } = observation;
     const upstream = check.role === 'replica' ? { follows: check.follows, isLinked: check.linked, downMs } : null;
-    // A hold or a demotion is no fence: the monitor would end it.
-    const isFenced = !check.writable && this.#hold?.wasOpen !== true && this.#wanted()?.kind !== 'follow';
+    // A hold or a demotion is not reported as a fence, or the monitor would unfence the server.
+    const isFenced = !check.writable && this.#hold?.wasWritable !== true && this.#wanted()?.kind !== 'follow';
     const unpromotable =
-      lack === undefined ? {} : { whyUnpromotable: `${this.#place.server} cannot take part in a failover: ${lack}` };
+      missingProgram === undefined
+        ? {}
+        : { whyUnpromotable: `${this.#context.server} cannot take part in a failover: ${missingProgram}` };
     return { kind: 'answered', instance, upstream, isFenced, offset, ...unpromotable };
   }
 
@@ -130,17 +136,19 @@ export class ScriptedServer implements OwnMember {
       : Promise.resolve(doneAt(this.#seen()?.offset ?? null));
   }
 
-  /** @returns whether the hold has stopped an open server */
+  /** @returns whether the server was writable before the hold */
   #forgetHold(): boolean {
     const hold = this.#hold;
     hold?.cancel();
     this.#hold = null;
-    return hold?.wasOpen === true;
+    return hold?.wasWritable === true;
   }
 
-  /** Only a fence overtakes another command. An equal one that is under way is not given again: it would never end. */
+  /**
+   * Only a fence preempts another command. An identical command in progress is joined: restarting it would starve it.
+   */
   async #run(wanted: Omit<AgentCommand, 'id'>, timeoutMs: number): Promise<ActionResult> {
-    const { timers } = this.#place;
+    const { timers } = this.#context;
     const [untilMs, fences] = [timers.nowMs() + timeoutMs, (this.#fences += Number(wanted.kind === 'fence'))];
     const isEqual = (): boolean =>
       this.#job?.command.kind === wanted.kind && this.#job.command.master === wanted.master;
@@ -156,45 +164,43 @@ export class ScriptedServer implements OwnMember {
       end: null,
     });
     job.waiting += 1;
-    this.#socket.tell();
-    await this.#socket.until(() => this.#job !== job || this.#socket.statement === null, untilMs - timers.nowMs());
+    this.#socket.notify();
+    await this.#socket.until(() => this.#job !== job || this.#socket.heartbeat === null, untilMs - timers.nowMs());
     job.waiting -= 1;
     if (job.end === null)
-      return this.#failed(
-        this.#socket.statement === null ? this.#noAgent() : `has not finished ${wanted.kind} in time`,
-      );
-    const problem = job.end.done?.problem ?? whyNotDone(job.command, job.end.sight);
+      return this.#failed(this.#socket.heartbeat === null ? this.#noAgent() : `did not finish ${wanted.kind} in time`);
+    const problem = job.end.done?.problem ?? whyNotDone(job.command, job.end.observation);
     if (problem !== null) return this.#failed(`cannot ${wanted.kind}: ${problem}`);
-    return { ...doneAt(this.#seen()?.offset ?? null), text: `its program ${wanted.kind} has succeeded` };
+    return { ...doneAt(this.#seen()?.offset ?? null), text: `its ${wanted.kind} program succeeded` };
   }
 
   #wanted(): AgentCommand | null {
     return this.#job !== null && this.#job.waiting > 0 ? this.#job.command : null;
   }
 
-  #seen(): Extract<Sight, { kind: 'seen' }> | null {
-    const sight = this.#socket.statement?.sight;
-    return sight?.kind === 'seen' ? sight : null;
+  #seen(): Extract<Observation, { kind: 'seen' }> | null {
+    const observation = this.#socket.heartbeat?.observation;
+    return observation?.kind === 'seen' ? observation : null;
   }
 
   #noAgent(): string {
-    return `has no agent that answers: run systemctl restart quorate-command@${this.#place.home.group} there`;
+    return `has no responding agent: run systemctl restart quorate-command@${this.#context.home.group} there`;
   }
 
   #failed(reason: string): ActionResult {
-    return { isDone: false, reason: `${this.#place.server} ${reason}` };
+    return { isDone: false, reason: `${this.#context.server} ${reason}` };
   }
 }
 
-/** A program that has succeeded is believed only if `check` agrees. A server that is down can be fenced, too. */
-function whyNotDone({ kind, master }: AgentCommand, sight: Sight): string | null {
-  if (sight.kind !== 'seen') return kind === 'fence' ? null : sight.reason;
-  const { check } = sight;
+/** A program's success counts only if `check` confirms it. A fence also succeeds on a server that is down. */
+function whyNotDone({ kind, master }: AgentCommand, observation: Observation): string | null {
+  if (observation.kind !== 'seen') return kind === 'fence' ? null : observation.reason;
+  const { check } = observation;
   const isDone = {
     fence: !check.writable,
     unfence: check.writable,
     promote: check.role === 'master' && !check.writable,
     follow: check.role === 'replica' && check.follows === master,
   }[kind];
-  return isDone ? null : `the program has succeeded, but check prints ${JSON.stringify(check)}`;
+  return isDone ? null : `the program succeeded, but check prints ${JSON.stringify(check)}`;
 }

@@ -1,62 +1,61 @@
+// The contract for saving a former master's diverged writes before it rejoins.
+
 import type { Fork, Position, ServerId } from '../../../sentinel/index.js';
 
-/** What to copy from a server, and where the copy goes. */
 export interface CopyRequest {
   /** The master that the server will follow. */
   readonly master: ServerId;
-  /** Where a position leaves the history of the new master; null when nobody can tell. */
+  /** Where a position diverges from the new master's lineage; null if unknown. */
   readonly forkOf: (position: Position) => Fork | null;
-  /** False: copy only the stream after the fork. If the server cannot send that alone, the answer is `large`. */
+  /** If false, only the stream after the fork is copied. If that is unavailable, the result is `large`. */
   readonly mayCopyAll: boolean;
-  /** Called with the approximate size before a copy of all data starts. Resolves with a reason against it, or null. */
+  /** Called with the estimated size before a full copy. Resolves with a reason to refuse it, or null. */
   readonly admit: (aboutBytes: number) => Promise<string | null>;
-  /** Starts one file of the copy. Its errors are thrown, and end the copy. */
+  /** Creates one output file. Its errors are thrown and abort the copy. */
   readonly open: (name: string) => Promise<CopySink>;
-  /** Whether the server is on this host, so that its own files can be copied, too. */
+  /** If so, the server's files can be copied as well. */
   readonly isOnThisHost: boolean;
   readonly onProgress: (percent: number | null) => void;
 }
 
-/** Where the bytes of one file go. */
+/** One output file. */
 export interface CopySink {
   write(bytes: Buffer): Promise<void>;
-  /** Resolves when all of them are on disk. */
+  /** Resolves when the file is on disk. */
   close(): Promise<void>;
 }
 
-/** The result of a copy. */
 export type CopyResult =
   | { readonly kind: 'copied'; readonly found: CopiedWrites }
-  /** Nothing would be lost; `why` says how that is known. */
+  /** Nothing would be lost; `why` gives the evidence. */
   | { readonly kind: 'nothing'; readonly why: string; readonly position: Position | null }
-  /** Only a copy of all data would help, and that was not allowed. `isUnderway`: another client is making one. */
+  /** A full copy is needed but was not allowed. `isUnderway`: another client is making one. */
   | { readonly kind: 'large'; readonly isUnderway: boolean }
-  /** The rest of a sentence that begins with the address of the server. */
+  /** `reason` completes a sentence that starts with the server's address. */
   | { readonly kind: 'failed'; readonly reason: string };
 
-/** What is known of a copied history. */
 export interface CopiedWrites {
   readonly position: Position | null;
-  /** Where the server left the master's history; null when no common history is known. */
+  /** Where the server diverged from the master; null if they have no known common lineage. */
   readonly fork: Fork | null;
-  /** Number of writes after the fork; null when the server does not have them any more. */
+  /** The number of writes after the fork; null if the server no longer has that stream. */
   readonly writes: number | null;
-  /** What else could not be copied, in words; empty when nothing is missing. */
+  /** Describes anything that could not be copied. */
   readonly remarks: readonly string[];
   /** Absent where the engine has no tables. */
   readonly tables?: readonly LostTable[] | undefined;
 }
 
-/** What only this server has of one table. */
+/** The diverged rows of one database table. */
 export interface LostTable {
   readonly database: string;
-  /** With its schema. */
+  /** Schema-qualified. */
   readonly table: string;
   /** Rows that were inserted or updated. They are in the files. */
   readonly rows: number;
   /** Rows that were deleted. The master still has them. */
   readonly deleted: number;
-  /** The names of the files with the rows. */
+  /** Names of the files that contain the rows. */
   readonly csv: string;
   readonly sql: string;
 }

@@ -1,34 +1,35 @@
+// The static description of an engine: its configuration keys, its capabilities, and how to instantiate it for a group.
+// `src/engines/engines.ts` lists all engines.
+
 import type * as z from 'zod/mini';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
 import type { Engine, WatchedEngine } from './engine.js';
 import type { MonitorId, ServerId } from '../../../sentinel/index.js';
 
-/** One kind of server that a group may have, such as Redis. `src/engines/engines.ts` lists them all. */
 export type EngineKind = LedKind | WatchedKind;
 
 interface AnyKind<Name extends string, Keys extends EngineKeys> {
-  /** The word after `engine:` in quorate.yaml. */
+  /** The value of `engine:` in quorate.yaml. */
   readonly name: Name;
-  /** The port of a server that quorate.yaml names without one. */
   readonly defaultPort: number;
-  /** The keys that a group in quorate.yaml has for this engine alone. */
+  /** Group keys that are specific to this engine. */
   readonly keys: Keys;
-  /** Keys that a group of this engine must have, unless it is only watched. Absent: none. */
+  /** Keys that are required unless the group is only watched. */
   readonly neededKeys?: readonly string[];
-  /** Those of its keys with texts that must be the same on all hosts, and hold no secret. Numbers and flags always count. */
+  /** Non-secret string keys that must match on all hosts. Numbers and booleans are always compared. */
   readonly sharedTexts?: readonly string[];
 }
 
-/** Servers that elect their master themselves, so that Quorate only watches them. */
+/** Servers that elect their own master, or have none. Quorate only watches them. */
 export interface WatchedKind<Name extends string = string, Keys extends EngineKeys = EngineKeys>
   extends AnyKind<Name, Keys> {
   readonly elects: 'servers';
-  /** Whether all servers work at the same time, and none is the master. */
+  /** Whether all servers serve concurrently, without a master. */
   readonly isActiveActive: boolean;
-  /** How many of so many servers must work. */
+  /** The minimum number of working servers in a group of the given size. */
   minWorking(values: ValuesOf<Keys>, servers: number): number;
-  /** Makes the engine of one group. Throws an AppError `E_CONFIG` when a certificate or key cannot be read. */
+  /** Creates the engine for one group. Throws `E_CONFIG` if a certificate or key cannot be read. */
   open(settings: EngineSettings<Keys>, caller: Caller): WatchedEngine;
 }
 
@@ -36,44 +37,43 @@ export interface WatchedKind<Name extends string = string, Keys extends EngineKe
 export interface LedKind<Name extends string = string, Keys extends EngineKeys = EngineKeys>
   extends AnyKind<Name, Keys> {
   readonly elects: 'monitors';
-  /** Where its actions must be started. `own-host`: only the monitor on the server's host can act on it. */
+  /** `own-host`: only a server's local monitor can act on it. */
   readonly actsFrom: 'anywhere' | 'own-host';
-  /** Whether a server holds data that its replicas copy, and that can be lost. Without data it has only a role. */
+  /** Whether servers hold replicated data that can be lost, rather than just a role. */
   readonly hasData: boolean;
-  /** What happens to writes at a master that `hold` has stopped: they wait until `resume`, or fail at once. */
+  /** Whether writes during a `hold` wait for `resume` or fail immediately. */
   readonly heldWrites: 'wait' | 'fail';
-  /** How long a master that nobody can fence goes on taking writes when its host is cut off, in ms. */
+  /** How long an unfenceable master keeps accepting writes after its host is partitioned. */
   unfenceableMs(values: ValuesOf<Keys>): number;
   /** How many replicas must have a write before it is acknowledged. Absent: replication is asynchronous. */
   acknowledgements?(values: ValuesOf<Keys>): number;
-  /** Whether any server that answers may become the first master. Absent: an operator chooses among several. */
+  /** Any responding server may become the first master. Otherwise the operator chooses among several. */
   readonly picksFirstMaster?: true;
-  /** Whether each opening of the master carries a fencing token. Absent: none does. */
+  /** Each unfence carries a fencing token. */
   readonly hasTokens?: true;
-  /** The default of `action_timeout` in ms, where actions may take longer than a second. */
+  /** The default `action_timeout`, for engines whose actions can take longer than a second. */
   readonly actionTimeoutMs?: number;
-  /** How many times as often as the others the server on the own host is probed, where probes are costly. */
-  readonly ownProbes?: number;
-  /** Proves with a marker that writes reach each replica, and that replicas refuse them. Absent where it cannot. */
+  /** How many times more often the local server is probed than the others. Set where probes are expensive. */
+  readonly localProbeFactor?: number;
+  /** Uses a marker to verify that writes reach each replica, and that replicas refuse direct writes. */
   verify?(this: void, settings: EngineSettings<Keys>, request: VerifyRequest): Promise<readonly VerifyStep[]>;
-  /** Makes the engine of one group. Throws an AppError `E_CONFIG` when a certificate or key cannot be read. */
+  /** Creates the engine for one group. Throws `E_CONFIG` if a certificate or key cannot be read. */
   open(settings: EngineSettings<Keys>, caller: Caller): Engine;
 }
 
 /**
- * Schemas by key. Each has a default or is optional, because a group of another engine lacks the key. No two engines may
- * have the same key; an engine with many keys has one mapping for them.
+ * Schemas by key. Each must be optional or have a default, because groups of other engines omit it. Keys are unique
+ * across engines; an engine with many keys nests them in one mapping.
  */
 export type EngineKeys = Readonly<Record<string, z.ZodMiniType>>;
 
-/** The values of such keys, after reading. */
 export type ValuesOf<Keys extends EngineKeys> = { readonly [Key in keyof Keys]: z.output<Keys[Key]> };
 
-/** What an engine must know of its group. */
+/** The part of a group's configuration that its engine needs. */
 export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends ServerAccess {
-  /** The values of the engine's own keys. Nobody else reads them. */
+  /** Values of the engine-specific keys, opaque to everything else. */
   readonly engineKeys: ValuesOf<Keys>;
-  /** The members and addresses in the configuration, for an engine that prepares its servers. */
+  /** The configured members and addresses, for engines that configure their servers. */
   readonly servers?: readonly ServerId[];
   readonly voters?: readonly MonitorId[];
   readonly virtualAddresses?: readonly { readonly address: string }[];
@@ -82,22 +82,20 @@ export interface EngineSettings<Keys extends EngineKeys = EngineKeys> extends Se
   readonly lease?: { readonly lengthMs: number } | null;
 }
 
-/** How to log in to the servers of a group, and how to encrypt the connections to them. */
 export interface ServerAccess {
-  /** Null when the servers ask for no password. */
+  /** Null if the servers require no password. */
   readonly auth: Auth | null;
-  /** Null when the servers do not speak TLS. */
+  /** Null if the servers do not use TLS. */
   readonly tls: Tls | null;
 }
 
-/** The login at the servers of a group. */
 export interface Auth {
   /** Null: the default user. */
   readonly user: string | null;
   readonly password: string | null;
 }
 
-/** PEM texts. `cert` and `key` are both there or both null. */
+/** PEM strings. `cert` and `key` are either both set or both null. */
 export interface Tls {
   readonly ca: string | null;
   readonly cert: string | null;
@@ -105,45 +103,43 @@ export interface Tls {
   readonly isVerified: boolean;
 }
 
-/** The servers for `verify`. */
 export interface VerifyRequest {
   readonly master: ServerId;
   readonly replicas: readonly ServerId[];
   readonly timers: Timers;
 }
 
-/** One thing that `verify` has tried. */
 export interface VerifyStep {
   readonly server: ServerId;
-  /** What must be true. */
+  /** The condition that was checked. */
   readonly claim: string;
-  /** Why it is not true, and what to do; null when it is. */
+  /** Why the check failed and how to fix it; null if it passed. */
   readonly problem: string | null;
 }
 
 /** The host of a monitor that leads the group. */
 export interface Home {
-  /** The address of the monitor, and of the server that it keeps. */
+  /** The address of the monitor and its local server. */
   readonly address: string;
   /** The monitor's own `data_dir`. */
   readonly directory: string;
   readonly group: string;
   readonly log: Log;
-  /** For servers that only the monitor on their own host can ask. */
+  /** For servers that only their local monitor can query. */
   readonly relay?: Relay;
-  /** What the members of all groups have said of themselves, as far as this monitor knows. */
+  /** The identities reported by the members of all groups, as far as this monitor knows them. */
   readonly identities?: Map<ServerId, Identity>;
 }
 
-/** Passes questions about a server to the monitor on its host, over the link between the monitors. */
+/** Forwards queries about a server to its local monitor over the peer link. */
 export interface Relay {
-  /** The answer of that monitor; null if none comes in time. */
+  /** Resolves with that monitor's response, or with null on timeout. */
   ask(server: ServerId, timeoutMs: number): Promise<unknown>;
-  /** Sets how this monitor answers. */
+  /** Sets the handler for queries from other monitors. */
   serve(answer: () => Promise<unknown>): void;
 }
 
-/** What a program says of itself when it joins a group. */
+/** What a program reports about itself when it joins a group. */
 export interface Identity {
   readonly group: string;
   readonly name?: string | undefined;
@@ -155,11 +151,11 @@ export interface Identity {
 export interface Caller {
   /** Absent where the group is only watched. */
   readonly home?: Home;
-  /** The address of the monitor; absent where no monitor asks. */
+  /** The monitor's address; absent if the caller is not a monitor. */
   readonly address?: string;
-  /** The address from which connections are made. Absent: the kernel chooses. */
+  /** The source address for connections. By default the kernel chooses. */
   readonly localAddress?: string | undefined;
-  /** The name that the servers show for the connections. */
+  /** The connection name that the servers display. */
   readonly clientName: string;
   readonly timers: Timers;
 }

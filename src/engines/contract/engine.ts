@@ -1,20 +1,23 @@
+// The contract between the monitor and an engine. Engines make no decisions. Unless noted otherwise, their methods
+// return every outcome as a value instead of throwing, and complete within the given timeout.
+
 import type { ActionResult, Detachment, MonitorId, Position, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { CopyRequest, CopyResult } from './diverged-writes.js';
 
-/** What a group that is only watched needs of its engine. The rules for the methods are those of `Engine`. */
+/** The subset of an engine that a watched group needs. */
 export interface WatchedEngine {
-  /** Prepares to talk to a server; opens no connection before the first call. */
+  /** Connects lazily, on the first call to the returned server. */
   attach(server: ServerId): WatchedServer;
-  /** Absent where the cluster has no means for that. */
+  /** Absent if the cluster has no administrative commands. */
   readonly steering?: Steering;
 }
 
 /**
- * What a cluster that leads itself can be asked for, by its own commands. Only an operator begins these. Each resolves
- * with a sentence that says what was done, and rejects with the reason why not.
+ * Operator-initiated changes to a watched cluster, made through its own commands. Each resolves with a sentence that
+ * describes the outcome, or rejects with the reason for the failure.
  */
 export interface Steering {
-  /** What the cluster would lose if the server were stopped now; null for nothing. */
+  /** What the cluster would lose if the server stopped now; null if nothing. */
   whyNeeded(server: ServerId): string | null;
   /** Whether the server leads something that `drain` would move. */
   leads(server: ServerId): boolean;
@@ -25,65 +28,58 @@ export interface Steering {
   readonly rebalance?: () => Promise<string>;
 }
 
-/** One server of a group that elects its master itself. */
 export interface WatchedServer {
   /**
-   * Asks the server for its role, position and priority, and why it is not well, within `timeoutMs`. `refused` only when
-   * the host itself said that nothing listens there.
+   * Reads the server's role, position, priority and health. The result is `refused` only if the host actively refused
+   * the connection.
    */
   probe(timeoutMs: number): Promise<ProbeResult>;
-  /**
-   * Calls back when the connection that the probes use is closed by the other side: the earliest sign that a process
-   * has ended.
-   */
+  /** Fires when the server closes the probe connection: the earliest sign that its process has exited. */
   onConnectionLost(listener: () => void): void;
-  /** Problems in the setup of the server, for people who prepare a host. Absent where an engine has no such checks. */
+  /** Finds problems in the server's configuration, for operators who are setting up a host. */
   advise?(timeoutMs: number): Promise<readonly Advice[]>;
-  /** Ends all connections; calls under way end with a failure. */
+  /** Closes all connections; calls in progress fail. */
   close(): Promise<void>;
 }
 
-/**
- * What Quorate can do with one kind of server. An engine makes no decisions, and its methods do not throw: every
- * outcome is a value. Every method ends within its limit, except where it says otherwise.
- */
+/** The engine of a led group. */
 export interface Engine extends WatchedEngine {
-  /** Prepares to talk to a server; opens no connection before the first call. */
+  /** Connects lazily, on the first call to the returned server. */
   attach(server: ServerId): EngineServer;
-  /** Sets how many healthy replicas a master needs from its next unfence on. Only for servers that enforce this themselves. */
+  /** Sets how many healthy replicas a master needs, from its next unfence. Only for servers that enforce this. */
   requireReplicas?(minReplicas: number): void;
-  /** Called at the start, and whenever the table changes. Absent where the servers need not know their group. */
+  /** Called at startup and whenever the group state changes. */
   noteGroup?(group: GroupNote): void;
-  /** Called after each step of the core. For servers that stop by themselves when it ends. */
+  /** Called after each step of the core, for servers that stop on their own when the lease expires. */
   noteLease?(lease: LeaseNote): void;
   /** What a change of master would leave behind, for its preview. Absent where replicas have everything. */
   cautions?(change: MasterChange): Promise<readonly Caution[]>;
-  /** For an engine that has a socket or a file of its own. `start` throws an AppError. */
+  /** For engines that own a socket or file. `start` may throw an AppError. */
   start?(): Promise<void>;
   close?(): Promise<void>;
 }
 
-/** A change of master that an operator considers. */
+/** A proposed change of master. */
 export interface MasterChange {
   /** Null if it is down, or if there is none. */
   readonly from: ServerId | null;
   readonly to: ServerId;
 }
 
-/** One sentence on what replication does not bring to a new master. */
+/** A warning about something that is not replicated to the new master. */
 export interface Caution {
   readonly text: string;
-  /** Whether acknowledged writes may be lost by it. */
+  /** Whether acknowledged writes may be lost. */
   readonly isLoss: boolean;
 }
 
-/** The lease of this monitor. */
+/** This monitor's lease. */
 export interface LeaseNote {
-  /** Until when the server on this host may take writes, by the monitor's clock; 0 without a lease. */
+  /** Until when the local server may accept writes, on the monitor's clock; 0 without a lease. */
   readonly untilMs: number;
   /** False until the group has its first master. */
   readonly hasGroupState: boolean;
-  /** Whether an earlier run of this monitor may have opened the server. Only for engines with fencing tokens. */
+  /** Whether this monitor may have unfenced the server before it restarted. Only for engines with fencing tokens. */
   readonly mayHaveOpened: boolean;
 }
 
@@ -91,71 +87,68 @@ export interface LeaseNote {
 export interface GroupNote {
   readonly servers: readonly ServerId[];
   readonly voters: readonly MonitorId[];
-  /** A server that is being removed. A synchronous master must not count its acknowledgements any more. */
+  /** A server that is being removed. A synchronous master must no longer count its acknowledgements. */
   readonly leaving?: ServerId | undefined;
-  /** Null before the first table, and while the master is being changed. */
+  /** Null before the first group state, and during a change of master. */
   readonly master: ServerId | null;
-  /** The server on this host is a witness of a failover. Its reports have `detachedInEpoch` when it has obeyed. */
+  /** Set if the local server is a witness in a failover. Once detached, it reports `detachedInEpoch`. */
   readonly detachment?: Detachment | undefined;
-  /** The next promotion must take a higher timeline than this. */
+  /** The next promotion must use a higher timeline than this. */
   readonly highestTimeline?: number | undefined;
 }
 
-/** One server of a group, seen through connections of its own. */
+/** One server of a led group, with its own connections. */
 export interface EngineServer extends WatchedServer {
   readonly server: ServerId;
   /**
-   * Checks only whether the server still answers. `alive`: it is the same process as in the last report. In all other
-   * cases this is a full probe.
+   * A cheap liveness check. Returns `alive` if the process from the last report still responds; otherwise falls back to
+   * a full probe.
    */
   pulse(timeoutMs: number): Promise<ProbeResult>;
-  /** Makes the server a master, and confirms it by its role. If it is one already, it is only fenced or unfenced. */
+  /** Makes the server a master and verifies its role. A server that is already a master is only fenced or unfenced. */
   promote(options: PromoteOptions): Promise<ActionResult>;
-  /** Makes the server refuse writes, and proves it by its settings and, on a master, by a trial write. Reads go on. */
+  /** Makes the server refuse writes but not reads. Verified by its settings and, on a master, by a test write. */
   fence(options: FenceOptions): Promise<FenceResult>;
-  /** Ends work that keeps the server from being fenced, if that loses nothing. True if it has ended some. */
+  /** Aborts work that blocks a fence, provided nothing is lost. Returns whether it aborted any. */
   interrupt?(timeoutMs: number): Promise<boolean>;
-  /** Makes a removed server stop following the master; it stays fenced. Absent where the master would not count it. */
+  /** Stops replication on a removed server, which stays fenced. Absent if the master would not count it anyway. */
   leave?(timeoutMs: number): Promise<ActionResult>;
   /** Disconnects the server's clients, including blocked ones; replicas stay. */
   dismiss(timeoutMs: number): Promise<ActionResult>;
-  /** Lets the server take writes, and confirms it. */
+  /** Lets the server accept writes, and verifies the change. */
   unfence(options: UnfenceOptions): Promise<ActionResult>;
-  /** Makes it a replica of `master`; done at once when it is one already. */
+  /** Makes the server a replica of `master`. Idempotent. */
   follow(master: ServerId, options: FollowOptions): Promise<ActionResult>;
   /**
-   * Copies the server's data to this host, before the server follows a master that does not have all of them. No time
-   * limit while bytes arrive. Throws errors of the request's files. Absent where the engine itself keeps such data.
+   * Copies diverged writes to this host before the server rejoins. Does not time out while data is arriving. Throws
+   * errors from the output files. Absent if the engine saves such writes by other means.
    */
   copyDivergedWrites?(request: CopyRequest): Promise<CopyResult>;
-  /**
-   * Stops writes for at most `forMs`: they wait or fail, as the engine's kind says. The result has the position after
-   * which no write comes.
-   */
+  /** Pauses writes for at most `forMs` (see `heldWrites`). The result contains the final position. */
   hold(forMs: number, timeoutMs: number): Promise<ActionResult>;
-  /** Lets writes go on, and answers those that wait; then, if asked, disconnects the clients. */
+  /** Resumes writes and responds to those that were waiting, then optionally disconnects the clients. */
   resume(options: ResumeOptions): Promise<ActionResult>;
-  /** Calls back with the server's PID on its own host, each time that a connection is made. Only for engines without `stop`. */
+  /** Reports the server's PID on each new connection. Only for engines without `stop`. */
   onProcess?(listener: (processId: number) => void): void;
-  /** Kills all processes of the server. Absent where it has only one: then its PID is enough. */
+  /** Kills all of the server's processes. Absent for single-process servers, where the PID suffices. */
   stop?(timeoutMs: number): Promise<ActionResult>;
-  /** It works without clients, too, so a blocked port is no fence. */
+  /** The server does work without clients, so blocking its port does not fence it. */
   readonly isUnblockable?: true;
 }
 
-/** A problem that costs time or safety, and its solution: the line to copy, where there is one. */
+/** A problem that affects failover time or safety, and how to fix it. */
 export interface Advice {
   readonly problem: string;
   readonly hint: string;
-  /** Nothing is wrong: Quorate will make this change itself. The hint may be empty. */
+  /** Informational: Quorate will make this change itself. The hint may be empty. */
   readonly isPlanned?: true;
 }
 
 export interface FollowOptions {
   readonly keepsClients: boolean;
-  /** The writes that only this server has are kept, or given up. An engine that can tell destroys none without this. */
+  /** Diverged writes have been saved or abandoned. Without this, an engine that detects them must not destroy them. */
   readonly mayDiscard?: boolean;
-  /** It is about to be promoted, and fetches the writes of a witness first: nothing may hold up its replay. */
+  /** The server is catching up from a witness before its promotion, so nothing may delay its replay. */
   readonly isSuccessor?: true;
   readonly timeoutMs: number;
 }
@@ -167,9 +160,9 @@ export interface ResumeOptions {
 
 export interface PromoteOptions {
   readonly timeoutMs: number;
-  /** False: the server is fenced in the same instant, and takes no write until it is unfenced. */
+  /** If false, the server is fenced atomically with the promotion. */
   readonly opens: boolean;
-  /** The master of the table gets its role back. If it has never lost the role, nothing is changed. Default: false. */
+  /** Restores the role of the master in the group state. Changes nothing if it never lost the role. */
   readonly isReturn?: boolean;
 }
 
@@ -179,21 +172,20 @@ export interface FenceOptions {
   readonly saveTimeoutMs?: number;
 }
 
-/** The result of an attempt to fence. */
 export type FenceResult =
   | {
       readonly isDone: true;
       readonly position: Position | null;
-      /** What the proof lacks, in words; null when it is complete. */
+      /** Why the fence could not be fully verified; null if it was. */
       readonly doubt: string | null;
     }
-  /** `gone`: no process listens. `silent`: no answer in time, it may hang. `answers`: it does, but cannot be fenced. */
+  /** `gone`: nothing is listening. `silent`: timed out, and may be hung. `answers`: responds but cannot be fenced. */
   | { readonly isDone: false; readonly reason: string; readonly server: 'gone' | 'silent' | 'answers' };
 
 export interface UnfenceOptions {
-  /** The fencing token for a server that is not open yet, where the engine's kind has them. */
+  /** The fencing token for a server that is still fenced, if the engine uses tokens. */
   readonly token?: number | undefined;
   readonly timeoutMs: number;
-  /** Called right before the server is opened: whether that is still wanted. */
+  /** Checked immediately before unfencing; false cancels it. */
   readonly isWanted?: () => boolean;
 }

@@ -1,8 +1,8 @@
-// Probe results for a server that answers but cannot be supervised.
+// Probe results for a server that responds but cannot be supervised.
 
 import type { Fault, ProbeResult } from '../../../sentinel/index.js';
 
-/** Why TLS with a server has failed, and what to change; null for any other error. Drivers wrap it as a `cause`. */
+/** Explains a TLS error, which drivers may have wrapped as a `cause`. Returns null for other errors. */
 export function tlsFault(error: unknown, depth = 0): ReturnType<typeof faulty> | null {
   if (!(error instanceof Error) || depth > MAX_CAUSES) return null;
   const code = 'code' in error ? String(error.code) : '';
@@ -14,16 +14,16 @@ export function tlsFault(error: unknown, depth = 0): ReturnType<typeof faulty> |
 
 const MAX_CAUSES = 5;
 
-/** By the codes of Node and OpenSSL; the first row that matches counts. Their messages differ from call to call. */
+/** Keyed by Node and OpenSSL error codes, because the messages vary between calls. The first match wins. */
 const FAILURES: readonly (readonly [codes: RegExp, problem: string, advice: string])[] = [
   [
     /^ERR_TLS_CERT_ALTNAME_INVALID$/,
     'the TLS certificate is not valid for this address',
-    'add the address to the subjectAltName of the certificate, or set groups[].tls.verify to false',
+    'add the address to its subjectAltName, or set groups[].tls.verify to false',
   ],
   [
     /^CERT_(?:HAS_EXPIRED|NOT_YET_VALID)$/,
-    'the TLS certificate is not valid at this time',
+    'the TLS certificate has expired or is not yet valid',
     'renew the certificate, or correct the clock of this host',
   ],
   [
@@ -34,16 +34,15 @@ const FAILURES: readonly (readonly [codes: RegExp, problem: string, advice: stri
   [
     /^(?:UNABLE_TO_|CERT_|CRL_|INVALID_(?:CA|PURPOSE)$|PATH_LENGTH_)|SELF_SIGNED_CERT/,
     'the TLS certificate is not trusted',
-    'set groups[].tls.ca_file to the authority that has signed it',
+    'set groups[].tls.ca_file to the CA that signed it',
   ],
   [
     /^(?:EPROTO$|ERR_SSL_|ERR_TLS_)/,
-    'the TLS handshake fails',
-    'check that it speaks TLS at this port, and whether it requires groups[].tls.cert_file',
+    'the TLS handshake failed',
+    'check that TLS is enabled on this port, and whether it requires groups[].tls.cert_file',
   ],
 ];
 
-/** The server answers, but cannot be supervised. */
 export function faulty(fault: Fault, detail: string): Extract<ProbeResult, { readonly kind: 'faulty' }> {
   return { kind: 'faulty', fault, detail: detail.slice(0, 500) };
 }

@@ -1,3 +1,5 @@
+// The engine for active-active web servers, which are watched with HTTP health checks.
+
 import * as z from 'zod/mini';
 import { healthyReport, type ProbeResult } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
@@ -7,33 +9,32 @@ import { wholeNumber } from '../../platform/values/word.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { faulty } from '../contract/faults.js';
 import { prepareTls } from './prepare-tls.js';
-import { createWebClient, type WebAnswer } from './web-client.js';
+import { createWebClient, type WebResponse } from './web-client.js';
 
 const urlPath: Kind<string> = {
-  form: 'a path of a URL',
+  form: 'a URL path',
   read: (input) =>
     typeof input === 'string' && /^\/[!-~]{0,1000}$/.test(input)
       ? { value: input }
-      : { problem: 'is not the path of a URL', hint: 'a path without spaces that begins with /, such as /health' },
+      : { problem: 'is not a URL path', hint: 'a path without spaces that starts with /, such as /health' },
 };
 
 const KEYS = {
   http: z.optional(
     z.strictObject({
-      path: withDefault(
-        urlPath,
-        '/',
-        'A member is healthy if it answers a GET of this path with a status from 200 to 399.',
+      path: withDefault(urlPath, '/', 'A member is healthy if a GET of this path returns a status from 200 to 399.'),
+      min_healthy: withDefault(
+        wholeNumber(1, 64),
+        1,
+        'Minimum number of healthy members. With fewer, the service counts as down.',
       ),
-      min_healthy: withDefault(wholeNumber(1, 64), 1, 'How many members must work, or the service counts as down.'),
     }),
   ),
 };
 
-/** A server that accepts no new client may still answer on an old connection. So each is used only this long, in ms. */
+/** Maximum connection age. A server that accepts no new clients may still respond on an existing connection. */
 const CONNECTION_MS = 5000;
 
-/** Web servers that all work at the same time. */
 export const httpKind: WatchedKind<'http', typeof KEYS> = {
   name: 'http',
   defaultPort: 80,
@@ -55,7 +56,7 @@ export const httpKind: WatchedKind<'http', typeof KEYS> = {
               client.close();
               connectedAtMs = timers.nowMs();
             }
-            return resultOf(await client.ask(path, timeoutMs), path);
+            return resultOf(await client.send(path, timeoutMs), path);
           },
           onConnectionLost: () => undefined,
           close: () => Promise.resolve(client.close()),
@@ -65,10 +66,10 @@ export const httpKind: WatchedKind<'http', typeof KEYS> = {
   },
 };
 
-function resultOf(answer: WebAnswer, path: string): ProbeResult {
-  if (answer.kind !== 'page') return answer;
-  if (answer.status >= 200 && answer.status < 400) return healthyReport('-', null);
-  const detail = `it answers GET ${path} with the status ${answer.status}`;
-  if (answer.status === 401) return faulty('wrong-password', `${detail}: check auth`);
-  return faulty(answer.status === 403 ? 'no-permission' : 'unhealthy', detail);
+function resultOf(reply: WebResponse, path: string): ProbeResult {
+  if (reply.kind !== 'page') return reply;
+  if (reply.status >= 200 && reply.status < 400) return healthyReport('-', null);
+  const detail = `GET ${path} returned status ${reply.status}`;
+  if (reply.status === 401) return faulty('wrong-password', `${detail}: check auth`);
+  return faulty(reply.status === 403 ? 'no-permission' : 'unhealthy', detail);
 }

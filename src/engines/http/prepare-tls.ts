@@ -1,14 +1,15 @@
+// Converts a group's TLS settings into Node connection options.
+
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { AppError } from '../../platform/errors.js';
 import type { Tls } from '../contract/engine-kind.js';
 
-/** The options of Node for connections to the servers of a group. */
 export interface PreparedTls {
   readonly secureContext: SecureContext;
   readonly rejectUnauthorized: boolean;
 }
 
-/** Null without TLS. Throws AppError E_CONFIG. */
+/** Throws `E_CONFIG` if a certificate or key is invalid. */
 export function prepareTls(tls: Tls | null, engine: string): PreparedTls | null {
   if (tls === null) return null;
   const pem = { ca: tls.ca ?? undefined, cert: tls.cert ?? undefined, key: tls.key ?? undefined };
@@ -16,7 +17,7 @@ export function prepareTls(tls: Tls | null, engine: string): PreparedTls | null 
     return { secureContext: createSecureContext(pem), rejectUnauthorized: tls.isVerified };
   } catch (cause) {
     throw new AppError('E_CONFIG', `the TLS certificate, key or CA of the ${engine} engine cannot be read`, {
-      hint: 'Give PEM texts, and a key that belongs to the certificate.',
+      hint: 'Use PEM format, and a key that matches the certificate.',
       cause,
     });
   }

@@ -1,4 +1,6 @@
-/** The body of a request or an answer. A longer one is cut, so it is no valid JSON. */
+// Reads an HTTP body of bounded size.
+
+/** A longer body is truncated, and therefore fails to parse as JSON. */
 export async function readText(body: AsyncIterable<Buffer>, maxBytes: number): Promise<string> {
   const parts: Buffer[] = [];
   let bytes = 0;

@@ -1,4 +1,4 @@
-// HTTP requests to a watched server, and what a failed connection says about it.
+// Sends HTTP requests to a watched server, and maps connection errors to probe results.
 
 import { Agent as PlainAgent, request as requestPlain, type IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as requestTls } from 'node:https';
@@ -12,17 +12,16 @@ import type { PreparedTls } from './prepare-tls.js';
 import { readText } from './read-text.js';
 import { connect } from 'node:net';
 
-/** A probe that has brought no report. */
+/** The result of a failed probe. */
 export type NoReport = Exclude<ProbeResult, { readonly kind: 'answered' | 'alive' }>;
 
-/** The answer of a web server, or why there is none. */
-export type WebAnswer = { readonly kind: 'page'; readonly status: number; readonly text: string } | NoReport;
+export type WebResponse = { readonly kind: 'page'; readonly status: number; readonly text: string } | NoReport;
 
-/** Asks one web server, over connections that stay open. */
+/** A keep-alive client for one server. */
 export interface WebClient {
   /** Never rejects. */
-  ask(path: string, timeoutMs: number, method?: 'GET' | 'POST'): Promise<WebAnswer>;
-  /** Ends its connections. A later question opens a new one. */
+  send(path: string, timeoutMs: number, method?: 'GET' | 'POST'): Promise<WebResponse>;
+  /** Closes all connections. A later request reconnects. */
   close(): void;
 }
 
@@ -32,11 +31,11 @@ export interface WebClientOptions {
   readonly tls: PreparedTls | null;
   readonly clientName: string;
   readonly timers: Timers;
-  /** A longer answer is cut. */
+  /** Longer responses are truncated. */
   readonly maxBytes: number;
 }
 
-/** Opens no connection before the first question. */
+/** Connects on the first request. */
 export function createWebClient({ address, auth, tls, clientName, timers, maxBytes }: WebClientOptions): WebClient {
   // A resumed TLS session would hide a certificate that new clients refuse.
   const agent =
@@ -49,12 +48,12 @@ export function createWebClient({ address, auth, tls, clientName, timers, maxByt
     headers: { 'user-agent': clientName },
     ...(auth === null ? {} : { auth: `${auth.user ?? ''}:${auth.password ?? ''}` }),
   };
-  const askOnce = async (path: string, timeoutMs: number, method: string): Promise<WebAnswer | Error> => {
+  const sendOnce = async (path: string, timeoutMs: number, method: string): Promise<WebResponse | Error> => {
     const sent = (tls === null ? requestPlain : requestTls)({ ...target, path, method });
     const cancel = timers.after(timeoutMs, () => sent.destroy(new Error('late')));
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        // After an answer that changes the protocol there is only `close`.
+        // A protocol upgrade emits only `close`.
         sent.on('close', () => reject(new Error('closed')));
         sent.on('response', resolve).on('error', reject).end();
       });
@@ -66,13 +65,13 @@ export function createWebClient({ address, auth, tls, clientName, timers, maxByt
     }
   };
   return {
-    ask: async (path, timeoutMs, method = 'GET') => {
+    send: async (path, timeoutMs, method = 'GET') => {
       const untilMs = timers.nowMs() + timeoutMs;
-      let answer = await askOnce(path, timeoutMs, method);
-      // The server may have closed an idle connection just now.
-      if (answer instanceof Error && errorCode(answer) === 'ECONNRESET' && timers.nowMs() < untilMs)
-        answer = await askOnce(path, untilMs - timers.nowMs(), method);
-      return answer instanceof Error ? failureOf(answer) : answer;
+      let reply = await sendOnce(path, timeoutMs, method);
+      // The server may have just closed an idle connection.
+      if (reply instanceof Error && errorCode(reply) === 'ECONNRESET' && timers.nowMs() < untilMs)
+        reply = await sendOnce(path, untilMs - timers.nowMs(), method);
+      return reply instanceof Error ? failureOf(reply) : reply;
     },
     close: () => agent.destroy(),
   };
@@ -84,10 +83,10 @@ function failureOf(error: Error): NoReport {
   const ofTls = tlsFault(error);
   if (ofTls !== null) return ofTls;
   const isSilence = code === '' || code === 'ECONNRESET' || 'syscall' in error;
-  return isSilence ? { kind: 'silent' } : faulty('other-engine', `it cannot be asked by HTTP (${code})`);
+  return isSilence ? { kind: 'silent' } : faulty('other-engine', `it sent an invalid HTTP response (${code})`);
 }
 
-/** Whether something listens at the address. The connection is closed at once. */
+/** Checks whether anything is listening on the address, then disconnects. */
 export function portState(address: Address, timeoutMs: number, timers: Timers): Promise<'open' | 'refused' | 'silent'> {
   return new Promise((resolve) => {
     const end = (state: 'open' | 'refused' | 'silent'): void => {

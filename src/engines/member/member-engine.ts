@@ -1,72 +1,72 @@
+// The common base of the `app` and `command` engines, whose servers only the local monitor can reach. Other monitors
+// relay their probes through it.
+
 import { hostOf, type ActionResult, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import { pause, type Timers } from '../../platform/timers.js';
 import type { Caller, EngineSettings, Home } from '../contract/engine-kind.js';
 import type { Engine, EngineServer, GroupNote, LeaseNote } from '../contract/engine.js';
 import { memberStateSchema, positionAt, resultOf, type MemberState } from './member-state.js';
 
-/** Everything that changes a server. */
 export type Actions = Pick<
   EngineServer,
   'promote' | 'fence' | 'unfence' | 'follow' | 'hold' | 'resume' | 'stop' | 'isUnblockable'
 >;
 
-/** The server on the monitor's own host, behind a program that asks the monitor. */
-export interface OwnMember {
+/** The local server, represented by a program that polls the monitor. */
+export interface LocalMember {
   readonly actions: Actions;
-  look(timeoutMs: number): Promise<MemberState>;
+  readState(timeoutMs: number): Promise<MemberState>;
   noteGroup?(group: GroupNote): void;
   noteLease(lease: LeaseNote): void;
   start(): Promise<void>;
   close(): void;
 }
 
-/** What such a server needs to know. */
-export interface MemberPlace {
+export interface MemberContext {
   readonly server: ServerId;
   readonly home: Home;
   readonly timers: Timers;
   readonly leaseMs: number;
-  /** Whether a program that joins may be taken for a standby without an order of the monitors. */
+  /** Whether a joining program becomes a standby without a command from the monitors. */
   readonly joinsAsStandby: boolean;
-  /** How often the program is asked for a sign of life, in ms. */
+  /** The heartbeat interval. */
   readonly periodMs: number;
-  /** Makes the monitor probe the server at once. */
+  /** Triggers an immediate probe. */
   readonly onChange: () => void;
 }
 
 export interface MemberEngineOptions {
   readonly settings: Pick<EngineSettings, 'servers' | 'downAfterMs' | 'lease' | 'rejoin'>;
   readonly caller: Caller;
-  readonly createOwn: (place: MemberPlace) => OwnMember;
-  /** Sees the state of each server, and may add to its report. */
+  readonly createLocal: (context: MemberContext) => LocalMember;
+  /** Observes each server's state, and may extend its report. */
   readonly complete?: (server: ServerId, state: MemberState, result: ProbeResult) => ProbeResult;
 }
 
 const RELAYED_TIMEOUT_MS = 1000;
 const GAP_MS = 4;
 
-/** An engine whose servers only the monitor on their own host can ask. The other monitors ask that monitor. */
-export function createMemberEngine({ settings, caller, createOwn, complete }: MemberEngineOptions): Engine {
+export function createMemberEngine({ settings, caller, createLocal, complete }: MemberEngineOptions): Engine {
   const { home, timers } = caller;
   const { servers = [], downAfterMs = 5000, lease } = settings;
-  const ownServer = servers.find((server) => hostOf(server).replace(/^\[|]$/g, '') === home?.address);
+  const localServer = servers.find((server) => hostOf(server).replace(/^\[|]$/g, '') === home?.address);
   const listeners = new Set<() => void>();
   const onChange = (): void => listeners.forEach((listener) => listener());
   const times = { timers, leaseMs: lease?.lengthMs ?? downAfterMs, periodMs: Math.min(1000, downAfterMs / 4) };
   const joinsAsStandby = settings.rejoin !== 'manual';
-  const own = home && ownServer && createOwn({ server: ownServer, home, onChange, joinsAsStandby, ...times });
-  if (own !== undefined) home?.relay?.serve(() => own.look(RELAYED_TIMEOUT_MS));
-  const lookAt = async (server: ServerId, timeoutMs: number): Promise<MemberState> => {
-    if (server === ownServer && own !== undefined) return own.look(timeoutMs);
+  const local = home && localServer && createLocal({ server: localServer, home, onChange, joinsAsStandby, ...times });
+  if (local !== undefined) home?.relay?.serve(() => local.readState(RELAYED_TIMEOUT_MS));
+  const readState = async (server: ServerId, timeoutMs: number): Promise<MemberState> => {
+    if (server === localServer && local !== undefined) return local.readState(timeoutMs);
     return memberStateSchema.safeParse(await home?.relay?.ask(server, timeoutMs)).data ?? { kind: 'silent' };
   };
   return {
     attach: (server) => {
       let answeredAtMs = Number.NEGATIVE_INFINITY;
       const probe = async (timeoutMs: number): Promise<ProbeResult> => {
-        // The answer may need no I/O. Probes that follow each other at once would then keep all messages waiting.
+        // A probe may need no I/O, so back-to-back probes could starve the event loop.
         if (timers.nowMs() - answeredAtMs < GAP_MS) await pause(timers, GAP_MS);
-        const state = await lookAt(server, timeoutMs);
+        const state = await readState(server, timeoutMs);
         answeredAtMs = timers.nowMs();
         const result = resultOf(state);
         return complete?.(server, state, result) ?? result;
@@ -75,24 +75,23 @@ export function createMemberEngine({ settings, caller, createOwn, complete }: Me
         server,
         probe,
         pulse: probe,
-        ...((server === ownServer ? own?.actions : undefined) ?? refusedActions(server)),
-        // A server that does not work refuses its clients by itself.
+        ...((server === localServer ? local?.actions : undefined) ?? refusedActions(server)),
+        // An inactive server rejects clients on its own.
         dismiss: () => Promise.resolve({ isDone: true, position: null }),
-        onConnectionLost: (listener) => void (server === ownServer && listeners.add(listener)),
+        onConnectionLost: (listener) => void (server === localServer && listeners.add(listener)),
         close: () => {
-          if (server === ownServer) listeners.clear();
+          if (server === localServer) listeners.clear();
           return Promise.resolve(void home?.identities?.delete(server));
         },
       };
     },
-    noteGroup: (group) => own?.noteGroup?.(group),
-    noteLease: (note) => own?.noteLease(note),
-    start: async () => await own?.start(),
-    close: () => Promise.resolve(own?.close()),
+    noteGroup: (group) => local?.noteGroup?.(group),
+    noteLease: (note) => local?.noteLease(note),
+    start: async () => await local?.start(),
+    close: () => Promise.resolve(local?.close()),
   };
 }
 
-/** The end of an action that has succeeded. */
 export function doneAt(offset: number | null): Extract<ActionResult, { isDone: true }> {
   return { isDone: true, position: positionAt(offset) };
 }

@@ -1,3 +1,6 @@
+// Serves HTTP on a Unix socket to a group's local program. The program long-polls over a single connection, so the
+// monitor can notify it immediately, and notices immediately when it exits.
+
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, rm } from 'node:fs/promises';
@@ -10,64 +13,63 @@ import { parseJson } from '../../platform/json.js';
 import { pause, type Cancel, type Timers } from '../../platform/timers.js';
 import { readText } from '../http/read-text.js';
 
-/** Where root makes a directory for each group; it is also named in conf/systemd/quorated.service. */
+/** Root creates a directory here for each group. Must match conf/systemd/quorated.service. */
 const MEMBERS = '/run/quorate-members';
 
-/** Where the program of a group reaches the monitor of its host: in the group's own directory, or else in `data_dir`. */
+/** The socket is in the group's directory if that exists, otherwise in `data_dir`. */
 export function memberSocketOf(dataDir: string, group: string): string {
   return existsSync(join(MEMBERS, group)) ? join(MEMBERS, group, 'socket') : join(dataDir, `${group}.sock`);
 }
 
-export interface MemberSocketOptions<Statement> {
+export interface MemberSocketOptions<Heartbeat> {
   readonly path: string;
   readonly timers: Timers;
-  /** A request is answered after this time at the latest, so that a program that hangs is noticed. */
+  /** The maximum time that a request is held, so that a hung program is detected. */
   readonly periodMs: number;
-  readonly shape: z.ZodMiniType<Statement>;
-  /** Why a new program may not join; null when it has joined. */
-  readonly admit: (statement: Statement) => string | null;
-  readonly onStatement: (statement: Statement) => void;
-  /** The connection has ended. `isByProgram`: the program has closed it, and not this side after a wrong request. */
-  readonly onEnd: (last: Statement, isByProgram: boolean) => void;
-  /** The answer to a request that came at `askedAtMs`. */
-  readonly answer: (askedAtMs: number) => object;
+  readonly schema: z.ZodMiniType<Heartbeat>;
+  /** Admits a new program and returns null, or returns the reason for rejecting it. */
+  readonly admit: (heartbeat: Heartbeat) => string | null;
+  readonly onHeartbeat: (heartbeat: Heartbeat) => void;
+  /** `isByProgram` is false if the monitor closed the connection after an invalid request. */
+  readonly onEnd: (last: Heartbeat, isByProgram: boolean) => void;
+  /** Builds the response to a pending request. */
+  readonly respond: (requestedAtMs: number) => object;
 }
 
-interface Session<Statement> {
+interface Session<Heartbeat> {
   readonly socket: Socket;
-  statement: Statement;
+  heartbeat: Heartbeat;
   waiting: { readonly response: ServerResponse; readonly sinceMs: number; readonly cancel: Cancel } | null;
-  /** There was news while no request waited. */
+  /** A notification arrived while no request was pending. */
   isDue: boolean;
 }
 
 const MAX_BYTES = 10_000;
 const MAX_CONNECTIONS = 16;
-/** Linux cuts a longer path of a socket without an error. */
+/** Longer socket paths are silently truncated on Linux. */
 const MAX_PATH_BYTES = 107;
 
-/**
- * HTTP on a socket file, for the one program of a group on this host. The program keeps one connection, and one request
- * always waits on it. So the monitor can tell it news at once, and sees at once when it ends.
- */
-export class MemberSocket<Statement> {
-  readonly #options: MemberSocketOptions<Statement>;
+export class MemberSocket<Heartbeat> {
+  readonly #options: MemberSocketOptions<Heartbeat>;
   readonly #server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
-    this.#take(request, response).catch(() => response.destroy());
+    this.#handle(request, response).catch(() => response.destroy());
   });
-  #session: Session<Statement> | null = null;
+  #session: Session<Heartbeat> | null = null;
 
-  constructor(options: MemberSocketOptions<Statement>) {
+  constructor(options: MemberSocketOptions<Heartbeat>) {
     this.#options = options;
     this.#server.maxConnections = MAX_CONNECTIONS;
   }
 
-  /** What the program has said last; null without a program. */
-  get statement(): Statement | null {
-    return this.#session?.statement ?? null;
+  /** The latest heartbeat; null if no program is connected. */
+  get heartbeat(): Heartbeat | null {
+    return this.#session?.heartbeat ?? null;
   }
 
-  /** In `data_dir` the owner and the group of the monitor may connect. Elsewhere the directory decides. Throws AppError E_LISTEN. */
+  /**
+   * In `data_dir`, the monitor's user and group may connect; elsewhere the directory's permissions control access.
+   * Throws `E_LISTEN`.
+   */
   async listen(): Promise<void> {
     const { path } = this.#options;
     try {
@@ -77,42 +79,42 @@ export class MemberSocket<Statement> {
       await once(this.#server.listen(path), 'listening');
       await chmod(path, path.startsWith(`${MEMBERS}/`) ? 0o666 : 0o660);
     } catch (cause) {
-      throw new AppError('E_LISTEN', `cannot listen at ${path}: ${String(cause)}`, {
-        hint: 'Choose a short monitor.data_dir to which the monitor may write.',
+      throw new AppError('E_LISTEN', `cannot listen on ${path}: ${String(cause)}`, {
+        hint: 'Choose a short monitor.data_dir that the monitor can write to.',
         cause,
       });
     }
   }
 
-  /** Answers the request that waits, or else the next one at once. */
-  tell(): void {
+  /** Responds to the pending request, or to the next one as soon as it arrives. */
+  notify(): void {
     const session = this.#session;
     if (session === null) return;
     const { waiting } = session;
     session.isDue = waiting === null;
     session.waiting = null;
     waiting?.cancel();
-    if (waiting !== null) reply(waiting.response, 200, this.#options.answer(waiting.sinceMs));
+    if (waiting !== null) reply(waiting.response, 200, this.#options.respond(waiting.sinceMs));
   }
 
-  /** Whether the program has sent its next request, or has ended, within the limit. */
-  isHeard(timeoutMs: number): Promise<boolean> {
+  /** Whether the program sends its next request, or disconnects, within the timeout. */
+  isResponsive(timeoutMs: number): Promise<boolean> {
     return this.until(() => this.#session?.waiting !== null, timeoutMs);
   }
 
-  /** Whether the condition has come true within the limit. */
-  async until(isSo: () => boolean, timeoutMs: number): Promise<boolean> {
+  /** Polls the condition; returns false on timeout. */
+  async until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
     const { timers } = this.#options;
-    const beganAtMs = timers.nowMs();
-    while (!isSo()) {
-      const waitedMs = timers.nowMs() - beganAtMs;
+    const startedAtMs = timers.nowMs();
+    while (!condition()) {
+      const waitedMs = timers.nowMs() - startedAtMs;
       if (waitedMs >= timeoutMs || !this.#server.listening) return false;
       await pause(timers, Math.min(timeoutMs - waitedMs, 1 + waitedMs / 20));
     }
     return true;
   }
 
-  /** The program is not told to stop: its lease goes on for a monitor that is started again. */
+  /** Does not stop the program: its lease stays valid across a monitor restart. */
   close(): void {
     this.#session?.waiting?.cancel();
     this.#session = null;
@@ -120,34 +122,34 @@ export class MemberSocket<Statement> {
     this.#server.closeAllConnections();
   }
 
-  async #take(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { timers, shape, periodMs, onStatement } = this.#options;
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { timers, schema, periodMs, onHeartbeat } = this.#options;
     const sinceMs = timers.nowMs();
-    const read = shape.safeParse(parseJson(await readText(request, MAX_BYTES)));
+    const read = schema.safeParse(parseJson(await readText(request, MAX_BYTES)));
     if (request.method !== 'POST' || request.url !== '/lease')
-      return refuse(response, 404, 'there is only POST /lease');
+      return refuse(response, 404, 'only POST /lease is supported');
     if (!read.success) {
       const field = read.error.issues[0]?.path.join('.') || 'the body';
-      return refuse(response, 400, `${field} is missing or wrong for the engine of this group`);
+      return refuse(response, 400, `${field} is missing or invalid for this group's engine`);
     }
     if (!response.shouldKeepAlive) return refuse(response, 400, 'the connection must be kept open');
     const session = this.#sessionOf(request.socket, read.data);
     if (typeof session === 'string') return refuse(response, 409, session);
     if (session.waiting !== null) return refuse(response, 409, 'send one request at a time');
-    session.statement = read.data;
-    session.waiting = { response, sinceMs, cancel: timers.after(periodMs, () => this.tell()) };
-    onStatement(read.data);
-    if (session.isDue) this.tell();
+    session.heartbeat = read.data;
+    session.waiting = { response, sinceMs, cancel: timers.after(periodMs, () => this.notify()) };
+    onHeartbeat(read.data);
+    if (session.isDue) this.notify();
   }
 
-  /** @returns why there is none */
-  #sessionOf(socket: Socket, statement: Statement): Session<Statement> | string {
+  /** @returns the session, or the reason for refusing one */
+  #sessionOf(socket: Socket, heartbeat: Heartbeat): Session<Heartbeat> | string {
     if (this.#session?.socket === socket) return this.#session;
-    if (this.#session !== null) return 'another program of this host is the member of this group: stop that one first';
+    if (this.#session !== null) return 'another program on this host is already a member of this group: stop it first';
     if (socket.destroyed) return 'the connection is closed';
-    const refusal = this.#options.admit(statement);
+    const refusal = this.#options.admit(heartbeat);
     if (refusal !== null) return refusal;
-    const session: Session<Statement> = { socket, statement, waiting: null, isDue: true };
+    const session: Session<Heartbeat> = { socket, heartbeat, waiting: null, isDue: true };
     let isByProgram = false;
     socket.prependOnceListener('end', () => (isByProgram = !socket.writableEnded));
     socket.prependOnceListener('error', (error) => (isByProgram ||= 'syscall' in error && !socket.writableEnded));
@@ -155,7 +157,7 @@ export class MemberSocket<Statement> {
       if (this.#session !== session) return;
       session.waiting?.cancel();
       this.#session = null;
-      this.#options.onEnd(session.statement, isByProgram);
+      this.#options.onEnd(session.heartbeat, isByProgram);
     });
     return (this.#session = session);
   }

@@ -1,3 +1,5 @@
+// Connects the official driver directly to one replica set member, and maps its errors to probe results.
+
 import type { Document, MongoClient } from 'mongodb';
 import type { ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
@@ -8,26 +10,24 @@ import { portState, type NoReport } from '../http/web-client.js';
 import type { PreparedTls } from '../http/prepare-tls.js';
 import type { MongodbSettings } from './keys.js';
 
-/** How the members of a group are reached. */
 export interface Access extends Caller {
   readonly auth: Auth | null;
   readonly tls: PreparedTls | null;
   readonly settings: MongodbSettings;
 }
 
-/** The member cannot be asked, and this is what a probe reports. */
-export class Unanswered extends Error {
+/** Thrown when a member cannot be queried. */
+export class ProbeFailure extends Error {
   readonly result: NoReport;
 
   constructor(result: NoReport) {
-    super(result.kind === 'faulty' ? result.detail : 'it does not answer');
+    super(result.kind === 'faulty' ? result.detail : 'it is not responding');
     this.result = result;
   }
 }
 
 const CONNECT_TIMEOUT_MS = 2000;
 
-/** The official driver, connected to exactly one member. */
 export class DirectClient {
   readonly #server: ServerId;
   readonly #access: Access;
@@ -38,16 +38,16 @@ export class DirectClient {
     this.#access = access;
   }
 
-  /** Rejects with `Unanswered`, or with the error of the server. */
+  /** Rejects with `ProbeFailure`, or with the server's error. */
   async run(command: Document, timeoutMs: number, database = 'admin'): Promise<unknown> {
     const opening = (this.#client ??= this.#open());
     const work = opening.then((client) => client.db(database).command(command, { readPreference: 'primaryPreferred' }));
-    const onTimeout = () => Promise.reject(new Unanswered({ kind: 'silent' }));
+    const onTimeout = () => Promise.reject(new ProbeFailure({ kind: 'silent' }));
     try {
       return await within({ timers: this.#access.timers, timeoutMs, work, onTimeout });
     } catch (error) {
       const failure = failureOf(error);
-      // The driver would wait for the member to come back. A new client finds out at once why it does not answer.
+      // The driver would wait for the member to return, whereas a new client reports the cause immediately.
       if (failure !== null && this.#client === opening) void this.close();
       throw failure ?? error;
     }
@@ -62,14 +62,14 @@ export class DirectClient {
   async #open(): Promise<MongoClient> {
     const { auth, tls, settings, clientName, timers, localAddress } = this.#access;
     const port = await portState(splitAddress(this.#server), CONNECT_TIMEOUT_MS, timers);
-    if (port !== 'open') throw new Unanswered({ kind: port });
+    if (port !== 'open') throw new ProbeFailure({ kind: port });
     const driver = await import('mongodb');
     return new driver.MongoClient(`mongodb://${this.#server}`, {
       directConnection: true,
       appName: clientName.slice(0, 100),
       serverMonitoringMode: 'poll',
       heartbeatFrequencyMS: 60_000,
-      serverSelectionTimeoutMS: PATIENCE_MS,
+      serverSelectionTimeoutMS: SELECTION_TIMEOUT_MS,
       connectTimeoutMS: CONNECT_TIMEOUT_MS,
       ...(localAddress === undefined ? {} : { localAddress }),
       ...(tls === null ? {} : { tls: true, ...tls }),
@@ -80,13 +80,16 @@ export class DirectClient {
   }
 }
 
-/** The driver tells why it cannot talk to a server only after this time, in ms. */
-const PATIENCE_MS = 700;
+/** The driver reports why it cannot reach a server only after this timeout. */
+const SELECTION_TIMEOUT_MS = 700;
 
 const FAULTS: Readonly<Record<string, NoReport>> = {
-  AuthenticationFailed: faulty('wrong-password', 'it does not accept the login: check auth and mongodb.auth_source'),
-  Unauthorized: faulty('no-permission', 'it needs a login with the role clusterMonitor; to steer, with clusterManager'),
-  NoReplicationEnabled: faulty('not-ready', 'it is no member of a replica set: start it with replication.replSetName'),
+  AuthenticationFailed: faulty('wrong-password', 'authentication failed: check auth and mongodb.auth_source'),
+  Unauthorized: faulty('no-permission', 'the user needs the role clusterMonitor, and clusterManager to make changes'),
+  NoReplicationEnabled: faulty(
+    'not-ready',
+    'it is not a member of a replica set: start it with replication.replSetName',
+  ),
   NotYetInitialized: faulty(
     'not-ready',
     'its replica set has no members yet: run rs.initiate(), or rs.add() on the primary',
@@ -95,24 +98,25 @@ const FAULTS: Readonly<Record<string, NoReport>> = {
     'not-ready',
     'it is not in the configuration of its replica set: run rs.add() on the primary',
   ),
-  CommandNotFound: faulty('other-engine', 'it is no mongod'),
+  CommandNotFound: faulty('other-engine', 'it is not a mongod'),
 };
 
-/** Null for an error with which a server that is well refuses a command. */
-function failureOf(error: unknown): Unanswered | null {
-  if (error instanceof Unanswered) return error;
+/** Returns null if a healthy server merely rejected the command. */
+function failureOf(error: unknown): ProbeFailure | null {
+  if (error instanceof ProbeFailure) return error;
   if (!(error instanceof Error)) return null;
   const known = 'codeName' in error ? FAULTS[String(error.codeName)] : undefined;
-  if (known !== undefined) return new Unanswered(known);
+  if (known !== undefined) return new ProbeFailure(known);
   if (error.name === 'MongoServerError') return null;
-  if (error.message.includes('ECONNREFUSED')) return new Unanswered({ kind: 'refused' });
+  if (error.message.includes('ECONNREFUSED')) return new ProbeFailure({ kind: 'refused' });
   const ofTls = tlsFault(error);
-  if (ofTls !== null) return new Unanswered(ofTls);
-  // Another program at the port closes each connection, or answers with something else.
-  const isStranger = error.name === 'MongoServerSelectionError' && !/timed out|ETIMEDOUT|UNREACH/.test(error.message);
-  const stranger = faulty(
+  if (ofTls !== null) return new ProbeFailure(ofTls);
+  // Another service on the port closes each connection, or responds in another protocol.
+  const isOtherEngine =
+    error.name === 'MongoServerSelectionError' && !/timed out|ETIMEDOUT|UNREACH/.test(error.message);
+  const otherEngine = faulty(
     'other-engine',
-    'it does not answer as MongoDB does: check its port, tls, and its limit of connections',
+    'it does not respond like MongoDB: check its port, tls, and its connection limit',
   );
-  return new Unanswered(isStranger ? stranger : { kind: 'silent' });
+  return new ProbeFailure(isOtherEngine ? otherEngine : { kind: 'silent' });
 }

@@ -1,3 +1,5 @@
+// Schemas for the MongoDB replies that Quorate reads.
+
 import * as z from 'zod/mini';
 
 const name = z.string().check(z.maxLength(300));
@@ -10,11 +12,11 @@ const memberSchema = z.object({
   configVersion: z.optional(z.number()),
 });
 
-/** The answer to `replSetGetStatus`. */
+/** The reply to `replSetGetStatus`. */
 export const statusSchema = z.object({
   set: name,
   term: z.optional(z.number()),
-  /** The clock of the member that answers. */
+  /** The responding member's clock. */
   date: z.optional(z.date()),
   optimes: z.optional(
     z.object({ lastAppliedWallTime: z.optional(z.date()), lastCommittedWallTime: z.optional(z.date()) }),
@@ -24,7 +26,7 @@ export const statusSchema = z.object({
 
 export type SetStatus = z.output<typeof statusSchema>;
 
-/** The answer to `replSetGetConfig`. Unknown fields stay, because the document is sent back. */
+/** The reply to `replSetGetConfig`. Unknown fields are preserved, because the document is sent back. */
 export const configSchema = z.object({
   config: z.looseObject({
     version: z.number(),
@@ -42,10 +44,10 @@ export const configSchema = z.object({
 
 export type SetConfig = z.output<typeof configSchema>['config'];
 
-/** The answer to a search for one entry of the oplog. */
+/** The reply to a query for one oplog entry. */
 export const oplogSchema = z.object({ cursor: z.object({ firstBatch: z.array(z.object({ wall: z.date() })) }) });
 
-/** What one member has said last. */
+/** One member's latest view of the replica set. */
 export interface MemberView {
   readonly status: SetStatus;
   readonly config: SetConfig;
@@ -53,14 +55,14 @@ export interface MemberView {
   readonly own: SetStatus['members'][number];
 }
 
-/** By how many seconds the member is behind the primary; null if that is not known. */
+/** The member's lag behind the primary; null if unknown. */
 export function lagSecondsOf({ members }: SetStatus, member: string): number | null {
   const primary = members.find(({ stateStr }) => stateStr === 'PRIMARY')?.optimeDate;
   const own = members.find((each) => each.name === member)?.optimeDate;
   return primary === undefined || own === undefined ? null : Math.max(0, (primary.getTime() - own.getTime()) / 1000);
 }
 
-/** The answer of an arbiter to `hello`. It has no users, so with access control it answers nothing else. */
+/** An arbiter's reply to `hello`. Arbiters have no users, so under access control they allow nothing else. */
 export const arbiterSchema = z.object({
   arbiterOnly: z.literal(true),
   me: name,
@@ -72,9 +74,9 @@ export type ArbiterHello = z.output<typeof arbiterSchema>;
 
 const helloSchema = z.object({ secondary: z.boolean(), primary: z.optional(name), setVersion: z.number() });
 
-/** Whether the answer to `hello` shows the same state, primary and configuration as the view. */
-export function isAsBefore(answer: unknown, { own, status, config }: MemberView): boolean {
-  const { data: hello } = helloSchema.safeParse(answer);
+/** Whether a reply to `hello` shows the same state, primary and configuration as the view. */
+export function isUnchanged(reply: unknown, { own, status, config }: MemberView): boolean {
+  const { data: hello } = helloSchema.safeParse(reply);
   const primary = status.members.find(({ stateStr }) => stateStr === 'PRIMARY')?.name;
   return (
     hello?.secondary === (own.stateStr === 'SECONDARY') &&

@@ -12,11 +12,11 @@ import {
 import { durationText } from '../../platform/values/measure-text.js';
 import type { WatchedServer } from '../contract/engine.js';
 import { faulty } from '../contract/faults.js';
-import { DirectClient, Unanswered, type Access } from './client.js';
+import { DirectClient, ProbeFailure, type Access } from './client.js';
 import {
   arbiterSchema,
   configSchema,
-  isAsBefore,
+  isUnchanged,
   lagSecondsOf,
   oplogSchema,
   statusSchema,
@@ -27,27 +27,26 @@ import {
 import type { Document } from 'mongodb';
 import * as z from 'zod/mini';
 
-/** What the members of one group have in common. */
+/** State shared by the members of one group. */
 export interface ReplicaSet extends Access {
   readonly servers: readonly ServerId[];
   readonly members: Map<ServerId, MongoMember>;
 }
 
 const REPORT_MS = 10_000;
-/** A new connection costs more than a report. So a secondary gets one only with every so many reports. */
+/** New connections are expensive, so secondaries are tested with one only once in this many reports. */
 const SECONDARY_FACTOR = 6;
 const OPLOG_PERIOD_MS = 60_000;
-/** The priorities of MongoDB go up to this, and the higher one is preferred. In Quorate the lower one is. */
+/** MongoDB prefers higher priorities, whereas Quorate prefers lower ones. */
 const MAX_PRIORITY = 1000;
 const USUAL_STATES = new Set(['PRIMARY', 'SECONDARY']);
 
-/** One mongod. */
 export class MongoMember implements WatchedServer {
   readonly server: ServerId;
   readonly client: DirectClient;
-  /** Its name in the replica set; null until it has answered once. */
+  /** The member's name in the replica set; null until its first reply. */
   name: string | null = null;
-  /** Null while it does not answer, and for an arbiter. */
+  /** Null for an unreachable member or an arbiter. */
   view: MemberView | null = null;
   readonly #set: ReplicaSet;
   #report: { readonly result: ServerReport; readonly untilMs: number } | null = null;
@@ -61,18 +60,18 @@ export class MongoMember implements WatchedServer {
     this.client = new DirectClient(server, set);
   }
 
-  /** While `hello` says the same, the last report is good for some seconds. */
+  /** Reuses the last report for a few seconds, as long as `hello` shows no change. */
   async probe(timeoutMs: number): Promise<ProbeResult> {
     const { timers } = this.#set;
     const [view, report] = [this.view, this.#report];
-    if (view === null || report === null || timers.nowMs() >= report.untilMs) return this.look(timeoutMs);
+    if (view === null || report === null || timers.nowMs() >= report.untilMs) return this.refresh(timeoutMs);
     const hello = await this.client.run({ hello: 1 }, timeoutMs).catch((error: unknown) => error);
-    if (hello instanceof Unanswered) return ((this.view = null), hello.result);
-    return isAsBefore(hello, view) ? report.result : this.look(timeoutMs);
+    if (hello instanceof ProbeFailure) return ((this.view = null), hello.result);
+    return isUnchanged(hello, view) ? report.result : this.refresh(timeoutMs);
   }
 
-  /** Reads the whole state now. */
-  async look(timeoutMs: number): Promise<ProbeResult> {
+  /** Reads the full state, bypassing the cached report. */
+  async refresh(timeoutMs: number): Promise<ProbeResult> {
     const { timers, settings } = this.#set;
     const reportMs = Math.min(REPORT_MS, settings.stuck_after);
     try {
@@ -83,27 +82,27 @@ export class MongoMember implements WatchedServer {
       if (timers.nowMs() >= this.#oplog.dueAtMs) void this.#readOplog();
       const connectMs = reportMs * (view.own.stateStr === 'PRIMARY' ? 1 : SECONDARY_FACTOR);
       const isOpen = await this.#acceptsClients(connectMs, timeoutMs);
-      // This also finds a member that has just ended.
+      // This also detects a member that has just exited.
       const obstacle = await writeObstacle(this.client, view, timeoutMs);
       const result = this.#reportOf(view, isOpen ? obstacle : noConnections(view));
-      // The first reports of a replica may not know its primary by its address yet.
+      // A replica's first reports may not yet map its primary to an address.
       const isSettled = result.refusal === null && (result.role === 'master' || result.upstream !== null);
       this.#report = { result, untilMs: isSettled ? timers.nowMs() + reportMs : 0 };
       return this.#report.result;
     } catch (error) {
       this.view = null;
-      return error instanceof Unanswered ? error.result : { kind: 'loading' };
+      return error instanceof ProbeFailure ? error.result : { kind: 'loading' };
     }
   }
 
-  /** Null if its replica set has the members that the configuration has. */
+  /** Null if the replica set's members match the configured servers. */
   membersProblem(): string | null {
     const { servers, members } = this.#set;
     const hosts = this.view?.config.members.map(({ host }) => host).toSorted();
     const known = [...members.values()].flatMap(({ name }) => name ?? []);
     if (hosts === undefined || (hosts.length === servers.length && known.every((name) => hosts.includes(name))))
       return null;
-    return `The replica set ${this.view?.status.set} has the members ${hosts.slice(0, 10).join(', ')}, and these are not the ${servers.length} servers of the group. Compare servers with rs.conf()`;
+    return `The replica set ${this.view?.status.set} has the members ${hosts.slice(0, 10).join(', ')}, which do not match the ${servers.length} servers of the group. Compare servers with rs.conf()`;
   }
 
   onConnectionLost(): void {}
@@ -116,8 +115,8 @@ export class MongoMember implements WatchedServer {
     const { data: status } = statusSchema.safeParse(await this.client.run({ replSetGetStatus: 1 }, timeoutMs));
     const own = status?.members.find(({ self }) => self === true);
     if (status === undefined || own === undefined)
-      throw new Unanswered(faulty('other-engine', 'it does not tell its state'));
-    this.#demandSet(status.set);
+      throw new ProbeFailure(faulty('other-engine', 'it does not report its state'));
+    this.#requireSet(status.set);
     const known = this.view?.config;
     return {
       status,
@@ -126,13 +125,13 @@ export class MongoMember implements WatchedServer {
     };
   }
 
-  #demandSet(name: string): void {
+  #requireSet(name: string): void {
     const wanted = this.#set.settings.replica_set ?? name;
     if (name !== wanted)
-      throw new Unanswered(faulty('other-cluster', `its replica set has the name ${name}, not ${wanted}`));
+      throw new ProbeFailure(faulty('other-cluster', `its replica set is named ${name}, not ${wanted}`));
   }
 
-  /** A new connection that has worked is believed for `periodMs`. */
+  /** Success is cached for `periodMs`. */
   async #acceptsClients(periodMs: number, timeoutMs: number): Promise<boolean> {
     const nowMs = this.#set.timers.nowMs();
     if (nowMs - this.#connectedAtMs < periodMs) return true;
@@ -141,12 +140,12 @@ export class MongoMember implements WatchedServer {
     return isOpen;
   }
 
-  /** Rejects as `run` of its client. */
+  /** Rejects like `DirectClient.run`. */
   async readConfig(timeoutMs: number): Promise<SetConfig> {
     return configSchema.parse(await this.client.run({ replSetGetConfig: 1 }, timeoutMs)).config;
   }
 
-  /** The user may lack the right to read it. */
+  /** The user may not have permission to read the oplog. */
   async #readOplog(): Promise<void> {
     const dueAtMs = this.#set.timers.nowMs() + OPLOG_PERIOD_MS;
     this.#oplog = { ...this.#oplog, dueAtMs };
@@ -168,7 +167,7 @@ export class MongoMember implements WatchedServer {
   }
 
   #arbiterReport({ me, setName, primary }: ArbiterHello): ServerReport {
-    this.#demandSet(setName);
+    this.#requireSet(setName);
     [this.view, this.name] = [null, me];
     const details = { member: me, state: 'ARBITER', replica_set: setName };
     return { ...healthyReport(me, this.#serverOf(primary) ?? null), role: 'replica', priority: 0, details };
@@ -217,31 +216,29 @@ export class MongoMember implements WatchedServer {
     this.#unusualSinceMs = USUAL_STATES.has(stateStr) ? null : (this.#unusualSinceMs ?? timers.nowMs());
     if (this.#unusualSinceMs !== null) {
       const isStuck = timers.nowMs() - this.#unusualSinceMs > settings.stuck_after;
-      const text = `${name} has been ${stateStr} for more than ${durationText(settings.stuck_after)}. Read its log; restart it, or let it copy all data again`;
+      const text = `${name} has been ${stateStr} for more than ${durationText(settings.stuck_after)}. Check its log, then restart or resync it`;
       concerns.push({ word: stateStr.toLowerCase() || 'unknown', text: isStuck ? text : null });
     }
     const wantedSeconds = config.members.find(({ host }) => host === name)?.secondaryDelaySecs ?? 0;
-    const text = `${name} is more than ${durationText(settings.max_delay)} behind the primary. Look at its disk and its network`;
+    const text = `${name} is more than ${durationText(settings.max_delay)} behind the primary. Check its disk and network`;
     return 1000 * (lagSeconds - wantedSeconds) > settings.max_delay ? [...concerns, { word: 'lags', text }] : concerns;
   }
 }
 
-/** Whether a new client could write to a member. The role does not say that, and Quorate itself writes nothing. */
-
-/** What stands between a new client and its writes. */
+/** Why a new client could not write. The role does not reveal this, and Quorate makes no test writes. */
 export interface WriteObstacle extends Concern {
-  /** Null if only some writes wait. */
+  /** Null if only some writes are blocked. */
   readonly refusal: WriteRefusal | null;
 }
 
-/** Logs in on a new connection. Rejects with `Unanswered` if the member refuses the login, or if TLS fails. */
+/** Authenticates on a new connection. Rejects with `ProbeFailure` if authentication or TLS fails. */
 async function acceptsClients(server: ServerId, access: Access, timeoutMs: number): Promise<boolean> {
   const client = new DirectClient(server, access);
   try {
     await client.run({ ping: 1 }, timeoutMs);
     return true;
   } catch (error) {
-    const result = error instanceof Unanswered ? error.result : null;
+    const result = error instanceof ProbeFailure ? error.result : null;
     if (result?.kind === 'faulty' && result.fault !== 'other-engine') throw error;
     return false;
   } finally {
@@ -249,44 +246,44 @@ async function acceptsClients(server: ServerId, access: Access, timeoutMs: numbe
   }
 }
 
-/** For a member that answers only on the connection that the monitor has already. */
+/** For a member that responds only on the monitor's existing connection. */
 function noConnections({ own }: MemberView): WriteObstacle {
-  const text = `${own.name} accepts no new connections. Raise net.maxIncomingConnections and its limit of open files, or end idle clients`;
+  const text = `${own.name} accepts no new connections. Raise net.maxIncomingConnections and its open file limit, or disconnect idle clients`;
   return { refusal: 'no-connections', word: 'no connections', text };
 }
 
 const operationsSchema = z.object({ fsyncLock: z.literal(true) });
 /** 1 means that writes are allowed. */
 const blockSchema = z.object({ repl: z.object({ userWriteBlockMode: z.literal(2) }) });
-/** Without its largest sections. */
+/** Omits the largest sections. */
 const SERVER_STATUS = { serverStatus: 1, metrics: 0, wiredTiger: 0, tcmalloc: 0, locks: 0 };
 const noopSchema = z.object({ writePeriodicNoops: z.literal(true), periodicNoopIntervalSecs: z.number() });
 
-/** For replication, beyond the two periods in which an idle primary writes an entry to its oplog. */
+/** Time allowed for replication, on top of the two periods within which an idle primary writes a no-op. */
 const COMMIT_SECONDS = 10;
 
-/** Null if nothing keeps the member from writing. Rejects with `Unanswered`. */
+/** Null if nothing blocks writes. Rejects with `ProbeFailure`. */
 async function writeObstacle(client: DirectClient, view: MemberView, timeoutMs: number): Promise<WriteObstacle | null> {
   const { own, status, config } = view;
-  const ask = (command: Document): Promise<unknown> =>
+  const send = (command: Document): Promise<unknown> =>
     client
       .run(command, timeoutMs)
-      .catch((error: unknown) => (error instanceof Unanswered ? Promise.reject(error) : null));
-  if (operationsSchema.safeParse(await ask({ currentOp: 1, $ownOps: true })).success) {
-    const text = `${own.name} is locked against writes. When the backup has ended, run db.fsyncUnlock() on it`;
+      .catch((error: unknown) => (error instanceof ProbeFailure ? Promise.reject(error) : null));
+  if (operationsSchema.safeParse(await send({ currentOp: 1, $ownOps: true })).success) {
+    const text = `${own.name} is locked against writes. When the backup has finished, run db.fsyncUnlock() on it`;
     return { refusal: 'locked', word: 'locked', text };
   }
-  if (own.stateStr === 'PRIMARY' && blockSchema.safeParse(await ask(SERVER_STATUS)).success) {
-    const text = `${own.name} blocks the writes of users, as during a migration. To end that, run { setUserWriteBlockMode: 1, global: false } on it`;
+  if (own.stateStr === 'PRIMARY' && blockSchema.safeParse(await send(SERVER_STATUS)).success) {
+    const text = `${own.name} blocks user writes, as during a migration. To unblock them, run { setUserWriteBlockMode: 1, global: false } on it`;
     return { refusal: 'locked', word: 'locked', text };
   }
   const secondsSince = (time: Date | undefined): number =>
     time === undefined || status.date === undefined ? 0 : (status.date.getTime() - time.getTime()) / 1000;
   const { lastAppliedWallTime: applied, lastCommittedWallTime: committed } = status.optimes ?? {};
   if (own.stateStr !== 'PRIMARY' || secondsSince(committed) <= COMMIT_SECONDS) return null;
-  // Without these entries an idle primary cannot be told from one that hangs.
+  // Without periodic no-ops, an idle primary is indistinguishable from a hung one.
   const { data: noops } = noopSchema.safeParse(
-    await ask({ getParameter: 1, writePeriodicNoops: 1, periodicNoopIntervalSecs: 1 }),
+    await send({ getParameter: 1, writePeriodicNoops: 1, periodicNoopIntervalSecs: 1 }),
   );
   const timeoutSeconds = 2 * (noops?.periodicNoopIntervalSecs ?? Number.POSITIVE_INFINITY) + COMMIT_SECONDS;
   if (secondsSince(committed) <= timeoutSeconds) return null;

@@ -1,3 +1,5 @@
+// The engine for MongoDB replica sets, which elect their own primary.
+
 import { majorityOf } from '../../../sentinel/index.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
@@ -5,7 +7,6 @@ import { MONGODB_KEYS, mongodbDefaults } from './keys.js';
 import { MongoMember, type ReplicaSet } from './member.js';
 import { steerMongodb } from './steering.js';
 
-/** A replica set of MongoDB. It elects its primary itself. */
 export const mongodbKind: WatchedKind<'mongodb', typeof MONGODB_KEYS> = {
   name: 'mongodb',
   defaultPort: 27_017,

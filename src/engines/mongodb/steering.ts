@@ -1,18 +1,19 @@
+// Step-down, drain and priority changes through MongoDB's own commands. Nothing is forced, and votes never change.
+
 import { majorityOf, type ServerId } from '../../../sentinel/index.js';
 import { pause } from '../../platform/timers.js';
 import type { Steering } from '../contract/engine.js';
 import { lagSecondsOf, type MemberView } from './documents.js';
 import type { MongoMember, ReplicaSet } from './member.js';
 
-/** How long the primary waits for a successor to catch up, and how long it does not stand again, in seconds. */
+/** How long the primary waits for a successor to catch up, and how long it then stays unelectable. */
 const CATCH_UP_SECONDS = 10;
 const STEP_DOWN_SECONDS = 60;
-/** How long a drained member does not stand for election, unless it is restarted, in seconds. */
+/** How long a drained member stays unelectable, unless it restarts. */
 const FREEZE_SECONDS = 3600;
 const COMMAND_TIMEOUT_MS = 15_000;
 const ELECTION_TIMEOUT_MS = 35_000;
 
-/** Asks the replica set with its own commands. None of them is forced, and no vote is ever changed. */
 export function steerMongodb(set: ReplicaSet): Steering {
   const freeze = (server: ServerId, seconds: number) =>
     set.members.get(server)?.client.run({ replSetFreeze: seconds }, COMMAND_TIMEOUT_MS);
@@ -29,7 +30,7 @@ export function steerMongodb(set: ReplicaSet): Steering {
       const moved = stateOf(server) === 'PRIMARY' ? `${await stepDown(set)} ` : '';
       if (stateOf(server) !== 'SECONDARY') return `${moved}${server} cannot become primary.`;
       await freeze(server, FREEZE_SECONDS);
-      return `${moved}${server} does not stand for election.`;
+      return `${moved}${server} will not seek election.`;
     },
     undrain: async (server) => {
       if (stateOf(server) === 'SECONDARY') await freeze(server, 0);
@@ -43,30 +44,28 @@ interface Primary {
   readonly view: MemberView;
 }
 
-/** The one primary, or why nothing may be steered. */
+/** The single primary, or the reason why changes are refused. */
 function primaryOf({ members }: ReplicaSet): Primary | string {
   const all = [...members.values()];
   const [problem] = all.flatMap((member) => member.membersProblem() ?? []);
   const [primary, second] = all.flatMap((member) =>
     member.view?.own.stateStr === 'PRIMARY' ? [{ member, view: member.view }] : [],
   );
-  return (
-    problem ?? (second === undefined ? (primary ?? 'no member is primary') : 'two members say that they are primary')
-  );
+  return problem ?? (second === undefined ? (primary ?? 'no member is primary') : 'two members claim to be primary');
 }
 
 async function freshPrimary(set: ReplicaSet): Promise<Primary | string> {
-  await Promise.all([...set.members.values()].map((member) => member.look(1000)));
+  await Promise.all([...set.members.values()].map((member) => member.refresh(1000)));
   return primaryOf(set);
 }
 
-async function demandPrimary(set: ReplicaSet): Promise<Primary> {
+async function requirePrimary(set: ReplicaSet): Promise<Primary> {
   const primary = await freshPrimary(set);
   if (typeof primary === 'string') throw new Error(primary);
   return primary;
 }
 
-/** Writes with `w: majority` need a majority that has data: an arbiter is no help for them. */
+/** Writes with `w: majority` need data-bearing members, so arbiters do not count. */
 function whyNeeded(view: MemberView, name: string): string | null {
   const { status, config, own } = view;
   const voters = config.members.filter(({ votes }) => votes > 0).map(({ host }) => host);
@@ -78,7 +77,7 @@ function whyNeeded(view: MemberView, name: string): string | null {
   return own.name === name && successorsIn(view).length === 0 ? NO_SUCCESSOR : null;
 }
 
-const NO_SUCCESSOR = 'no secondary that may become primary has caught up';
+const NO_SUCCESSOR = 'no electable secondary has caught up';
 
 function successorsIn({ status, config }: MemberView): readonly string[] {
   const isNear = (name: string): boolean => (lagSecondsOf(status, name) ?? 0) <= CATCH_UP_SECONDS;
@@ -90,30 +89,30 @@ function successorsIn({ status, config }: MemberView): readonly string[] {
 }
 
 async function stepDown(set: ReplicaSet): Promise<string> {
-  const { member, view } = await demandPrimary(set);
+  const { member, view } = await requirePrimary(set);
   if (successorsIn(view).length === 0) throw new Error(NO_SUCCESSOR);
   await member.client.run(
     { replSetStepDown: STEP_DOWN_SECONDS, secondaryCatchUpPeriodSecs: CATCH_UP_SECONDS },
     COMMAND_TIMEOUT_MS,
   );
-  return `${await awaitPrimary(set, (server) => server !== member.server)} is the primary now.`;
+  return `${await awaitPrimary(set, (server) => server !== member.server)} is now the primary.`;
 }
 
-/** A member with the priority 0 keeps it. The votes stay as they are, so one change is enough. */
+/** Members with priority 0 retain it. Votes are unchanged, so one reconfiguration suffices. */
 async function setOrder(set: ReplicaSet, order: readonly ServerId[]): Promise<string> {
-  const { member } = await demandPrimary(set);
+  const { member } = await requirePrimary(set);
   const names = order.map((server) => set.members.get(server)?.name ?? null);
   if (new Set(order).size !== set.servers.length || order.length !== set.servers.length)
-    throw new Error(`name each of these servers once: ${set.servers.join(', ')}`);
-  if (names.includes(null)) throw new Error(`${order[names.indexOf(null)]} has never answered`);
+    throw new Error(`list each of these servers exactly once: ${set.servers.join(', ')}`);
+  if (names.includes(null)) throw new Error(`${order[names.indexOf(null)]} has never responded`);
   const config = await member.readConfig(COMMAND_TIMEOUT_MS);
   if (config.members.some(({ host, priority }) => host === names[0] && priority === 0))
-    throw new Error(`${order[0]} has the priority 0, so it may not become primary`);
+    throw new Error(`${order[0]} has priority 0, so it cannot become primary`);
   const members = config.members.map((each) => ({
     ...each,
     priority: each.priority === 0 ? 0 : names.length - names.indexOf(each.host),
   }));
-  if (members.some(({ priority }, place) => priority !== config.members[place]?.priority))
+  if (members.some(({ priority }, index) => priority !== config.members[index]?.priority))
     await member.client.run(
       { replSetReconfig: { ...config, members, version: config.version + 1 } },
       COMMAND_TIMEOUT_MS,
@@ -129,5 +128,5 @@ async function awaitPrimary(set: ReplicaSet, isWanted: (server: ServerId) => boo
     if (typeof primary !== 'string' && isWanted(primary.member.server)) return primary.member.server;
     await pause(set.timers, 50);
   }
-  throw new Error('it has taken the command, but has not elected that primary yet: see ts show server');
+  throw new Error('it accepted the command but has not elected that primary yet: see ts show server');
 }

@@ -17,7 +17,7 @@ export const postgresKind: LedKind<'postgres', typeof POSTGRES_KEYS> = {
   sharedTexts: ['postgres.when_alone', 'postgres.allow_from'],
   neededKeys: ['postgres', 'auth'],
   actionTimeoutMs: 5000,
-  ownProbes: 3,
+  localProbeFactor: 3,
   unfenceableMs: () => STANDBY_SILENCE_MS + FENCE_MARGIN_MS,
   acknowledgements: ({ postgres }) => postgres?.acknowledgements ?? 0,
   open: createPostgresEngine,

@@ -1,3 +1,5 @@
+// Tests a node end to end, as a new client: connects, publishes a message, and consumes it.
+
 import { randomUUID } from 'node:crypto';
 import type { ChannelModel } from 'amqplib';
 import type { Address } from '../../platform/endpoint/host-port.js';
@@ -15,10 +17,9 @@ export interface CanaryOptions {
   readonly timers: Timers;
 }
 
-/** Sends a message through one node as a new client does: it logs in, publishes, and takes the message from its queue. */
 export class Canary {
   readonly #options: CanaryOptions;
-  /** Destroys the connection. One that is blocked by an alarm cannot be closed in order. */
+  /** Destroys the connection, which cannot be closed gracefully while an alarm blocks it. */
   #end = new AbortController();
   #sending: Promise<string | null> | null = null;
 
@@ -26,7 +27,7 @@ export class Canary {
     this.#options = options;
   }
 
-  /** Why the message has not come through; null if it has. Never rejects. */
+  /** Resolves with the reason for a failure, or null. Never rejects. */
   send(timeoutMs: number): Promise<string | null> {
     return (this.#sending ??= this.#send(timeoutMs).finally(() => void (this.#sending = null)));
   }
@@ -37,15 +38,15 @@ export class Canary {
   }
 
   async #send(timeoutMs: number): Promise<string | null> {
-    const work = this.#travel().catch(errorMessage);
+    const work = this.#roundTrip().catch(errorMessage);
     const problem = await within({ timers: this.#options.timers, timeoutMs, work, onTimeout: () => LATE });
     this.close();
     return problem?.slice(0, 200) ?? null;
   }
 
-  async #travel(): Promise<string | null> {
+  async #roundTrip(): Promise<string | null> {
     const connection = await this.#connect();
-    // The call that is under way gets each error, too.
+    // Errors also reject the pending call.
     connection.on('error', () => undefined);
     const channel = (await connection.createConfirmChannel()).on('error', () => undefined);
     const { queue } = await channel.assertQueue(`quorate.canary.${randomUUID()}`, { exclusive: true, durable: false });
@@ -76,4 +77,4 @@ export class Canary {
   }
 }
 
-const LATE = 'it is not confirmed in time';
+const LATE = 'the confirmation timed out';

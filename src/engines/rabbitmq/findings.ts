@@ -1,16 +1,17 @@
+// Derives problems from one node's view of the cluster: membership, partitions, alarms and queue redundancy.
+
 import { majorityOf, type Concern } from '../../../sentinel/index.js';
 import type { ClusterView, Queue } from './management.js';
 
-/** What the configuration and the other nodes say. */
+/** What the configuration and the other nodes imply about the cluster. */
 export interface Expectation {
   readonly servers: number;
-  /** The names of the nodes that have answered at the addresses of the group. */
+  /** Names of the nodes that have responded at the group's addresses. */
   readonly names: readonly string[];
   /** Matches the queues that must survive the loss of a node. */
   readonly queues: RegExp;
 }
 
-/** What is wrong in the view of one node. */
 export function concernsOf(view: ClusterView, expected: Expectation): readonly Concern[] {
   const members = membersProblem(view, expected);
   const queues = queueProblems(copiesOf(view, expected.queues));
@@ -21,20 +22,22 @@ export function concernsOf(view: ClusterView, expected: Expectation): readonly C
   ];
 }
 
-/** Null if the node has the members that the configuration has. */
+/** Null if the cluster's members match the configured servers. */
 export function membersProblem({ overview, nodes }: ClusterView, expected: Expectation): string | null {
   const names = nodes.map(({ name }) => name).toSorted();
   if (names.length === expected.servers && expected.names.every((name) => names.includes(name))) return null;
-  return `The cluster of ${overview.node} has the nodes ${listOf(names)}, and these are not the ${expected.servers} servers of the group. Compare servers with rabbitmqctl cluster_status`;
+  return `The cluster of ${overview.node} has the nodes ${listOf(names)}, which do not match the ${expected.servers} servers of the group. Compare servers with rabbitmqctl cluster_status`;
 }
 
 /** The queues that would stop, or lose messages, without the node; null if there are none. */
 export function queuesNeeding(view: ClusterView, pattern: RegExp, node: string): string | null {
-  const needing = copiesOf(view, pattern).filter(({ whole, needed }) => whole.includes(node) && whole.length <= needed);
+  const needing = copiesOf(view, pattern).filter(
+    ({ inSync, needed }) => inSync.includes(node) && inSync.length <= needed,
+  );
   return needing.length === 0 ? null : listOf(needing.map(({ name }) => name));
 }
 
-/** How many queues with several copies have their leader on the node. */
+/** Counts the replicated queues that the node leads. */
 export function leadersOn({ queues }: ClusterView, node: string): number {
   const isReplicated = ({ members, slave_nodes }: Queue): boolean => members.length > 1 || slave_nodes.length > 0;
   return queues.filter((queue) => isReplicated(queue) && (queue.leader || queue.node) === node).length;
@@ -45,7 +48,7 @@ function ownConcerns({ overview: { node }, nodes }: ClusterView): readonly Conce
   if (own === undefined) return [];
   const alarm = (what: string, advice: string) => ({
     word: `${what} alarm`,
-    text: `${node} has a ${what} alarm, so publishers wait on all nodes. ${advice}`,
+    text: `${node} has a ${what} alarm, so publishers are blocked on all nodes. ${advice}`,
     stopsWrites: true as const,
   });
   const partition = `${node} is partitioned from ${listOf(own.partitions)}. Choose the side that you trust, and restart the nodes of the other side`;
@@ -53,16 +56,16 @@ function ownConcerns({ overview: { node }, nodes }: ClusterView): readonly Conce
   return [
     ...(own.partitions.length > 0 ? [{ word: 'partitioned', text: partition }] : []),
     ...(own.mem_alarm ? [alarm('memory', 'Consume or purge queues, or raise vm_memory_high_watermark')] : []),
-    ...(own.disk_free_alarm ? [alarm('disk', 'Make room on its disk')] : []),
+    ...(own.disk_free_alarm ? [alarm('disk', 'Free up disk space')] : []),
     ...(missing.length > 0 ? [{ word: null, text: `${node} does not see ${listOf(missing)} running` }] : []),
   ];
 }
 
-/** Where a queue is. */
+/** The replicas of one queue. */
 interface Copies {
   readonly name: string;
-  /** The nodes that run and have all its messages, and how many of them it needs. */
-  readonly whole: readonly string[];
+  /** The running nodes that have all messages, and how many of them the queue needs. */
+  readonly inSync: readonly string[];
   readonly needed: number;
   readonly hasLateMirror: boolean;
 }
@@ -72,12 +75,12 @@ function copiesOf({ queues, nodes }: ClusterView, pattern: RegExp): readonly Cop
   const lasting = queues.filter(({ name, exclusive, auto_delete }) => !exclusive && !auto_delete && pattern.test(name));
   return lasting.flatMap(({ name, vhost, type, node, members, online, slave_nodes, synchronised_slave_nodes }) => {
     const isClassic = type === 'classic';
-    // The statistics of a new queue come some seconds later.
+    // Statistics for a new queue take a few seconds to appear.
     if (!isClassic && members.length === 0) return [];
     const holders = isClassic ? [node, ...synchronised_slave_nodes] : online.length > 0 ? online : members;
     return {
       name: vhost === '/' ? name : `${vhost}/${name}`,
-      whole: holders.filter((holder) => running.has(holder)),
+      inSync: holders.filter((holder) => running.has(holder)),
       needed: isClassic ? 1 : majorityOf(members.length),
       hasLateMirror: slave_nodes.some((mirror) => !synchronised_slave_nodes.includes(mirror)),
     };
@@ -85,21 +88,21 @@ function copiesOf({ queues, nodes }: ClusterView, pattern: RegExp): readonly Cop
 }
 
 function queueProblems(queues: readonly Copies[]): readonly string[] {
-  const problems: readonly (readonly [isSo: (queue: Copies) => boolean, what: string, advice: string])[] = [
+  const problems: readonly (readonly [matches: (queue: Copies) => boolean, what: string, advice: string])[] = [
     [
-      ({ whole, needed }) => whole.length < needed,
-      'do not work, because too few of their nodes run',
+      ({ inSync, needed }) => inSync.length < needed,
+      'are unavailable because too few of their nodes are running',
       'Start those nodes',
     ],
     [
-      ({ whole, needed }) => whole.length === needed,
+      ({ inSync, needed }) => inSync.length === needed,
       'stop if one more node fails',
-      'Start their missing nodes, give them more copies, or leave them out of rabbitmq.queues',
+      'Start their missing nodes, add replicas, or exclude them from rabbitmq.queues',
     ],
     [({ hasLateMirror }) => hasLateMirror, 'have mirrors that are not synchronised', 'Run rabbitmqctl sync_queue'],
   ];
-  return problems.flatMap(([isSo, what, advice]) => {
-    const names = queues.filter(isSo).map(({ name }) => name);
+  return problems.flatMap(([matches, what, advice]) => {
+    const names = queues.filter(matches).map(({ name }) => name);
     return names.length === 0 ? [] : `These queues ${what}: ${listOf(names)}. ${advice}`;
   });
 }

@@ -1,3 +1,5 @@
+// Configuration keys of a group with `engine: rabbitmq`.
+
 import * as z from 'zod/mini';
 import { portNumber } from '../../platform/values/address.js';
 import { optional, optionalList, withDefault } from '../../platform/values/key.js';
@@ -20,8 +22,12 @@ const NO_PATTERN = { problem: 'is not a regular expression', hint: "a pattern in
 
 const rabbitmq = z.strictObject({
   management_port: withDefault(portNumber, 15_672, 'Port of the management plugin, on each node.'),
-  distribution_port: withDefault(portNumber, 25_672, 'Port between the nodes. A paused node has only this one open.'),
-  cluster_name: optional(text('a name'), 'any name', 'The name that the cluster must have.'),
+  distribution_port: withDefault(
+    portNumber,
+    25_672,
+    'Port for inter-node traffic. A paused node has only this one open.',
+  ),
+  cluster_name: optional(text('a name'), 'any name', 'Expected name of the cluster.'),
   vhost: withDefault(text('a name'), '/', 'The virtual host in which the canary message is sent.'),
   queues: withDefault(
     pattern,
@@ -31,21 +37,18 @@ const rabbitmq = z.strictObject({
   check_interval: withDefault(
     duration('500ms', '10m'),
     '10s',
-    'Time between two looks at nodes and queues, and between two canary messages.',
+    'Interval between checks of nodes and queues, and between canary messages.',
   ),
   upgrade_command: optionalList(
     text('an argument'),
-    'How the monitor runs `rabbitmq-upgrade` for `ts drain`. Without it: `/usr/lib/rabbitmq/bin/rabbitmq-upgrade`.',
+    'Command that runs `rabbitmq-upgrade` for `ts drain`. Default: `/usr/lib/rabbitmq/bin/rabbitmq-upgrade`.',
   ),
 });
 
-/** The keys of a group with `engine: rabbitmq`. */
 export const RABBITMQ_KEYS = { rabbitmq: z.optional(rabbitmq) };
 
-/** The values below `rabbitmq:`. */
 export type RabbitmqSettings = z.output<typeof rabbitmq>;
 
-/** The same for a group that has none of them. */
 export function rabbitmqDefaults(): RabbitmqSettings {
   return rabbitmq.parse({});
 }

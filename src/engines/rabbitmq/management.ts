@@ -1,3 +1,5 @@
+// Reads nodes and queues from RabbitMQ's management API.
+
 import * as z from 'zod/mini';
 import { parseJson } from '../../platform/json.js';
 import { faulty } from '../contract/faults.js';
@@ -5,7 +7,7 @@ import type { NoReport, WebClient } from '../http/web-client.js';
 
 const { catch: orElse } = z;
 const name = z.string().check(z.maxLength(300));
-/** RabbitMQ leaves out what it has not measured yet, or writes something else in its place. */
+/** RabbitMQ omits values that it has not measured yet, or substitutes a placeholder. */
 const names = orElse(z.array(name), []);
 const flag = orElse(z.boolean(), false);
 
@@ -32,7 +34,7 @@ const queueSchema = z.object({
   synchronised_slave_nodes: names,
 });
 
-/** What one node says of the cluster. */
+/** The cluster as one node sees it. */
 export interface ClusterView {
   readonly kind: 'view';
   readonly overview: z.output<typeof overviewSchema>;
@@ -42,10 +44,10 @@ export interface ClusterView {
 
 export type Queue = z.output<typeof queueSchema>;
 
-/** Asks one node. Never rejects. */
+/** Never rejects. */
 export async function readView(web: WebClient, timeoutMs: number): Promise<ClusterView | NoReport> {
-  const read = <T>(path: string, shape: z.ZodMiniType<T>, fields: object) =>
-    readDocument(web, `${path}?columns=${Object.keys(fields).join(',')}`, shape, timeoutMs);
+  const read = <T>(path: string, schema: z.ZodMiniType<T>, fields: object) =>
+    readDocument(web, `${path}?columns=${Object.keys(fields).join(',')}`, schema, timeoutMs);
   const overview = await read('/api/overview', overviewSchema, overviewSchema.shape);
   if (overview.kind !== 'document') return overview;
   const nodes = await read('/api/nodes', z.array(nodeSchema), nodeSchema.shape);
@@ -55,25 +57,25 @@ export async function readView(web: WebClient, timeoutMs: number): Promise<Clust
   return { kind: 'view', overview: overview.value, nodes: nodes.value, queues: queues.value };
 }
 
-/** Asks for something that the node knows without the others. Null if it has answered. */
+/** Makes a request that the node can serve without its peers. Returns null on success. */
 export async function ping(web: WebClient, timeoutMs: number): Promise<NoReport | null> {
-  const answer = await readDocument(web, '/api/whoami', z.object({ name }), timeoutMs);
-  return answer.kind === 'document' ? null : answer;
+  const reply = await readDocument(web, '/api/whoami', z.object({ name }), timeoutMs);
+  return reply.kind === 'document' ? null : reply;
 }
 
 async function readDocument<T>(
   web: WebClient,
   path: string,
-  shape: z.ZodMiniType<T>,
+  schema: z.ZodMiniType<T>,
   timeoutMs: number,
 ): Promise<{ readonly kind: 'document'; readonly value: T } | NoReport> {
-  const answer = await web.ask(path, timeoutMs);
-  if (answer.kind !== 'page') return answer;
-  if (answer.status === 401 && /Not (?:management|monitor|admin)/.test(answer.text))
-    return faulty('no-permission', 'the user lacks a tag: run rabbitmqctl set_user_tags USER monitoring');
-  if (answer.status === 401) return faulty('wrong-password', 'it does not accept the login: check auth');
-  if (answer.status >= 500) return { kind: 'loading' };
-  const { data: value } = shape.safeParse(parseJson(answer.text));
-  const detail = 'its management port does not answer as RabbitMQ does: check rabbitmq.management_port';
+  const reply = await web.send(path, timeoutMs);
+  if (reply.kind !== 'page') return reply;
+  if (reply.status === 401 && /Not (?:management|monitor|admin)/.test(reply.text))
+    return faulty('no-permission', 'the user is missing a tag: run rabbitmqctl set_user_tags USER monitoring');
+  if (reply.status === 401) return faulty('wrong-password', 'authentication failed: check auth');
+  if (reply.status >= 500) return { kind: 'loading' };
+  const { data: value } = schema.safeParse(parseJson(reply.text));
+  const detail = 'its management port does not respond like RabbitMQ: check rabbitmq.management_port';
   return value === undefined ? faulty('other-engine', detail) : { kind: 'document', value };
 }

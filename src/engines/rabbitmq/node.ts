@@ -1,3 +1,5 @@
+// Probes one RabbitMQ node. Every probe checks liveness; nodes, queues and the canary are checked less often.
+
 import { readFile } from 'node:fs/promises';
 import { healthyReport, type Concern, type ProbeResult, type ServerId } from '../../../sentinel/index.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
@@ -12,7 +14,7 @@ import { concernsOf, leadersOn, type Expectation } from './findings.js';
 import type { RabbitmqSettings } from './keys.js';
 import { ping, readView, type ClusterView } from './management.js';
 
-/** What the nodes of one group have in common. */
+/** State shared by the nodes of one group. */
 export interface Cluster extends Caller {
   readonly auth: Auth | null;
   readonly tls: PreparedTls | null;
@@ -21,28 +23,27 @@ export interface Cluster extends Caller {
   readonly nodes: Map<ServerId, RabbitNode>;
 }
 
-/** A node that waits for a lost one answers such questions late, in ms. */
-const LOOK_TIMEOUT_MS = 5000;
+/** Generous, because a node responds slowly while it waits for a lost peer. */
+const REFRESH_TIMEOUT_MS = 5000;
 
-const MAINTENANCE = faulty('maintenance', 'it takes no clients: it is drained, or is just starting or stopping');
+const MAINTENANCE = faulty('maintenance', 'it accepts no clients: it is drained, starting or stopping');
 
-/** One node. Each probe asks whether it answers; nodes, queues and the canary are looked at less often. */
 export class RabbitNode implements WatchedServer {
   readonly web: WebClient;
-  /** Null until it has answered once. */
+  /** Null until the first response. */
   name: string | null = null;
-  /** Null while it does not answer. */
+  /** Null while the node is unreachable. */
   view: ClusterView | null = null;
-  /** Whether it is known not to serve. */
-  isAway = false;
+  /** True only if the node is known not to be serving. */
+  isOutOfService = false;
   readonly #server: ServerId;
   readonly #cluster: Cluster;
   readonly #canary: Canary;
   #failure: NoReport | null = null;
   #canaryProblem: string | null = null;
   #settingProblem: string | null = null;
-  #looking: Promise<void> | null = null;
-  #lookAtMs = 0;
+  #refreshing: Promise<void> | null = null;
+  #refreshAtMs = 0;
   #isClosed = false;
 
   constructor(server: ServerId, cluster: Cluster) {
@@ -54,14 +55,14 @@ export class RabbitNode implements WatchedServer {
     this.#canary = new Canary({ ...cluster, address, vhost });
   }
 
-  /** Its view, if its last look has worked. */
+  /** Null if the last refresh failed. */
   get freshView(): ClusterView | null {
     return this.#failure === null ? this.view : null;
   }
 
   async probe(timeoutMs: number): Promise<ProbeResult> {
     const result = await this.#probe(timeoutMs);
-    this.isAway =
+    this.isOutOfService =
       result.kind === 'refused' || (result.kind === 'faulty' && ['maintenance', 'paused'].includes(result.fault));
     return result;
   }
@@ -70,19 +71,19 @@ export class RabbitNode implements WatchedServer {
     const { timers } = this.#cluster;
     const silence = await ping(this.web, timeoutMs);
     if (silence !== null) {
-      [this.view, this.#lookAtMs] = [null, 0];
+      [this.view, this.#refreshAtMs] = [null, 0];
       return silence.kind === 'refused' ? this.#whyRefused(timeoutMs / 4) : silence;
     }
-    const looking = timers.nowMs() >= this.#lookAtMs ? this.look() : Promise.resolve();
+    const refreshing = timers.nowMs() >= this.#refreshAtMs ? this.refresh() : Promise.resolve();
     if (this.view === null)
-      await within({ timers, timeoutMs: timeoutMs / 4, work: looking, onTimeout: () => undefined });
+      await within({ timers, timeoutMs: timeoutMs / 4, work: refreshing, onTimeout: () => undefined });
     if (this.#failure?.kind === 'faulty') return this.#failure;
     return this.view === null ? { kind: 'loading' } : this.#reportOf(this.view);
   }
 
-  /** Reads the nodes and queues now, and sends a canary afterwards. */
-  look(): Promise<void> {
-    return (this.#looking ??= this.#look().finally(() => void (this.#looking = null)));
+  /** Reads the nodes and queues, then sends a canary. */
+  refresh(): Promise<void> {
+    return (this.#refreshing ??= this.#refresh().finally(() => void (this.#refreshing = null)));
   }
 
   expectation(): Expectation {
@@ -99,27 +100,27 @@ export class RabbitNode implements WatchedServer {
     return Promise.resolve(this.#canary.close());
   }
 
-  async #look(): Promise<void> {
+  async #refresh(): Promise<void> {
     const { timers, settings, address } = this.#cluster;
-    const found = await readView(this.web, LOOK_TIMEOUT_MS);
-    this.#lookAtMs = timers.nowMs() + settings.check_interval;
+    const found = await readView(this.web, REFRESH_TIMEOUT_MS);
+    this.#refreshAtMs = timers.nowMs() + settings.check_interval;
     this.#failure = found.kind === 'view' ? (this.#otherName(found) ?? (await this.#whyClosed(found))) : found;
     if (this.#failure?.kind === 'faulty')
-      [this.view, this.#canaryProblem, this.#lookAtMs] = [null, null, timers.nowMs() + 1000];
+      [this.view, this.#canaryProblem, this.#refreshAtMs] = [null, null, timers.nowMs() + 1000];
     if (found.kind !== 'view' || this.#failure !== null || this.#isClosed) return;
     this.view = found;
     if (address === splitAddress(this.#server).host) this.#settingProblem = await settingProblem(found);
     void this.#canary
-      .send(Math.min(LOOK_TIMEOUT_MS, 0.9 * settings.check_interval))
+      .send(Math.min(REFRESH_TIMEOUT_MS, 0.9 * settings.check_interval))
       .then((problem) => void (this.#canaryProblem = problem));
   }
 
   #otherName({ overview: { cluster_name: name } }: ClusterView): NoReport | null {
     const wanted = this.#cluster.settings.cluster_name ?? name;
-    return name === wanted ? null : faulty('other-cluster', `its cluster has the name ${name}, not ${wanted}`);
+    return name === wanted ? null : faulty('other-cluster', `its cluster is named ${name}, not ${wanted}`);
   }
 
-  /** In maintenance mode a node closes the port of its clients, and may keep that of the management. */
+  /** In maintenance mode a node closes its client port, but may leave the management port open. */
   async #whyClosed({ overview }: ClusterView): Promise<NoReport | null> {
     this.name = overview.node;
     return (await portState(splitAddress(this.#server), 1000, this.#cluster.timers)) === 'refused' ? MAINTENANCE : null;
@@ -129,8 +130,8 @@ export class RabbitNode implements WatchedServer {
     const { node, rabbitmq_version: version, cluster_name: cluster } = view.overview;
     const own = view.nodes.find(({ name }) => name === node);
     const isAlarmed = view.nodes.some(({ mem_alarm, disk_free_alarm }) => mem_alarm || disk_free_alarm);
-    const canary = `A canary message does not come through ${node}: ${this.#canaryProblem}`;
-    const late = `${node} does not say how its cluster is: look at it with rabbitmqctl cluster_status`;
+    const canary = `A canary message failed on ${node}: ${this.#canaryProblem}`;
+    const late = `${node} does not report its cluster status: run rabbitmqctl cluster_status`;
     const concerns: Concern[] = [
       ...concernsOf(view, this.expectation()),
       ...(this.#canaryProblem === null
@@ -149,7 +150,7 @@ export class RabbitNode implements WatchedServer {
     return { ...healthyReport(node, null), refusal, concerns, details };
   }
 
-  /** A node that has stopped serving on purpose still has the port on which it hears the others. */
+  /** A node that has deliberately stopped serving still listens on its distribution port. */
   async #whyRefused(timeoutMs: number): Promise<NoReport> {
     const { timers, settings, nodes } = this.#cluster;
     const { host, port } = splitAddress(this.#server);
@@ -164,12 +165,12 @@ export class RabbitNode implements WatchedServer {
       ? MAINTENANCE
       : faulty(
           'paused',
-          'it runs, but does not serve: it is starting, or waits for a majority of the nodes (pause_minority)',
+          'it is running but not serving: it is starting, or waiting for a majority of the nodes (pause_minority)',
         );
   }
 }
 
-/** The management API does not show this setting. So the monitor on the node's own host reads its files, if it may. */
+/** The management API does not expose `pause_minority`, so the local monitor reads the node's files if permitted. */
 async function settingProblem({ overview, nodes }: ClusterView): Promise<string | null> {
   if (nodes.length < 3 || !overview.rabbitmq_version.startsWith('3.')) return null;
   const files = nodes.find(({ name }) => name === overview.node)?.config_files ?? [];
@@ -177,5 +178,5 @@ async function settingProblem({ overview, nodes }: ClusterView): Promise<string 
     files.filter((file) => /\.conf(?:ig)?$/.test(file)).map((file) => readFile(file, 'utf8').catch(() => null)),
   );
   if (texts.length === 0 || texts.some((text) => text === null || /^[^#%\n]*pause_minority/m.test(text))) return null;
-  return `${overview.node} would go on alone in a partition. Set cluster_partition_handling = pause_minority in its rabbitmq.conf`;
+  return `${overview.node} would keep serving in a minority partition. Set cluster_partition_handling = pause_minority in its rabbitmq.conf`;
 }

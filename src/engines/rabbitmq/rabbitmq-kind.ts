@@ -1,3 +1,5 @@
+// The engine for RabbitMQ clusters, in which all nodes are active and each queue elects its own leader.
+
 import { majorityOf } from '../../../sentinel/index.js';
 import type { WatchedKind } from '../contract/engine-kind.js';
 import { prepareTls } from '../http/prepare-tls.js';
@@ -5,7 +7,6 @@ import { RABBITMQ_KEYS, rabbitmqDefaults } from './keys.js';
 import { RabbitNode, type Cluster } from './node.js';
 import { steerRabbitmq } from './steering.js';
 
-/** A cluster of RabbitMQ. All its nodes work; it elects a leader for each queue itself. */
 export const rabbitmqKind: WatchedKind<'rabbitmq', typeof RABBITMQ_KEYS> = {
   name: 'rabbitmq',
   defaultPort: 5672,

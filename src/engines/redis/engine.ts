@@ -1,3 +1,5 @@
+// Creates the Redis engine for one group, with the state that its servers share.
+
 import { AppError } from '../../platform/errors.js';
 import type { Engine } from '../contract/engine.js';
 import type { Profiles } from './audit/fit.js';
@@ -6,23 +8,19 @@ import { createRedisServer } from './server.js';
 import { MasterLimits, type MasterLimitsOptions } from './limits/master-limits.js';
 import { prepareTls, type RedisTls } from './connection/socket.js';
 
-/** What the supervisor needs to speak with every server of a group. */
 export interface RedisEngineOptions extends MasterLimitsOptions {
   readonly auth: RedisAuth;
   readonly tls: RedisTls | null;
   /** How the connections show up in `CLIENT LIST`. */
   readonly clientName: string;
   readonly localAddress?: string | undefined;
-  /** Whether the monitors fence and open the servers. Default: false. */
+  /** False (the default) in a watched group, whose servers must never be reconfigured. */
   readonly hasLeases?: boolean;
-  /** Whether the servers are checked from time to time for what a failover needs. Default: false. */
+  /** Whether to check periodically that the servers could fail over. Default: false. */
   readonly isAudited?: boolean;
 }
 
-/**
- * The engine for Redis 6.2.7 and later. Throws an AppError `E_CONFIG` when a certificate or key cannot be read; nothing
- * else here ever throws.
- */
+/** Throws `E_CONFIG` if a certificate or key cannot be read. */
 export function createRedisEngine(options: RedisEngineOptions): Engine {
   const tls = options.tls === null ? null : readTls(options.tls);
   const profiles: Profiles = new Map();
@@ -52,7 +50,7 @@ function readTls(tls: RedisTls) {
     return prepareTls(tls);
   } catch (cause) {
     throw new AppError('E_CONFIG', 'the TLS certificate, key or CA of the redis engine cannot be read', {
-      hint: 'Give PEM texts, and a key that belongs to the certificate.',
+      hint: 'Use PEM format, and a key that matches the certificate.',
       cause,
     });
   }

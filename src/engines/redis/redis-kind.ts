@@ -1,3 +1,5 @@
+// The engine for Redis 6.2.7 and later.
+
 import { withDefault } from '../../platform/values/key.js';
 import { wholeSeconds } from '../../platform/values/quantity.js';
 import type { LedKind } from '../contract/engine-kind.js';
@@ -7,14 +9,13 @@ const keys = {
   replica_timeout: withDefault(
     wholeSeconds('1s', '10m'),
     '10s',
-    'A replica counts as healthy if it has answered the master within this time.',
+    'A replica counts as healthy if it has responded to the master within this time.',
   ),
 };
 
-/** A master counts its healthy replicas once a second, and their silence in whole seconds. */
+/** A master counts its healthy replicas once a second, and measures their lag in whole seconds. */
 const COUNT_PERIOD_MS = 2000;
 
-/** What the rest of Quorate knows about Redis before it talks to a server. */
 export const redisKind: LedKind<'redis', typeof keys> = {
   name: 'redis',
   defaultPort: 6379,

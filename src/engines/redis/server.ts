@@ -1,11 +1,13 @@
+// Implements the engine contract for one Redis server, by running probes and actions on its session.
+
 import type { ActionResult, ProbeResult, ServerId } from '../../../sentinel/index.js';
 import type { Advice, EngineServer, FenceResult } from '../contract/engine.js';
 import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { adviceFor, adviseOn } from './advice.js';
-import { dismiss, endScript, fence, unfence } from './actions/fence.js';
+import { dismiss, killScript, fence, unfence } from './actions/fence.js';
 import { audit, createAuditor, type AuditOptions } from './audit/audit.js';
 import type { Profiles } from './audit/fit.js';
-import { copyDivergedWrites, meansOf } from './copy/copy-diverged-writes.js';
+import { copyDivergedWrites, copyContextOf } from './copy/copy-diverged-writes.js';
 import { follow } from './actions/follow.js';
 import type { Failure } from './connection/failure.js';
 import { hold, resume } from './actions/switchover.js';
@@ -16,25 +18,24 @@ import { promote } from './actions/promote.js';
 import { createSession, type RedisPeer, type Session, type SessionOptions } from './session/session.js';
 
 export interface RedisServerOptions extends Omit<SessionOptions, 'address'> {
-  /** The address from which connections are made. Absent: the kernel chooses. */
+  /** The source address for connections. By default the kernel chooses. */
   readonly localAddress?: string | undefined;
   readonly server: ServerId;
-  /** Whether its reports have the findings of audits. */
+  /** Whether reports include audit findings. */
   readonly isAudited: boolean;
   readonly profiles: Profiles;
   readonly limits: MasterLimits;
 }
 
-/** The part of its timeout that a promotion or an unfence may lose to a slow disk. */
-const SAVE_PART = 0.1;
+/** The share of its timeout that a promotion or unfence may spend waiting for the disk. */
+const SAVE_FRACTION = 0.1;
 
-/** One Redis server, seen through one connection. */
 export function createRedisServer({ server, isAudited, limits, ...options }: RedisServerOptions): EngineServer {
   const access = { ...options, server, address: { ...splitAddress(server), localAddress: options.localAddress } };
   const session = createSession(access);
   const withFindings = createAuditor({ server, timers: options.timers, audit: (request) => audit(access, request) });
-  const look = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
-    const result = await session.run({ kind: 'question', timeoutMs, task, otherwise: (failure) => failure.result });
+  const query = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ProbeResult>): Promise<ProbeResult> => {
+    const result = await session.run({ kind: 'query', timeoutMs, task, otherwise: (failure) => failure.result });
     return isAudited ? withFindings(result) : result;
   };
   const act = async (timeoutMs: number, task: (peer: RedisPeer) => Promise<ActionResult>): Promise<ActionResult> => {
@@ -43,10 +44,14 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
   };
   return {
     server,
-    probe: (timeoutMs) => look(timeoutMs, probe),
-    pulse: (timeoutMs) => look(timeoutMs, pulse),
+    probe: (timeoutMs) => query(timeoutMs, probe),
+    pulse: (timeoutMs) => query(timeoutMs, pulse),
     promote: ({ timeoutMs, ...request }) => {
-      const target = { ...request, limits: limits.of(server), saveLimits: limits.saver(server, SAVE_PART * timeoutMs) };
+      const target = {
+        ...request,
+        limits: limits.of(server),
+        saveLimits: limits.saver(server, SAVE_FRACTION * timeoutMs),
+      };
       return act(timeoutMs, (peer) => promote(peer, target));
     },
     fence: async ({ timeoutMs, saveTimeoutMs }) => {
@@ -55,7 +60,7 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
       const result = await session.run({ kind: 'action', timeoutMs, mayBeLate: true, task, otherwise: notFenced });
       return result.isDone ? result : { ...result, reason: `${server} ${result.reason}` };
     },
-    interrupt: (timeoutMs) => endScript(access, timeoutMs),
+    interrupt: (timeoutMs) => killScript(access, timeoutMs),
     leave: (timeoutMs) => act(timeoutMs, (peer) => promote(peer, { opens: false, limits: null })),
     dismiss: (timeoutMs) => act(timeoutMs, dismiss),
     unfence: async ({ timeoutMs, isWanted }) => {
@@ -64,7 +69,7 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
       const task = async (peer: RedisPeer): Promise<ActionResult> => {
         const found = limitsIn(await peer.link.call(...READ_LIMITS));
         if (found !== null && !isFence(found)) {
-          await limits.saver(server, SAVE_PART * timeoutMs)(found);
+          await limits.saver(server, SAVE_FRACTION * timeoutMs)(found);
           given = limits.of(server);
         }
         return unfence(peer, given, isWanted);
@@ -75,13 +80,13 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
     },
     follow: (master, { keepsClients, timeoutMs }) =>
       act(timeoutMs, (peer) => follow(peer, { master, keepsClients, auth: options.auth })),
-    copyDivergedWrites: (request) => copyDivergedWrites(meansOf({ session, request, options, server })),
+    copyDivergedWrites: (request) => copyDivergedWrites(copyContextOf({ session, request, options, server })),
     advise: (timeoutMs) => advise(session, access, timeoutMs),
     hold: (forMs, timeoutMs) => act(timeoutMs, (peer) => hold(peer, forMs)),
     resume: ({ dismissesClients, timeoutMs }) => act(timeoutMs, (peer) => resume(peer, dismissesClients)),
     onConnectionLost: (listener) => session.onLost(listener),
     onProcess: (listener) => {
-      session.onMet(({ processId }) => {
+      session.onIdentified(({ processId }) => {
         if (processId !== null) listener(processId);
       });
     },
@@ -94,7 +99,7 @@ export function createRedisServer({ server, isAudited, limits, ...options }: Red
 
 async function advise(session: Session, access: AuditOptions, timeoutMs: number): Promise<readonly Advice[]> {
   const [advice, { setup }] = await Promise.all([
-    session.run({ kind: 'question', timeoutMs, task: adviseOn, otherwise: adviceFor }),
+    session.run({ kind: 'query', timeoutMs, task: adviseOn, otherwise: adviceFor }),
     audit(access, { triesWrite: false }),
   ]);
   const found = (setup ?? []).map(({ problem, hint, cause }) => ({

@@ -13,7 +13,7 @@ export function actedOnAtHome({ seed, monitors, servers, settings, faults, lasti
   const random = createSeededRandom(seed + HOME_SEED);
   const size = { monitors, servers, lengthMs: settings.lease?.lengthMs ?? 1000, downAfterMs: 1000 };
   return {
-    settings: { ...settings, actsFrom: 'own-host', ownProbes: OWN_PROBES },
+    settings: { ...settings, actsFrom: 'own-host', localProbeFactor: OWN_PROBES },
     faults: random.chance(500) ? [...faults, ...outliveLeader(random, size)] : faults,
     lastingTrouble: lastingTrouble === null ? null : bearable(lastingTrouble, servers),
   };

@@ -64,7 +64,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         expect(master.id).to.equal(toMaster.server);
       });
 
-      it('reports a replica, its master, and the same history', async () => {
+      it('reports a replica, its master, and the same lineage', async () => {
         const { master, toMaster, toReplica } = await startPair();
         const report = answered(await toReplica.probe(TIMEOUT_MS));
         expect(report.role).to.equal('replica');
@@ -89,7 +89,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         expect(await attach(master.id).probe(TIMEOUT_MS)).to.deep.equal({ kind: 'refused' });
       });
 
-      it('reports `silent` for a stopped process within the limit, and a normal answer when the process continues', async () => {
+      it('reports `silent` for a stopped process within the timeout, and recovers when it continues', async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
         answered(await server.probe(TIMEOUT_MS));
@@ -113,7 +113,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         expect(again.instance).to.not.equal(instance);
       });
 
-      it('reports a lost connection at once when the process is killed', async () => {
+      it('reports a lost connection immediately when the process is killed', async () => {
         const master = await fixture.startMaster();
         const server = attach(master.id);
         answered(await server.probe(TIMEOUT_MS));
@@ -175,7 +175,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
         expect(notDone(await toReplica.promote(PROMOTE))).to.include(replica.id);
       });
 
-      it('fails within its limit when the server does not answer', async () => {
+      it('fails within its timeout when the server does not respond', async () => {
         const { replica, toReplica } = await startPair();
         await replica.kill('SIGSTOP');
         expect(notDone(await toReplica.promote({ ...PROMOTE, timeoutMs: 150 }))).to.include('150 ms');
@@ -228,7 +228,7 @@ export function describeEngine({ name, hasData, heldWrites }: LedKind, fixture: 
       });
     });
 
-    it('allows a move of the role step by step without a lost write', async () => {
+    it('allows a step-by-step switchover without losing a write', async () => {
       const { master, replica, toMaster, toReplica } = await startPair();
       await master.write('before');
       const held = done(await toMaster.hold(TIMEOUT_MS, TIMEOUT_MS));

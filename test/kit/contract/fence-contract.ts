@@ -46,7 +46,7 @@ export function describeFence({ name }: LedKind, fixture: EngineFixture): void {
       expect(await master.write('after')).to.equal(true);
     });
 
-    it('is active before a server that is promoted fenced can take a write', async () => {
+    it('is active before a server that is promoted fenced can accept a write', async () => {
       const master = await fixture.startMaster();
       const replica = await fixture.startReplica(master);
       const toReplica = attach(replica.id);

@@ -16,9 +16,9 @@ import { actRefusalText } from '../../../src/texts/refusals.js';
 import type { EngineFixture } from './engine-contract.js';
 
 /**
- * The same servers, for an engine in which only the monitor on a server's own host can change it. The leader is on another
- * host, and asks the monitor beside the server. That monitor runs the real core. Each question and answer is encoded and
- * decoded as on a link.
+ * Wraps a fixture whose servers only their local monitor can change. The leader is on another host and sends requests
+ * to the local monitor, which runs the real core. Each request and response is encoded and decoded as on a peer
+ * link.
  */
 export function throughLocalMonitor(fixture: EngineFixture): EngineFixture {
   return {

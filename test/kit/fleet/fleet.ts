@@ -17,7 +17,7 @@ export const HOSTS = [1, 2, 3] as const;
 /** The keys of one group in quorate.yaml. */
 export type GroupKeys = Record<string, unknown> & { name: string };
 
-/** Three hosts whose monitors have any groups: at loopback addresses, or in network namespaces. */
+/** Three hosts with arbitrary groups, on loopback addresses or in network namespaces. */
 export class Fleet {
   readonly dir: string;
   /** Null on loopback. Its fourth host is for clients. */
@@ -55,7 +55,7 @@ export class Fleet {
     return join(this.home(n), 'quorate.yaml');
   }
 
-  /** The words in front of a command that is to run on the host. */
+  /** The argument prefix that runs a command on the host. */
   inside(n: number): readonly string[] {
     return this.network === null ? [] : ['ip', ...this.network.inside(n)];
   }
@@ -96,7 +96,7 @@ export class Fleet {
     }
   }
 
-  /** Starts a program on a host. It is ended with the fleet. */
+  /** Starts a program on a host. It is stopped with the fleet. */
   async start(n: number, name: string, words: readonly string[]): Promise<ProcessHandle> {
     const [command = '', ...args] = [...this.inside(n), ...words];
     const launch = { name, command, args, cwd: this.home(n), logFile: join(this.home(n), `${name}.log`) };
@@ -123,7 +123,7 @@ export class Fleet {
     return existsSync(file) ? readFileSync(file, 'utf8') : '';
   }
 
-  /** Runs a command on a host until it ends. `said` has both of its outputs. */
+  /** Runs a command on a host to completion. `said` combines stdout and stderr. */
   exec(n: number, words: readonly string[]): Promise<{ code: number; said: string }> {
     const [command = '', ...args] = [...this.inside(n), ...words];
     return new Promise((resolve) => {
@@ -137,7 +137,7 @@ export class Fleet {
     return this.exec(n, [join(ROOT, 'bin/ts'), '--config', this.configFile(n), ...words]);
   }
 
-  /** The status and the body of an answer of the monitor. */
+  /** The status and body of the monitor's response. */
   async get(n: number, path: string): Promise<string> {
     if (this.network === null) {
       const asked = fetch(`http://${this.address(n)}:8379${path}`, { signal: AbortSignal.timeout(5000) });
@@ -160,7 +160,7 @@ export class Fleet {
     return JSON.parse((await this.get(n, `/api/v1/groups/${name}`)).slice(0, -4));
   }
 
-  /** Waits until the state and the table of the group match. Its columns are parted by one space, and hosts are `.5`. */
+  /** Waits until the group's health and table match. Columns are separated by one space, and hosts appear as `.5`. */
   async shows(n: number, name: string, pattern: RegExp, timeoutMs = 30_000): Promise<void> {
     const missing = async (): Promise<string | null> => {
       const text = await this.table(n, name).catch(String);
@@ -176,7 +176,7 @@ export class Fleet {
       .replace(/ +/g, ' ');
   }
 
-  /** Waits until all monitors find the group well. @returns the host of its master; 0 without one */
+  /** Waits until all monitors report the group healthy. @returns the master's host, or 0 if there is none */
   async settle(name: string, timeoutMs?: number): Promise<number> {
     for (const n of this.monitors.keys()) await this.shows(n, name, /^ok\n/, timeoutMs);
     return this.masterOf(name, 1);
@@ -186,7 +186,7 @@ export class Fleet {
     return this.addresses.indexOf((await this.group(asked, name)).master ?? '') + 1;
   }
 
-  /** Runs `ts`, and fails with its words unless it succeeds. @returns them */
+  /** Runs `ts` and returns its output; throws if it fails. */
   async order(n: number, ...words: readonly string[]): Promise<string> {
     const { code, said } = await this.ts(n, ...words);
     if (code !== 0) throw new Error(`ts ${words.join(' ')} has ended with ${code}:\n${said}`);

@@ -1,4 +1,4 @@
-// A program that asks for its lease itself: node member.mjs SOCKET DIRECTORY. For each name that its parent sends, it
+// A program that requests its own lease: node member.mjs SOCKET DIRECTORY. For each name that its parent sends, it
 // creates that file if it leads, and answers whether it leads. The empty name creates nothing.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,7 +4,7 @@ import { BSON, type Document } from 'mongodb';
 
 const OP = { reply: 1, query: 2004, message: 2013 };
 
-/** A replica set of three that speaks the wire protocol of MongoDB. It has no data, and elects at once. */
+/** A fake three-member replica set that speaks MongoDB's wire protocol. It has no data, and elects instantly. */
 export class MongoStandIn {
   /** A test may change these. */
   readonly states = ['PRIMARY', 'SECONDARY', 'SECONDARY'];

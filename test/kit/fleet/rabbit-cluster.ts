@@ -48,7 +48,7 @@ export class RabbitCluster {
     return (await this.#fleet.exec(n, [...this.#environment(n), '/usr/lib/rabbitmq/bin/rabbitmqctl', ...words])).said;
   }
 
-  /** Asks the management API of a node. */
+  /** Calls a node's management API. */
   async api(n: number, method: string, path: string, body?: object): Promise<string> {
     const login = ['-u', `${RABBIT_LOGIN.user}:${RABBIT_LOGIN.password}`];
     const data = body === undefined ? [] : ['-H', 'content-type: application/json', '-d', JSON.stringify(body)];

@@ -23,7 +23,7 @@ export class Volumes {
     return [1, 2].filter((n) => existsSync(this.path(n, 'export')));
   }
 
-  /** Whether a host has taken the file. */
+  /** Whether a host accepted the file. */
   write(name: string): boolean {
     try {
       writeFileSync(this.path(this.exported()[0] ?? 1, 'export', name), name);

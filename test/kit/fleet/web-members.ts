@@ -1,6 +1,6 @@
 import { HOSTS, type Fleet } from './fleet.js';
 
-/** Answers with the status that the file `status-PORT` of its host has, or with 200. */
+/** Responds with the status in its host's `status-PORT` file, or with 200. */
 const SERVER = `const [host, port] = process.argv.slice(1), fs = require('fs'), file = 'status-' + port;
 require('http').createServer((_, answer) => answer.writeHead(fs.existsSync(file) ? Number(fs.readFileSync(file)) : 200).end(host)).listen(port, host)`;
 

@@ -1,5 +1,5 @@
 // A program for `ts run`: node worker.mjs FILE HOST [PORT]. While it leads, it appends `HOST TOKEN PID MS` to the file.
-// It hears of its role in every way that `ts run` has. It does not watch its lease.
+// It supports every role notification method of `ts run`, and does not check its lease.
 import { appendFileSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';

@@ -11,9 +11,9 @@ export interface RabbitMq {
   readonly url: string;
   stop(): Promise<void>;
   restart(): Promise<void>;
-  /** Does something with the broker on a connection of its own. */
+  /** Runs a task on a separate connection to the broker. */
   ask<T>(question: (channel: Channel) => Promise<T>): Promise<T>;
-  /** Ends it and removes its directory. */
+  /** Stops the broker and removes its directory. */
   close(): Promise<void>;
 }
 
@@ -21,7 +21,7 @@ export interface RabbitMq {
 const ERLANG_PORTS = { names: '24369', nodes: '24370' };
 const STOP_TIMEOUT_MS = 10_000;
 
-/** Starts it at this address, at the usual port, and waits until it answers. */
+/** Starts it at this address, at the usual port, and waits until it responds. */
 export async function startRabbitMq(host: string): Promise<RabbitMq> {
   const dir = mkdtempSync(join(tmpdir(), 'quorate-rabbitmq-'));
   writeFileSync(join(dir, 'rabbitmq.conf'), `listeners.tcp.1 = ${host}:5672\n`);

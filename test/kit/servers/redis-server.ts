@@ -29,14 +29,14 @@ export interface RedisProcess {
   readonly id: ServerId;
   readonly dir: string;
   isAlive(): boolean;
-  /** Sends a signal. If it ends the process, waits for that end. */
+  /** Sends a signal and, if it is fatal, waits for the process to exit. */
   kill(signal: NodeJS.Signals): Promise<void>;
-  /** Ends the process and removes its directory. */
+  /** Stops the process and removes its directory. */
   stop(): Promise<void>;
   /** Starts the process again with the same directory. */
   restart(): Promise<void>;
   /**
-   * Starts the process again if another program has ended it, as systemd does. A monitor ends a server that it cannot
+   * Restarts the process if something else killed it, as systemd does. A monitor kills a server that it cannot
    * fence.
    */
   revive(): Promise<void>;
@@ -51,10 +51,10 @@ process.once('exit', () => {
   for (const server of running) void server.kill('SIGKILL');
 });
 
-/** How a Redis of Debian saves and copies its data. */
+/** Debian's default persistence and replication settings. */
 export const DEBIAN_SETTINGS = ['appendonly no', 'save 3600 1 300 100 60 10000', 'repl-diskless-sync-delay 5'];
 
-/** Starts a redis-server with a configuration file in a directory of its own, and waits until it answers. */
+/** Starts a redis-server with a configuration file in a directory of its own, and waits until it responds. */
 export async function startRedis(start: RedisStart): Promise<RedisProcess> {
   const { host, port, replicaOf, args = [] } = start;
   const dir = start.dir ?? (await mkdtemp(join(tmpdir(), 'quorate-redis-')));
@@ -99,7 +99,7 @@ export async function startRedis(start: RedisStart): Promise<RedisProcess> {
   return server;
 }
 
-/** For `after` and `afterEach`: ends everything that was started and not stopped. */
+/** For `after` and `afterEach`: stops every server that is still running. */
 export async function stopAllRedis(): Promise<void> {
   await Promise.all([...running].map((server) => server.stop()));
 }

@@ -10,7 +10,7 @@ export interface RedisStubOptions {
   readonly write?: (socket: Socket, reply: string) => void;
 }
 
-/** A server with a little of RESP. It imitates versions and faults that the installed server does not have. */
+/** A minimal RESP server that imitates other Redis versions and faults. */
 export function startRedisStub({ replies, write = writeWhole }: RedisStubOptions): Promise<TcpStub> {
   return listenAs((socket) => {
     let unread = '';

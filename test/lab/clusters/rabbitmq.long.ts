@@ -35,7 +35,7 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
   });
   after(() => fleet?.close());
 
-  it('shows all nodes at work, and answers balancers', async () => {
+  it('shows all nodes as active, and serves load balancer checks', async () => {
     await fleet.shows(1, GROUP, /(?:\.\d active - - ok.*\n){3}\nMembers working: 3\/3. 1 more may fail/);
     for (const n of HOSTS) expect(await fleet.get(n, '/v2/ping/net/broker/se/')).to.equal('ok 200');
   });
@@ -46,17 +46,17 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     await rabbit.api(1, 'DELETE', 'vhost-limits/%2F/max-connections');
   });
 
-  it('tells of an alarm, which blocks the canary on all nodes', async () => {
+  it('reports an alarm, which blocks the canary on all nodes', async () => {
     await rabbit.ctl(2, 'set_vm_memory_high_watermark', '0');
     await fleet.shows(
       1,
       GROUP,
-      /^no-writes[^]*\.5 active - - blocked.*\n\.6 active - - memory alarm[^]*publishers wait on all nodes/,
+      /^no-writes[^]*\.5 active - - blocked.*\n\.6 active - - memory alarm[^]*publishers are blocked on all nodes/,
     );
     await rabbit.ctl(2, 'set_vm_memory_high_watermark', '0.4');
   });
 
-  it('tells of a queue on one node and of a mirror that is not synchronised, and does not drain that node', async () => {
+  it('reports a queue on one node and of a mirror that is not synchronised, and does not drain that node', async () => {
     await rabbit.declare(3, 'alone', 'classic');
     await rabbit.api(3, 'POST', 'exchanges/%2F/amq.default/publish', {
       properties: {},
@@ -72,7 +72,7 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     await rabbit.api(3, 'DELETE', 'queues/%2F/alone');
   });
 
-  it('drains a node, takes it back, and spreads the leaders', async () => {
+  it('drains and undrains a node, and rebalances the leaders', async () => {
     expect((await fleet.ts(2, 'drain', fleet.address(1))).said).to.match(
       /maintenance mode; its clients and 1 queue leaders[^]*is safe to restart/,
     );
@@ -83,10 +83,10 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     expect(await fleet.get(1, '/readiness?group=broker')).to.match(/503$/);
     await fleet.order(2, 'undrain', fleet.address(1));
     await fleet.settle(GROUP, TIMEOUT_MS);
-    expect((await fleet.ts(2, 'rebalance', '--group', GROUP)).said).to.include('has begun to spread');
+    expect((await fleet.ts(2, 'rebalance', '--group', GROUP)).said).to.include('has started to rebalance');
   });
 
-  it('shows a node that is cut off as paused on its side, and recovers without a command', async () => {
+  it('shows a partitioned node as paused on its side, and recovers automatically', async () => {
     fleet.network?.cut(between([3], [1, 2]));
     await fleet.shows(
       1,
@@ -98,7 +98,7 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     fleet.network?.cut([]);
   });
 
-  it('tells which queues hang on the last nodes when one is killed', async () => {
+  it('reports the queues that have no redundancy left when a node is killed', async () => {
     rabbit.nodes.get(2)?.kill('SIGKILL');
     await fleet.shows(
       1,
@@ -110,7 +110,7 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     await rabbit.nodes.get(2)?.restart();
   });
 
-  it('needs no more rights to watch than the guide gives', async () => {
+  it('can be watched with only the permissions in the guide', async () => {
     await rabbit.api(1, 'PUT', 'users/watcher', { password: 'few rights', tags: 'monitoring' });
     await rabbit.api(1, 'PUT', 'permissions/%2F/watcher', {
       configure: '^quorate\\.canary\\.',
@@ -121,13 +121,13 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
     await fleet.settle(GROUP);
     await pause(systemTimers, 5000);
     expect(await fleet.table(1, GROUP)).to.match(/^ok\n/);
-    expect((await fleet.ts(1, 'rebalance')).said).to.include('needs the tag administrator');
+    expect((await fleet.ts(1, 'rebalance')).said).to.include('needs the administrator tag');
   });
 
-  it('tells of another name, other members, a wrong password, a wrong port and a failing canary', async () => {
+  it('reports another name, other members, a wrong password, a wrong port and a failing canary', async () => {
     const cases = [
-      [{ rabbitmq: { cluster_name: 'orders' } }, /other cluster[^]*has the name exchange, not orders/],
-      [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*these are not the 2 servers/],
+      [{ rabbitmq: { cluster_name: 'orders' } }, /other cluster[^]*is named exchange, not orders/],
+      [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*do not match the 2 servers/],
       [{ auth: { user: 'quorate', password: 'expired' } }, /wrong password/],
       [{ rabbitmq: { management_port: 80 } }, /other engine/],
     ] as const;
@@ -138,6 +138,6 @@ describe('the profile of three equal nodes, with a real cluster of RabbitMQ,', f
       expect((await fleet.ts(1, 'rebalance')).said).to.include('E_NOT_STEERED');
     }
     await fleet.startMonitors([{ ...broker, rabbitmq: { vhost: 'missing' } }], [1]);
-    await fleet.shows(1, GROUP, /canary fails[^]*A canary message does not come through/);
+    await fleet.shows(1, GROUP, /canary fails[^]*A canary message failed on/);
   });
 });

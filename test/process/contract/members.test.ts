@@ -32,7 +32,7 @@ const FOLLOW = { timeoutMs: TIMEOUT_MS, keepsClients: false };
 
 /** A server behind a member socket. */
 interface Started extends ContractServer {
-  /** Resolves when the server has heard that it was opened. */
+  /** Resolves when the server has been notified of the unfence. */
   opened(): Promise<void>;
   stop(): Promise<void>;
 }
@@ -67,12 +67,11 @@ describe('servers with scripts', () => {
   describeContracts(commandKind, fixture, {
     ...EXCEPTIONS,
     'reports `refused` if no process listens': CHECK_ONLY,
-    'reports `silent` for a stopped process within the limit, and a normal answer when the process continues':
-      CHECK_ONLY,
-    'reports a lost connection at once when the process is killed': CHECK_ONLY,
+    'reports `silent` for a stopped process within the timeout, and recovers when it continues': CHECK_ONLY,
+    'reports a lost connection immediately when the process is killed': CHECK_ONLY,
     'reports `refused`, not `silent`, for a process that is killed during the probe': CHECK_ONLY,
     'gives a restarted process another instance': CHECK_ONLY,
-    'fails within its limit when the server does not answer': CHECK_ONLY,
+    'fails within its timeout when the server does not respond': CHECK_ONLY,
   });
   afterEach(() => fixture.stopAll());
 
@@ -92,12 +91,12 @@ describe('servers with scripts', () => {
   it('give no address to a script that the configuration does not list', async () => {
     const master = await fixture.startMaster();
     const server = fixture.createEngine().attach(master.id);
-    expect(notDone(await server.follow(serverId('192.0.2.1:2049'), FOLLOW))).to.include('is not in servers');
+    expect(notDone(await server.follow(serverId('192.0.2.1:2049'), FOLLOW))).to.include('is not listed in');
     expect(await master.write('after')).to.equal(true);
   });
 });
 
-/** Each server has the engine of its own host. The fixture does what the core does there: it gives leases and tokens. */
+/** Each server has its own engine instance. The fixture stands in for the core, and grants leases and tokens. */
 function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): EngineFixture {
   const hosts = new Map<string, { readonly engine: Engine; readonly started: Started }>();
   const settings = { auth: null, tls: null, engineKeys: {}, downAfterMs: 200, lease: { lengthMs: LEASE_MS } };
@@ -141,7 +140,7 @@ function fixtureOf(kind: LedKind, start: (host: Host) => Promise<Started>): Engi
   };
 }
 
-/** Under leases a promotion never opens a server: the local monitor does that afterwards. */
+/** With leases a promotion never unfences a server; the local monitor does that afterwards. */
 function asLocalMonitor(server: EngineServer, started: Started): EngineServer {
   const heard = async (result: ActionResult): Promise<ActionResult> => {
     if (result.isDone && answered(await server.probe(TIMEOUT_MS)).isFenced === false) await started.opened();

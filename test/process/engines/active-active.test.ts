@@ -5,7 +5,7 @@ import { Fleet, HOSTS } from '../../kit/fleet/fleet.js';
 import { startWebMembers } from '../../kit/fleet/web-members.js';
 import { Work } from '../../kit/fleet/work.js';
 
-describe('web servers that all work, beside an application group,', () => {
+describe('active-active web servers next to an application group', () => {
   let fleet: Fleet;
   let work: Work;
   let ui: Awaited<ReturnType<typeof startWebMembers>>;
@@ -32,19 +32,19 @@ describe('web servers that all work, beside an application group,', () => {
 
   const probes = (path: string) => Promise.all(HOSTS.map(async (n) => (await fleet.get(n, path)).slice(-3)));
 
-  it('say how many may still fail, and answer balancers', async () => {
+  it('report how many more may fail, and serve load balancer checks', async () => {
     await fleet.shows(1, 'ui', /(?:\.\d active - - ok.*\n){3}\nMembers working: 3\/3. 1 more may fail/);
     writeFileSync(join(fleet.home(2), 'status-8080'), '500');
-    await fleet.shows(2, 'ui', /^degraded[^]*\.6 active - - unhealthy[^]*No more may fail[^]*with the status 500/);
+    await fleet.shows(2, 'ui', /^degraded[^]*\.6 active - - unhealthy[^]*No more may fail[^]*returned status 500/);
     expect(await probes('/readiness?group=ui')).to.deep.equal(['200', '503', '200']);
     await ui[2]?.stop(1000);
     await fleet.shows(1, 'ui', /^no-writes[^]*Members working: 1\/3. 2 must work/);
     expect((await fleet.ts(1, 'show', 'server')).code).to.equal(2);
-    expect((await fleet.ts(1, 'history', '--group', 'ui')).said).to.include('with the status 500');
+    expect((await fleet.ts(1, 'history', '--group', 'ui')).said).to.include('returned status 500');
     rmSync(join(fleet.home(2), 'status-8080'));
   });
 
-  it('are unknown, not down, while the way to them is down', async () => {
+  it('are unknown, not down, while their dependency is down', async () => {
     await core[0]?.stop(1000);
     await fleet.shows(2, 'core', /\.5 active - - down \(refused\)/);
     await ui[0]?.stop(1000);

@@ -34,7 +34,7 @@ describe('application groups', () => {
   /** `timeout` puts the work into a process group of its own. */
   const scripted = (n: number) => ['--', 'sh', '-c', 'timeout 2m "$@"; echo finished', 'job', ...work.command(n)];
 
-  it('end every process of a script in a switchover', async () => {
+  it('kill every process of a script in a switchover', async () => {
     const first = await startPair(scripted);
     await fleet.order(3, 'switchover', '--group', 'primary');
     await work.after(first.token);
@@ -58,7 +58,7 @@ describe('application groups', () => {
   });
 
   for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
-    it(`end the program before another one leads, after ${signal} to ts run`, async () => {
+    it(`stop the program before another one leads, after ${signal} to ts run`, async () => {
       const first = await startPair(scripted);
       running[0]?.kill(signal);
       await work.after(first.token);
@@ -84,7 +84,7 @@ describe('application groups', () => {
     '--url': { words: (n: number) => [url(n)], processes: 2 },
   };
   for (const [option, { words, processes }] of Object.entries(MANNERS)) {
-    it(`tell a standby of a switchover and back, with ${option}`, async () => {
+    it(`notify a standby of a switchover and back, with ${option}`, async () => {
       let last = await startPair((n) => [option, ...words(n), '--health', url(n), '--', ...work.command(n, 9100)]);
       for (const next of [2, 1]) {
         await waitFor('the standby', async () => (await fetch(url(next))).ok);
@@ -127,12 +127,12 @@ describe('application groups', () => {
     expect(slots).to.deep.equal([...new Set(slots)].toSorted());
   });
 
-  it('refuse a second program on a host, a name that is used, and another role; and show other files', async () => {
+  it('reject a second program on a host, a duplicate name and a different role, and report differing files', async () => {
     const file = (n: number) => fleet.configFile(n);
     await startPair((n) => ['--name', `poller-${n}`, '--role', 'primary', '--fingerprint', file(1), ...plain(n)]);
     const refusal = async (n: number, group: string, ...words: string[]) =>
       (await fleet.ts(n, 'run', '--group', group, ...words, '--', 'true')).said;
-    expect(await refusal(1, 'primary')).to.include('another program of this host is the member');
+    expect(await refusal(1, 'primary')).to.include('another program on this host is already a member');
     expect(await refusal(3, 'alerts', '--name', 'poller-1')).to.include('both have the name poller-1');
     await running.pop()?.stop(3000);
     expect(await refusal(2, 'primary', '--name', 'x', '--role', 'alert')).to.include(
@@ -142,7 +142,7 @@ describe('application groups', () => {
     await fleet.shows(3, 'primary', /^degraded[^]*The members have different configurations/);
   });
 
-  it('give a program that asks for itself a higher token each time, and none without a majority', async () => {
+  it('give a client program a higher token each time, and none without a majority', async () => {
     const tokens: number[] = [];
     const join2 = () =>
       new Member({ socket: join(fleet.home(2), 'quorate/alerts.sock'), onLeader: (token) => void tokens.push(token) });
@@ -161,7 +161,7 @@ describe('application groups', () => {
     expect(tokens[1]).to.be.above(tokens[0] ?? Number.NaN);
   });
 
-  it('keep each client with one process behind HAProxy, until that one ends', async () => {
+  it('pin each client to one process behind HAProxy, until it exits', async () => {
     await startPair((n) => ['--url', url(n), '--', ...work.command(n, 9100)]);
     const file = join(fleet.dir, 'haproxy.cfg');
     const printed = (await fleet.ts(1, 'print', 'haproxy')).said;

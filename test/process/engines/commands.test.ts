@@ -48,7 +48,7 @@ describe('a pair of shared volumes with the engine command', () => {
     return master;
   };
 
-  it('moves as planned with the last file', async () => {
+  it('switches over without losing the last file', async () => {
     expect(await served()).to.equal(1);
     expect(volumes.write('last')).to.equal(true);
     await fleet.order(3, 'failover');
@@ -56,7 +56,7 @@ describe('a pair of shared volumes with the engine command', () => {
     expect(existsSync(volumes.path(2, 'export', 'last'))).to.equal(true);
   });
 
-  it('fails over when the check fails, and takes the old master back', async () => {
+  it('fails over when the check fails, and lets the old master rejoin', async () => {
     const old = await served();
     renameSync(volumes.path(old, 'data'), volumes.path(old, 'away'));
     await waitFor('the other export', () => volumes.exported().join() === String(3 - old));
@@ -76,7 +76,7 @@ describe('a pair of shared volumes with the engine command', () => {
     ['hangs', 'sleep 60', /timed out after 1000 ms/],
     ['prints nonsense', 'echo fine; exit', /its check prints "fine"/],
   ] as const) {
-    it(`says so and steers nothing when a check ${what}`, async () => {
+    it(`reports it and changes nothing when a check ${what}`, async () => {
       const master = await served();
       writeFileSync(trap(master), line);
       await fleet.shows(3, GROUP, new RegExp(`bad script[^]*${said.source}`));
@@ -89,7 +89,7 @@ describe('a pair of shared volumes with the engine command', () => {
   it('shows a replica as not promotable while one of its programs is missing', async () => {
     const missing = promoter(3 - (await served()));
     renameSync(missing, `${missing}.away`);
-    await fleet.shows(3, GROUP, /not promotable[^]*its program promote, .* does not exist/);
+    await fleet.shows(3, GROUP, /not promotable[^]*its promote program, .* does not exist/);
     expect((await fleet.ts(3, 'failover')).code).to.not.equal(0);
     renameSync(`${missing}.away`, missing);
   });
@@ -125,7 +125,7 @@ describe('a pair of shared volumes with the engine command', () => {
     rmSync(trap(old));
   });
 
-  it('goes on while its agent is restarted', async () => {
+  it('keeps serving while its agent restarts', async () => {
     const master = await served();
     await agents[master - 1]?.stop(3000);
     await fleet.shows(3, GROUP, /no agent[^]*systemctl restart quorate-command@volume/);

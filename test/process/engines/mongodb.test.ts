@@ -78,7 +78,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
 
     either('steps down for a drain', async () => {
       expect((await fleet.ts(1, 'drain', fleet.address(primary))).said).to.match(
-        /is the primary now[^]*is safe to restart/,
+        /is now the primary[^]*is safe to restart/,
       );
       await fleet.order(1, 'undrain', fleet.address(primary));
       await fleet.shows(1, GROUP, new RegExp(`\\.${primary + 4} replica `));
@@ -96,15 +96,15 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
     });
 
     if (program === undefined) {
-      it('steers nothing with two primaries, or without a successor that has caught up', async () => {
+      it('refuses changes with two primaries, or without a successor that has caught up', async () => {
         const { states, lagSeconds } = set instanceof MongoStandIn ? set : new MongoStandIn([]);
         states[secondary() - 1] = 'PRIMARY';
         await fleet.shows(1, GROUP, /claims master[^]*say that they are master/);
-        expect((await fleet.ts(1, 'switchover')).said).to.include('two members say that they are primary');
+        expect((await fleet.ts(1, 'switchover')).said).to.include('two members claim to be primary');
         states[secondary() - 1] = 'SECONDARY';
         lagSeconds.fill(40)[primary - 1] = 0;
         await fleet.shows(1, GROUP, /lags[^]*behind the primary/);
-        expect((await fleet.ts(1, 'switchover')).said).to.include('no secondary that may become primary has caught up');
+        expect((await fleet.ts(1, 'switchover')).said).to.include('no electable secondary has caught up');
         lagSeconds.fill(0);
       });
     } else {
@@ -122,8 +122,8 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       async () => {
         await startWebMembers(fleet, 8080, [1]);
         const cases = [
-          [{ mongodb: { replica_set: 'orders' } }, /other cluster[^]*has the name rs0, not orders/],
-          [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*these are not the 2 servers/],
+          [{ mongodb: { replica_set: 'orders' } }, /other cluster[^]*is named rs0, not orders/],
+          [{ servers: fleet.addresses.slice(0, 2) }, /other members[^]*do not match the 2 servers/],
           [{ auth: { user: 'quorate', password: 'expired' } }, /wrong password/],
           [{ servers: [`${fleet.address(1)}:8080`] }, /other engine/],
         ] as const;
@@ -183,11 +183,11 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
     await certificates?.remove();
   });
 
-  it('shows the arbiter as a member that works', async () => {
+  it('shows the arbiter as a healthy member', async () => {
     await fleet.shows(1, GROUP, /\.7 replica \.5 - ok[^]*Members working: 3\/3/);
   });
 
-  it('says that a locked primary takes no writes', async () => {
+  it('reports that a locked primary refuses writes', async () => {
     await ask({ fsync: 1, lock: true });
     await fleet.shows(1, GROUP, /^no-writes[^]*refuses writes \(locked\)[^]*db\.fsyncUnlock/);
     await ask({ fsyncUnlock: 1 });
@@ -196,8 +196,8 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
     await ask({ setUserWriteBlockMode: 1, global: false });
   });
 
-  it('says that a primary accepts no new client, although it answers the monitor', async () => {
-    // The monitor's own new connection may hold a place at any moment, so refused ones come again.
+  it('reports that a primary accepts no new client, although it answers the monitor', async () => {
+    // The monitor's test connection may occupy a slot at any moment, so refused connections are retried.
     const clients = Array.from({ length: MAX_CONNECTIONS }, () => connect(27_017, fleet.address(1)));
     const fill = setInterval(() => clients.push(connect(27_017, fleet.address(1)).on('error', () => undefined)), 100);
     for (const client of clients) client.on('error', () => undefined);
@@ -215,7 +215,7 @@ describe('a replica set of MongoDB with access control, TLS and an arbiter', fun
     await ask({ updateUser: 'quorate', pwd: 'first' });
   });
 
-  it('tells why it refuses a certificate', async () => {
+  it('reports why it refuses a certificate', async () => {
     await watch({ tls: { ca_file: certificates.files.ca } });
     await fleet.shows(1, GROUP, /tls error[^]*not valid for this address[^]*subjectAltName/);
   });

@@ -52,10 +52,10 @@ describe('a server that cannot be supervised', () => {
   };
 
   const faults: readonly (readonly [string, () => Promise<string>, string, RegExp])[] = [
-    ['has another password', withPassword, 'wrong password', /asks for a password/],
+    ['has another password', withPassword, 'wrong password', /requires a password/],
     ['is a web server', httpServer, 'other engine', /does not speak the Redis protocol/],
     ['is a Sentinel', sentinel, 'other engine', /is a Redis Sentinel or a monitor/],
-    ['is too old', tooOld, 'too old', /is Redis 5\.0\.14; 6\.2\.7 or later is needed/],
+    ['is too old', tooOld, 'too old', /is Redis 5\.0\.14; 6\.2\.7 or later is required/],
   ];
   for (const [what, start, status, note] of faults) {
     it(`is shown as "${status}" when it ${what}, and the other servers are supervised normally`, async () => {

@@ -307,7 +307,7 @@ describe('the fencer', () => {
     await server.kill('SIGKILL');
     done(await fencer.fence(server.id, FENCE));
     expect(bed.methods()).to.deep.equal(['refuse done']);
-    expect(notDone(await fencer.unfence(server.id, TIMEOUT_MS))).to.include('does not listen');
+    expect(notDone(await fencer.unfence(server.id, TIMEOUT_MS))).to.include('is not listening');
   });
 
   it('does not wait for a disk that hangs', async () => {
@@ -326,7 +326,7 @@ describe('the fencer', () => {
     const full = { ...nodeFileSystem, writeDurably: () => Promise.reject(new Error('full')) };
     const { fencer } = await bed.start(server, full);
     done(await fencer.fence(server.id, FENCE));
-    expect(bed.lines).to.include('warn: the limits of the operator are not on disk');
+    expect(bed.lines).to.include('warn: cannot save the original write limits');
   });
 
   it('does nothing for a server that was not attached', async () => {

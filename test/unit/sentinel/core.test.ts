@@ -31,7 +31,7 @@ describe('the core', () => {
       }
       return ticks;
     }
-    const settings = { downAfterMs: 5000, ownProbes: 3 };
+    const settings = { downAfterMs: 5000, localProbeFactor: 3 };
 
     it('wakes up only for the probes of that server, and does everything else then', () => {
       const lab = Lab.well({ settings }).passWell(2000);

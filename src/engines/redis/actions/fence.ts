@@ -4,23 +4,23 @@ import { randomUUID } from 'node:crypto';
 import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
 import type { FenceResult } from '../../contract/engine.js';
 import type { Failure } from '../connection/failure.js';
-import { transact, type Words } from '../connection/transaction.js';
-import { ALLOW_COPIES, WITHHOLD_COPIES } from '../session/full-sync.js';
+import { transact, type Command } from '../connection/transaction.js';
+import { ALLOW_FULL_SYNC, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import type { SaveLimits } from '../limits/master-limits.js';
 import { readReport } from '../session/probe.js';
 import { isForbidding, refusalText, type RedisReply } from '../connection/reply.js';
 import type { RedisPeer, SessionOptions } from '../session/session.js';
-import { fenceOver, isFence, limitsIn, READ_LIMITS, wordsToSet, type WriteLimits } from '../limits/write-limits.js';
+import { fenceOver, isFence, limitsIn, READ_LIMITS, commandsToSet, type WriteLimits } from '../limits/write-limits.js';
 import { within } from '../../../platform/timers.js';
-import { loginWords } from '../connection/greeting.js';
+import { authArguments } from '../connection/greeting.js';
 import { ignoreLoss, openRedisLink, type RedisLink } from '../connection/link.js';
 
-/** Makes a server refuse writes: sets limits that it cannot meet, reads them back, and on a master tries a write. */
+/** Sets write limits that the server cannot meet, reads them back, and tests a write on a master. */
 export async function fence(peer: RedisPeer, saveLimits?: SaveLimits): Promise<FenceResult> {
-  const [before, told] = await Promise.all([readReport(peer), peer.link.call(...READ_LIMITS)]);
-  if (told.kind === 'error') return notFenced(refusalText('CONFIG GET', told));
+  const [before, limitsReply] = await Promise.all([readReport(peer), peer.link.call(...READ_LIMITS)]);
+  if (limitsReply.kind === 'error') return notFenced(refusalText('CONFIG GET', limitsReply));
   if (before.kind === 'failure') return notFenced(before.why);
-  const former = limitsIn(told);
+  const former = limitsIn(limitsReply);
   if (former !== null && !isFence(former)) await saveLimits?.(former);
   const [settings, report, attempt] = await Promise.all([
     changeLimits(peer, fenceOver(former)),
@@ -30,79 +30,80 @@ export async function fence(peer: RedisPeer, saveLimits?: SaveLimits): Promise<F
   return verdict({ settings, report, attempt });
 }
 
-/** Gives a server limits under which it takes writes, and reads them back. Its data are those of the group now. */
+/** Sets limits that allow writes, and reads them back. From now on the server's data is authoritative. */
 export async function unfence(peer: RedisPeer, limits: WriteLimits, isWanted?: () => boolean): Promise<ActionResult> {
-  if (peer.fullSync?.takeFirstOpening() === true) await persistFence(peer);
-  if (isWanted?.() === false) return { isDone: false, reason: 'stays fenced: opening it is no longer wanted' };
+  if (peer.fullSync?.takeFirstUnfence() === true) await persistFence(peer);
+  if (isWanted?.() === false) return { isDone: false, reason: 'stays fenced: the unfence was cancelled' };
   const [{ refusal, isForbidden, now }, report] = await Promise.all([
     changeLimits(peer, limits),
     readReport(peer),
-    peer.fullSync === null ? null : peer.link.call(...ALLOW_COPIES),
+    peer.fullSync === null ? null : peer.link.call(...ALLOW_FULL_SYNC),
   ]);
-  // A server that forbids CONFIG may never have been fenced by it. It is open as it is, and an audit names the command.
+  // A server that forbids CONFIG may never have been fenced. It is writable as it is; the audit reports the command.
   if (isForbidden && (await tryWrite(peer)).kind === 'value') return { isDone: true, position: null };
   if (refusal !== null) return { isDone: false, reason: refusal, isForbidden };
   if (report.kind === 'failure') return { isDone: false, reason: report.why };
   const isSet =
     now?.min_replicas_to_write === limits.min_replicas_to_write &&
     now.min_replicas_max_lag === limits.min_replicas_max_lag;
-  if (!isSet) return { isDone: false, reason: 'accepted CONFIG SET but shows other limits' };
+  if (!isSet) return { isDone: false, reason: 'accepted CONFIG SET but reports different limits' };
   return { isDone: true, position: report.position };
 }
 
-/** A first master was never promoted, so nothing has written to its file that its next process must withhold copies. */
+/** A group's first master was never promoted, so its redis.conf does not yet withhold full syncs after a restart. */
 async function persistFence({ link }: RedisPeer): Promise<void> {
   const limits = limitsIn(await link.call(...READ_LIMITS));
   if (limits === null || !isFence(limits)) return;
-  await transact(link, { essential: [WITHHOLD_COPIES], optional: [['CONFIG', 'REWRITE']] });
+  await transact(link, { essential: [WITHHOLD_FULL_SYNC], optional: [['CONFIG', 'REWRITE']] });
 }
 
 interface Settings {
-  /** Why they could not be set or read; null when they could. */
+  /** Why the limits could not be set or read, if so. */
   readonly refusal: string | null;
-  /** The server will refuse it again. */
+  /** The refusal is permanent. */
   readonly isForbidden: boolean;
   /** The limits that were read back. */
   readonly now: WriteLimits | null;
 }
 
 async function changeLimits({ link }: RedisPeer, limits: WriteLimits): Promise<Settings> {
-  const setting = Promise.all(wordsToSet(limits).map((words) => link.call(...words)));
-  const [replies, told] = await Promise.all([setting, link.call(...READ_LIMITS)]);
+  const setting = Promise.all(commandsToSet(limits).map((args) => link.call(...args)));
+  const [replies, limitsReply] = await Promise.all([setting, link.call(...READ_LIMITS)]);
   const refused = replies.find((reply) => reply.kind === 'error');
-  const isForbidden = [...replies, told].some(isForbidding);
+  const isForbidden = [...replies, limitsReply].some(isForbidding);
   if (refused !== undefined) return { refusal: refusalText('CONFIG SET', refused), isForbidden, now: null };
-  if (told.kind === 'error') return { refusal: refusalText('CONFIG GET', told), isForbidden, now: null };
-  return { refusal: null, isForbidden, now: limitsIn(told) };
+  if (limitsReply.kind === 'error') return { refusal: refusalText('CONFIG GET', limitsReply), isForbidden, now: null };
+  return { refusal: null, isForbidden, now: limitsIn(limitsReply) };
 }
 
 /**
- * A write that changes nothing if it is accepted: it removes the expiry of a key that does not exist. Unlike SET it is
- * not refused when memory is full; such a refusal would not prove a fence.
+ * A no-op write: it removes the expiry of a nonexistent key. Unlike SET, it is not rejected when memory is full, which
+ * would not prove a fence.
  */
 function tryWrite({ link }: RedisPeer): Promise<RedisReply> {
   return link.call('PERSIST', `quorate:fence-probe:${randomUUID()}`);
 }
 
-/** Refusals of a write that hold for every client. */
+/** Write errors that apply to every client. */
 const REFUSALS: ReadonlySet<string> = new Set(['NOREPLICAS', 'READONLY', 'MISCONF', 'LOADING']);
 
 interface Findings {
   readonly settings: Settings;
   readonly report: ServerReport | Failure;
-  /** What a master answered to a write; null on a replica. */
+  /** The reply to the test write; null on a replica. */
   readonly attempt: RedisReply | null;
 }
 
 function verdict({ settings, report, attempt }: Findings): FenceResult {
   if (settings.refusal !== null) return notFenced(settings.refusal);
-  if (settings.now === null || !isFence(settings.now)) return notFenced('accepted CONFIG SET but shows other limits');
+  if (settings.now === null || !isFence(settings.now))
+    return notFenced('accepted CONFIG SET but reports different limits');
   if (report.kind === 'failure') return notFenced(report.why);
   const { position } = report;
   if (attempt === null || report.role === 'replica') return { isDone: true, position, doubt: null };
-  if (attempt.kind === 'value') return notFenced('takes writes although its limits forbid them');
+  if (attempt.kind === 'value') return notFenced('accepts writes although its limits forbid them');
   const isProven = REFUSALS.has(attempt.code);
-  const doubt = isProven ? null : `read back, but the proof by a write was answered with "${attempt.text}"`;
+  const doubt = isProven ? null : `read back, but the test write returned "${attempt.text}"`;
   return { isDone: true, position, doubt };
 }
 
@@ -110,25 +111,25 @@ function notFenced(reason: string): FenceResult {
   return { isDone: false, reason, server: 'answers' };
 }
 
-/** Disconnects every client but the one that asks; replicas stay. */
-export const KILL_CLIENTS: readonly Words[] = [
+/** Disconnects all clients except the caller and replicas. */
+export const KILL_CLIENTS: readonly Command[] = [
   ['CLIENT', 'KILL', 'TYPE', 'normal'],
   ['CLIENT', 'KILL', 'TYPE', 'pubsub'],
 ];
 
 /** Disconnects the clients of a server, including blocked ones. */
 export async function dismiss({ link }: RedisPeer): Promise<ActionResult> {
-  const replies = await Promise.all(KILL_CLIENTS.map((words) => link.call(...words)));
+  const replies = await Promise.all(KILL_CLIENTS.map((args) => link.call(...args)));
   const refusal = replies.find((reply) => reply.kind === 'error');
   if (refusal === undefined) return { isDone: true, position: null };
   return { isDone: false, reason: `answered CLIENT KILL with "${refusal.text}"` };
 }
 
 /**
- * Ends a script or function that keeps the server busy and has not written yet. True when the server serves again. It has
- * a connection of its own, because a busy server does not answer the greeting of a session.
+ * Kills a busy script or function that has not written yet, and returns whether the server is serving again. Uses a
+ * separate connection, because a busy server rejects a session's handshake.
  */
-export async function endScript(options: SessionOptions, timeoutMs: number): Promise<boolean> {
+export async function killScript(options: SessionOptions, timeoutMs: number): Promise<boolean> {
   const { address, tls, timers } = options;
   const link = openRedisLink({ address, tls, onEnd: () => undefined });
   const work = kill(link, options).catch(ignoreLoss);
@@ -139,14 +140,14 @@ export async function endScript(options: SessionOptions, timeoutMs: number): Pro
 
 async function kill(link: RedisLink, { auth }: SessionOptions): Promise<boolean> {
   if ((await link.connected) !== null) return false;
-  const login = loginWords(auth);
+  const login = authArguments(auth);
   const [, ...replies] = await Promise.all([
     login === null ? null : link.call('AUTH', ...login),
     link.call('SCRIPT', 'KILL'),
     link.call('FUNCTION', 'KILL'),
   ]);
   if (replies.every((reply) => reply.kind === 'error')) return false;
-  // The script ends a moment after the answer.
+  // The script terminates shortly after the reply.
   for (;;) {
     const reply = await link.ping();
     if (reply.kind === 'value' || reply.code !== 'BUSY') return true;

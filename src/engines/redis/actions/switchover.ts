@@ -1,3 +1,5 @@
+// Pauses and resumes writes for a switchover.
+
 import type { ActionResult, ServerReport } from '../../../../sentinel/index.js';
 import { KILL_CLIENTS } from './fence.js';
 import type { Failure } from '../connection/failure.js';
@@ -5,7 +7,7 @@ import { readReport } from '../session/probe.js';
 import { refusalText, type ErrorReply, type RedisReply } from '../connection/reply.js';
 import type { RedisPeer } from '../session/session.js';
 
-/** Pauses writes, then reads the position. The server answers in this order, so no write comes after that position. */
+/** Pauses writes, then reads the position. Redis executes commands in order, so that position is final. */
 export async function hold(peer: RedisPeer, forMs: number): Promise<ActionResult> {
   const [paused, report] = await Promise.all([
     peer.link.call('CLIENT', 'PAUSE', String(forMs), 'WRITE'),
@@ -15,14 +17,14 @@ export async function hold(peer: RedisPeer, forMs: number): Promise<ActionResult
 }
 
 /**
- * Ends the pause, so that waiting writes are answered. Clients are disconnected one round trip later. By then the
- * answers, which tell the clients of a former master that it is read-only, are on their way.
+ * Releases the blocked writes. Clients are disconnected one round trip later, by which time a former master has sent
+ * them its READONLY errors.
  */
 export async function resume(peer: RedisPeer, dismissesClients: boolean): Promise<ActionResult> {
   const [unpaused, report] = await Promise.all([peer.link.call('CLIENT', 'UNPAUSE'), readReport(peer)]);
   const result = resultOf('CLIENT UNPAUSE', unpaused, report);
   if (!result.isDone || !dismissesClients) return result;
-  const dismissed = await Promise.all(KILL_CLIENTS.map((words) => peer.link.call(...words)));
+  const dismissed = await Promise.all(KILL_CLIENTS.map((args) => peer.link.call(...args)));
   const refusal = dismissed.find((reply): reply is ErrorReply => reply.kind === 'error');
   return refusal === undefined ? result : resultOf('CLIENT KILL', refusal, report);
 }

@@ -11,9 +11,8 @@ import type { Finding } from './finding.js';
 import { checkFit, readProfile, type Profiles } from './fit.js';
 import type { Timers } from '../../../platform/timers.js';
 
-/** What a new connection has found. */
 export interface Audit {
-  /** Problems of its setup; null if the server could not be asked. */
+  /** Configuration problems; null if the server could not be queried. */
   readonly setup: readonly Finding[] | null;
   /** Why a new client could not use the server. */
   readonly access: readonly Finding[];
@@ -25,18 +24,18 @@ export interface AuditOptions extends SessionOptions {
   readonly profiles: Profiles;
 }
 
-/** How long the login with the questions may take, and how long the write, in ms. */
+/** Applies once to the login and queries, and once to the test write. */
 const TIMEOUT_MS = 2000;
 
 /**
- * Tries with a connection of its own what a failover needs, and what a new client does. The connection of the probes is
- * logged in already, so it notices neither a new password nor a full server. Changes nothing.
+ * Changes nothing on the server. Uses a new connection, because the established probe connection would notice neither a
+ * changed password nor a server that has reached `maxclients`.
  */
 export async function audit(options: AuditOptions, { triesWrite }: { triesWrite: boolean }): Promise<Audit> {
   const session = createSession(options);
   try {
     const found = await session.run<Audit>({
-      kind: 'question',
+      kind: 'query',
       timeoutMs: TIMEOUT_MS,
       task: async (peer) => ({ setup: await checkSetup(peer, options), access: [] }),
       otherwise: (failure) => ({ setup: null, access: [refusing(failure)] }),
@@ -61,33 +60,33 @@ async function checkSetup(peer: RedisPeer, options: AuditOptions): Promise<reado
 }
 
 const WRITABLE_REPLICA: Finding = {
-  problem: 'takes writes as a replica, which no fence stops and no other server gets',
+  problem: 'accepts writes as a replica, which are neither fenced nor replicated',
   hint: 'set replica-read-only yes, with CONFIG SET and in its redis.conf',
 };
 
 function refusing({ result, why }: Failure): Finding {
   if (result.kind === 'faulty' && result.fault === 'wrong-password') {
-    return { word: 'wrong password', problem: 'refuses new connections of Quorate', hint: `it ${why}` };
+    return { word: 'wrong password', problem: 'refuses new connections from Quorate', hint: `it ${why}` };
   }
   return {
     word: 'no new connections',
     stopsWrites: true,
-    problem: 'serves its old connections, but no new one',
-    hint: 'compare connected_clients with maxclients, and check packet filters and TLS certificates',
+    problem: 'serves existing connections but accepts no new ones',
+    hint: 'compare connected_clients with maxclients, and check firewalls and TLS certificates',
   };
 }
 
-/** A paused server blocks a write even before it queues it. Any answer will do: the probes judge the refusals. */
+/** A paused server blocks a write even before queuing it. Any reply passes, because the probes evaluate errors. */
 function checkWrite(session: Session): Promise<readonly Finding[]> {
   const task = ({ link }: RedisPeer) => link.call('PERSIST', 'quorate:fence-probe:audit').then(() => []);
-  return session.run<readonly Finding[]>({ kind: 'question', timeoutMs: TIMEOUT_MS, task, otherwise: () => [PAUSED] });
+  return session.run<readonly Finding[]>({ kind: 'query', timeoutMs: TIMEOUT_MS, task, otherwise: () => [PAUSED] });
 }
 
 const PAUSED: Finding = {
   word: 'writes paused',
   stopsWrites: true,
-  problem: 'answers reads, but no writes',
-  hint: 'if CLIENT PAUSE was sent to it, end that with CLIENT UNPAUSE',
+  problem: 'serves reads but blocks writes',
+  hint: 'if CLIENT PAUSE was sent to it, run CLIENT UNPAUSE',
 };
 
 export interface AuditorOptions {
@@ -96,17 +95,17 @@ export interface AuditorOptions {
   readonly audit: (request: { triesWrite: boolean }) => Promise<Audit>;
 }
 
-/** Time between two audits, and until a new finding is checked again, in ms. */
+/** The interval between audits, and the delay before a new finding is rechecked. */
 const PERIOD_MS = 10_000;
 const CONFIRM_MS = 1000;
 
 /**
- * Adds the findings of the latest audits to each report, and begins the next audit when it is due. No probe waits for
- * one. A finding counts when two audits in a row have it: a switchover pauses writes, too.
+ * Adds the latest findings to each report, and starts audits in the background when they are due. A finding must appear
+ * in two consecutive audits, because a switchover also pauses writes.
  */
 export function createAuditor({ server, timers, audit }: AuditorOptions): (result: ProbeResult) => ProbeResult {
-  let known = newKnowledge('');
-  const run = async (of: Knowledge, { role, isFenced }: ServerReport): Promise<void> => {
+  let known = newAuditState('');
+  const run = async (of: AuditState, { role, isFenced }: ServerReport): Promise<void> => {
     of.dueAtMs = Number.POSITIVE_INFINITY;
     const { setup, access } = await audit({ triesWrite: role === 'master' && isFenced !== true });
     of.setup = setup ?? of.setup;
@@ -118,7 +117,7 @@ export function createAuditor({ server, timers, audit }: AuditorOptions): (resul
   };
   return (result) => {
     if (result.kind !== 'answered') return result;
-    if (known.instance !== result.instance) known = newKnowledge(result.instance);
+    if (known.instance !== result.instance) known = newAuditState(result.instance);
     if (timers.nowMs() >= known.dueAtMs) void run(known, result);
     const { confirmed } = known;
     if (confirmed.length === 0) return result;
@@ -130,8 +129,8 @@ export function createAuditor({ server, timers, audit }: AuditorOptions): (resul
   };
 }
 
-/** What is known of one process of the server. */
-interface Knowledge {
+/** Reset when the server restarts. */
+interface AuditState {
   readonly instance: string;
   dueAtMs: number;
   /** From the last audit that could log in. */
@@ -140,11 +139,11 @@ interface Knowledge {
   confirmed: readonly Finding[];
 }
 
-function newKnowledge(instance: string): Knowledge {
+function newAuditState(instance: string): AuditState {
   return { instance, dueAtMs: Number.NEGATIVE_INFINITY, setup: [], latest: [], confirmed: [] };
 }
 
-/** Without the cause, so that all monitors have the same text. */
+/** Omits the cause, so that all monitors report the same text. */
 function concernOf(
   server: ServerId,
   { problem, hint, word, isUnpromotable, isMisconfigured, stopsWrites }: Finding,

@@ -1,42 +1,44 @@
+// Finds commands that a failover needs but that are renamed or denied by an ACL.
+
 import type { RedisLink } from '../connection/link.js';
 import { isForbidding } from '../connection/reply.js';
-import type { Words } from '../connection/transaction.js';
+import type { Command } from '../connection/transaction.js';
 import type { Finding } from './finding.js';
 
 interface Need {
-  /** With arguments that the server would reject, where the command has any. */
-  readonly words: Words;
+  /** Arguments, if any, are deliberately invalid. */
+  readonly args: Command;
   readonly name: string;
   readonly purpose: 'promotion' | 'fence' | 'switchover' | 'restart';
 }
 
 const NEEDS: readonly Need[] = [
-  { name: 'REPLICAOF', words: ['REPLICAOF', 'none', 'none'], purpose: 'promotion' },
-  { name: 'CONFIG GET', words: ['CONFIG', 'GET', 'none'], purpose: 'fence' },
-  { name: 'CONFIG SET', words: ['CONFIG', 'SET', 'none', 'none'], purpose: 'fence' },
-  { name: 'CONFIG REWRITE', words: ['CONFIG', 'REWRITE'], purpose: 'restart' },
-  { name: 'CLIENT PAUSE', words: ['CLIENT', 'PAUSE', 'none'], purpose: 'switchover' },
-  { name: 'CLIENT UNPAUSE', words: ['CLIENT', 'UNPAUSE'], purpose: 'switchover' },
-  { name: 'CLIENT KILL', words: ['CLIENT', 'KILL', 'TYPE', 'none'], purpose: 'switchover' },
+  { name: 'REPLICAOF', args: ['REPLICAOF', 'none', 'none'], purpose: 'promotion' },
+  { name: 'CONFIG GET', args: ['CONFIG', 'GET', 'none'], purpose: 'fence' },
+  { name: 'CONFIG SET', args: ['CONFIG', 'SET', 'none', 'none'], purpose: 'fence' },
+  { name: 'CONFIG REWRITE', args: ['CONFIG', 'REWRITE'], purpose: 'restart' },
+  { name: 'CLIENT PAUSE', args: ['CLIENT', 'PAUSE', 'none'], purpose: 'switchover' },
+  { name: 'CLIENT UNPAUSE', args: ['CLIENT', 'UNPAUSE'], purpose: 'switchover' },
+  { name: 'CLIENT KILL', args: ['CLIENT', 'KILL', 'TYPE', 'none'], purpose: 'switchover' },
 ];
 
 /**
- * Finds the commands of a failover that are renamed or forbidden. Redis checks both when it queues a command, so they are
- * sent in a transaction that is never executed. The connection must be closed afterwards.
+ * Redis checks names and permissions when it queues a command, so the commands are sent in a transaction that is never
+ * executed. The caller must close the connection afterwards.
  */
 export async function checkCommands(link: RedisLink, hasLeases: boolean): Promise<readonly Finding[]> {
-  // Without the answer to MULTI the commands behind it might be executed.
+  // Wait for MULTI to succeed, or the commands after it might be executed.
   const [begun, executed, begunAgain] = await Promise.all([link.call('MULTI'), link.call('EXEC'), link.call('MULTI')]);
-  if (isForbidding(begun)) return [lacking(['MULTI'], CONSEQUENCES.promotion, true)];
-  if (executed.kind === 'error') return [lacking(['EXEC'], CONSEQUENCES.promotion, true)];
+  if (isForbidding(begun)) return [forbidden(['MULTI'], CONSEQUENCES.promotion, true)];
+  if (executed.kind === 'error') return [forbidden(['EXEC'], CONSEQUENCES.promotion, true)];
   if (begunAgain.kind === 'error') return [];
   const needs = NEEDS.filter(({ purpose }) => hasLeases || purpose !== 'fence');
-  const replies = await Promise.all(needs.map(({ words }) => link.call(...words)));
-  const missing = needs.filter((_, place) => isForbidding(replies[place] ?? null));
+  const replies = await Promise.all(needs.map(({ args }) => link.call(...args)));
+  const missing = needs.filter((_, index) => isForbidding(replies[index] ?? null));
   const [worst] = missing;
   if (worst === undefined) return [];
   const names = missing.map(({ name }) => name);
-  return [lacking(names, CONSEQUENCES[worst.purpose], worst.purpose === 'promotion' || worst.purpose === 'fence')];
+  return [forbidden(names, CONSEQUENCES[worst.purpose], worst.purpose === 'promotion' || worst.purpose === 'fence')];
 }
 
 const CONSEQUENCES: Readonly<Record<Need['purpose'], string>> = {
@@ -46,7 +48,7 @@ const CONSEQUENCES: Readonly<Record<Need['purpose'], string>> = {
   switchover: 'a switchover from it fails, or leaves its clients connected',
 };
 
-function lacking(names: readonly string[], consequence: string, isUnpromotable: boolean): Finding {
+function forbidden(names: readonly string[], consequence: string, isUnpromotable: boolean): Finding {
   const rules = names.map((name) => `+${name.toLowerCase().replace(' ', '|')}`).join(' ');
   return {
     problem: `does not let Quorate run ${names.join(', ')}: ${consequence}`,

@@ -1,3 +1,5 @@
+// Checks that a Redis server would restart in its current role.
+
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { parseInfo, parsePairs, type InfoFields } from '../connection/info.js';
@@ -6,9 +8,8 @@ import type { RedisPeer } from '../session/session.js';
 import type { Finding } from './finding.js';
 
 /**
- * Finds out whether the server would come back in its present role. It never has the file rewritten for a test: that
- * would undo changes which the operator has made and the server has not read yet. Every monitor sees from the statistics
- * that rewrites have failed. On the server's own host the cause can be seen before the first of them.
+ * Never runs CONFIG REWRITE as a test, which would undo edits that the server has not loaded yet. Any monitor can see
+ * failed rewrites in the command statistics; the local monitor can find the cause before the first failure.
  */
 export async function checkConfigFile(
   { link, identity }: RedisPeer,
@@ -29,19 +30,19 @@ export async function checkConfigFile(
 
 const NO_FILE: Finding = {
   problem: 'was started without a configuration file, so it forgets its role when it restarts',
-  hint: 'start it with a redis.conf that it may rewrite',
+  hint: 'start it with a redis.conf that it can rewrite',
 };
 
 function unwritable(file: string): Finding {
   return {
     problem: `cannot rewrite ${file}, so it forgets a new role when it restarts`,
     hint:
-      'put the file into a directory that the user of Redis may write, do not mount the file itself, and restart Redis. ' +
+      'move the file to a directory that the Redis user can write to, do not mount the file itself, and restart Redis. ' +
       'Until then add repl-diskless-sync-delay 2147483647 to the file on every host, or a restart of all hosts can lose data',
   };
 }
 
-/** What this user may not read is not known, and is not reported. */
+/** Files that the monitor cannot read produce no finding. */
 function unknown(): null {
   return null;
 }
@@ -52,7 +53,7 @@ interface ServerProcess {
   readonly mounts: string;
 }
 
-/** Null if the PID is not that of a server here, as with a container. */
+/** Null if the PID does not belong to a local Redis process, as with a container. */
 async function readProcess(pid: number | null): Promise<ServerProcess | null> {
   const read = (name: string) => readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '');
   const [status, mounts] = await Promise.all([read('status'), read('mountinfo')]);
@@ -68,10 +69,10 @@ async function whyUnwritable(file: string, { uid, mounts }: ServerProcess): Prom
   const found = await stat(directory).catch(unknown);
   if (found === null || uid === 0) return null;
   const isWritable = (found.mode & (found.uid === uid ? 0o200 : 0o022)) !== 0;
-  return isWritable ? null : `its user may not write to ${directory}`;
+  return isWritable ? null : `its user cannot write to ${directory}`;
 }
 
-/** Judges by the lines of a mountinfo file (proc(5)): the fifth field is the mount point, the sixth has its options. */
+/** Parses mountinfo (proc(5)): the fifth field is the mount point, the sixth its options. */
 export function whyMountForbids(file: string, mountinfo: string): string | null {
   const mounts = mountinfo.split('\n').map((line) => line.split(' ').slice(4, 6));
   const above = mounts.filter(([point]) => point !== undefined && `${file}/`.startsWith(join(point, '/')));
@@ -88,7 +89,7 @@ function checkRole(file: string, text: string, info: InfoFields): readonly Findi
   const change = master === null ? 'remove that line' : `change that line to "replicaof ${master}"`;
   return [
     {
-      problem: `would restart in an old role: ${file} says "replicaof ${host} ${port}"`,
+      problem: `would restart in an old role: ${file} contains "replicaof ${host} ${port}"`,
       hint: `${change}, and keep other tools from overwriting the file`,
     },
   ];

@@ -1,15 +1,17 @@
+// The result type of the audit checks.
+
 import type { Advice } from '../../contract/engine.js';
 
-/** Something that is wrong with a server although it answers. `problem` goes on after its address. */
+/** A problem with a responding server. `problem` completes a sentence that starts with its address. */
 export interface Finding extends Advice {
-  /** A word for the status of the server. Absent: the status stays as it is. */
+  /** Overrides the server's status. */
   readonly word?: string;
   /** A promotion would fail. */
   readonly isUnpromotable?: true;
-  /** A promotion would work, but the server would be a bad master. */
+  /** A promotion would succeed, but the server is unsuitable as a master. */
   readonly isMisconfigured?: true;
   /** A new client cannot write to it. */
   readonly stopsWrites?: true;
-  /** The cause, where only the server's own host can see it. */
+  /** A cause that only the local monitor can see. */
   readonly cause?: string;
 }

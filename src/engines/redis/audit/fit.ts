@@ -1,26 +1,26 @@
-// Whether a server fits the others of its group. Settings and users are not replicated, and a replica ignores those that
-// would show a difference. So the audits of a group tell each other what they have read.
+// Checks that a server is compatible with the rest of its group. Settings and users are not replicated, and differences
+// have no effect while it is a replica, so the audits of a group compare what they have read.
 import type { ServerId } from '../../../../sentinel/index.js';
-import { loginWords } from '../connection/greeting.js';
+import { authArguments } from '../connection/greeting.js';
 import { parseInfo, parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
 import { createSession, type RedisPeer, type SessionOptions } from '../session/session.js';
 import type { Finding } from './finding.js';
 
-/** What the last audit of a server has read. */
+/** The settings read by a server's last audit. */
 export interface Profile {
   /** `maxmemory`; infinite without a limit. */
   readonly limitBytes: number;
   /** Whether it holds more than that, and would evict keys as the master. */
   readonly wouldEvict: boolean;
-  /** The words behind AUTH with which it logs in to a master; null if it has none. */
+  /** The AUTH arguments that it uses for replication, if any. */
   readonly login: readonly string[] | null;
 }
 
 export type Profiles = Map<ServerId, Profile>;
 
-/** Settings that the server does not tell count as absent. */
+/** Unreadable settings count as unset. */
 export async function readProfile(link: RedisLink): Promise<Profile> {
   const setting = async (name: string) => settingOf(await link.call('CONFIG', 'GET', name)) || null;
   const [memory, user, password] = await Promise.all([
@@ -35,7 +35,7 @@ export async function readProfile(link: RedisLink): Promise<Profile> {
   return {
     limitBytes,
     wouldEvict: isOver && fields.get('maxmemory_policy') !== 'noeviction',
-    login: password === null ? null : loginWords({ user, password }),
+    login: password === null ? null : authArguments({ user, password }),
   };
 }
 
@@ -56,23 +56,23 @@ const SMALL: Finding = {
 };
 
 const CLOSED: Finding = {
-  problem: 'refuses the masteruser and masterauth of another server, which could not be its replica',
-  hint: 'users and passwords are not replicated: create the same on every server',
+  problem: 'refuses the masteruser and masterauth of another server, which could not replicate from it',
+  hint: 'users and passwords are not replicated: create them on every server',
   isMisconfigured: true,
 };
 
 const LOGIN_TIMEOUT_MS = 2000;
 
-/** Quorate's own login needs no trial. A connection that has tried another one is of no further use. */
+/** Skips Quorate's own credentials. Uses a throwaway connection, because AUTH changes its user. */
 async function refusesLogin(others: readonly Profile[], options: SessionOptions): Promise<boolean> {
-  const own = JSON.stringify(loginWords(options.auth));
+  const own = JSON.stringify(authArguments(options.auth));
   const logins = others.flatMap(({ login }) => (login === null || JSON.stringify(login) === own ? [] : [login]));
   if (logins.length === 0) return false;
   const task = async ({ link }: RedisPeer): Promise<boolean> =>
     (await Promise.all(logins.map((login) => link.call('AUTH', ...login)))).some(({ kind }) => kind === 'error');
   const session = createSession(options);
   try {
-    return await session.run({ kind: 'question', timeoutMs: LOGIN_TIMEOUT_MS, task, otherwise: () => false });
+    return await session.run({ kind: 'query', timeoutMs: LOGIN_TIMEOUT_MS, task, otherwise: () => false });
   } finally {
     await session.close();
   }

@@ -8,15 +8,14 @@ import { textOf, type ErrorReply, type RedisReply } from './reply.js';
 /** The server at the other end of a connection. */
 export interface RedisIdentity {
   readonly kind: 'identity';
-  /** Changes with each start of the process. */
+  /** Changes on every restart. */
   readonly runId: string;
-  /** PID on the server's own host; null when the server does not tell. */
+  /** The PID on the server's host; null if not reported. */
   readonly processId: number | null;
-  /** Whether the server knows the configured password; false where it asks for none. */
+  /** Whether AUTH succeeded; false if the server requires no password. */
   readonly isAuthenticated: boolean;
 }
 
-/** A new connection, and the login and name for it. */
 export interface Greeting {
   readonly link: RedisLink;
   readonly auth: RedisAuth;
@@ -25,13 +24,13 @@ export interface Greeting {
 
 /** Logs in, sets the client name, and checks that this is a Redis server that can be supervised. One round trip. */
 export async function greet({ link, auth, clientName }: Greeting): Promise<RedisIdentity | Failure> {
-  const login = loginWords(auth);
+  const login = authArguments(auth);
   const [loggedIn, named, info] = await Promise.allSettled([
     login === null ? null : link.call('AUTH', ...login),
     link.call('CLIENT', 'SETNAME', clientName),
     link.call('INFO', 'server'),
   ]);
-  // A server that refuses us says so in its first answer, and may close the connection after that.
+  // A rejection arrives in the first reply, after which the server may close the connection.
   const refusal = refusalIn(loggedIn) ?? refusalIn(named);
   if (refusal !== null) return failureOfReply('AUTH', refusal);
   if (info.status === 'rejected') throw info.reason;
@@ -40,7 +39,7 @@ export async function greet({ link, auth, clientName }: Greeting): Promise<Redis
   return identify(parseInfo(textOf(info.value)), isAuthenticated);
 }
 
-/** Other errors do no harm: a server without a password says ERR to AUTH, a name may be forbidden. */
+/** Other errors are harmless: AUTH returns ERR without a password, and CLIENT SETNAME may be denied. */
 function refusalIn(outcome: PromiseSettledResult<RedisReply | null>): ErrorReply | null {
   const reply = outcome.status === 'fulfilled' ? outcome.value : null;
   if (reply?.kind !== 'error') return null;
@@ -51,19 +50,16 @@ function identify(fields: InfoFields, isAuthenticated: boolean): RedisIdentity |
   const version = fields.get('redis_version');
   const runId = fields.get('run_id');
   if (version === undefined || runId === undefined) {
-    return faultyFailure('other-engine', 'does not describe itself as a Redis server');
+    return faultyFailure('other-engine', 'does not identify itself as a Redis server');
   }
   const mode = fields.get('redis_mode') ?? 'standalone';
   if (mode === 'sentinel') return faultyFailure('other-engine', 'is a Redis Sentinel or a monitor, not a Redis server');
   if (mode === 'cluster') return faultyFailure('other-engine', 'is a Redis Cluster node, which elects masters itself');
-  if (isTooOld(version)) return faultyFailure('too-old', `is Redis ${version}; 6.2.7 or later is needed`);
+  if (isTooOld(version)) return faultyFailure('too-old', `is Redis ${version}; 6.2.7 or later is required`);
   return { kind: 'identity', runId, processId: parseWhole(fields.get('process_id')), isAuthenticated };
 }
 
-/**
- * Up to 6.2.6 a server that refuses writes still takes those of scripts. Before 6.2 it could not refuse them without
- * refusing reads.
- */
+/** Up to 6.2.6, scripts can write to a fenced server. Before 6.2, refusing writes also meant refusing reads. */
 function isTooOld(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split('.').map(Number);
   return (major * 1000 + minor) * 1000 + patch < 6_002_007;
@@ -75,8 +71,8 @@ export interface RedisAuth {
   readonly password: string | null;
 }
 
-/** The words behind AUTH; null when there is nothing to log in with. */
-export function loginWords({ user, password }: RedisAuth): readonly string[] | null {
+/** Null without credentials. */
+export function authArguments({ user, password }: RedisAuth): readonly string[] | null {
   if (user !== null) return [user, password ?? ''];
   return password === null ? null : [password];
 }

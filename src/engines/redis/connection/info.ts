@@ -1,10 +1,8 @@
-/** The fields of an INFO reply by name. */
+// Parses replies to INFO.
+
 export type InfoFields = ReadonlyMap<string, string>;
 
-/**
- * Reads the text of an INFO reply: lines of `name:value` under `# Section` titles. Lines of another form are skipped, so
- * that a newer server's additions do no harm.
- */
+/** Reads `name:value` lines. Anything else is skipped, for compatibility with newer servers. */
 export function parseInfo(text: string): InfoFields {
   const fields = new Map<string, string>();
   for (const line of text.split(/\r?\n/)) {
@@ -24,7 +22,7 @@ export function parsePairs(value: string): InfoFields {
   return pairs;
 }
 
-/** A whole number that can be represented exactly; null for anything else. */
+/** Returns null unless the text is a safe integer. */
 export function parseWhole(text: string | undefined): number | null {
   if (text === undefined || !/^-?\d{1,16}$/.test(text)) return null;
   const value = Number(text);

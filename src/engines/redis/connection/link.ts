@@ -3,14 +3,14 @@
 import type { Socket } from 'node:net';
 import { Redis, AbstractConnector } from 'ioredis';
 import type { Address } from '../../../platform/endpoint/host-port.js';
-import { failureOfConnect, isCutOff, type Failure } from './failure.js';
+import { failureOfConnect, isResetByPeer, type Failure } from './failure.js';
 import { errorReplyOf, type RedisReply } from './reply.js';
 import { openSocket, type PreparedTls } from './socket.js';
 
-/** How a connection ended: by us, by the other side, or by us because of bytes that are no Redis protocol. */
+/** `dropped`: by Quorate. `closed`: by the server. `garbage`: by Quorate, after a protocol error. */
 export type LinkEnd = 'dropped' | 'closed' | 'garbage';
 
-/** A command was under way, or was asked for, when the connection ended. */
+/** The connection closed before or during a command. */
 export class LinkLost extends Error {
   readonly end: LinkEnd;
 
@@ -21,20 +21,20 @@ export class LinkLost extends Error {
   }
 }
 
-/** For work that nobody waits for, and that the next connection takes up again. */
+/** For background work that the next connection will retry. */
 export function ignoreLoss(error: unknown): void {
   if (!(error instanceof LinkLost)) throw error;
 }
 
-/** One connection to one server, from its first packet to its end; it is never opened again. */
+/** Never reconnects. */
 export interface RedisLink {
-  /** Null when the connection is open. Rejects with LinkLost when it ended before that. */
+  /** Resolves with null once connected. Rejects with LinkLost if the connection closes first. */
   readonly connected: Promise<Failure | null>;
   /** Sends one command; replies come in the order of the calls. Rejects with LinkLost and nothing else. */
-  call(command: string, ...words: readonly string[]): Promise<RedisReply>;
-  /** PING in a packet of its own: cheaper than a call where nothing else is asked. */
+  call(command: string, ...args: readonly string[]): Promise<RedisReply>;
+  /** Sends PING without batching, which is cheaper than `call` for a lone command. */
   ping(): Promise<RedisReply>;
-  /** Ends it at once, without waiting for the other side. */
+  /** Closes immediately, without waiting for the server. */
   drop(): void;
   /** Settles when the socket is gone. */
   readonly gone: Promise<void>;
@@ -43,20 +43,20 @@ export interface RedisLink {
 export interface RedisLinkOptions {
   readonly address: Address;
   readonly tls: PreparedTls | null;
-  /** Called once, within the event that ended it. */
+  /** Called once, synchronously from the event that closed the connection. */
   readonly onEnd: (end: LinkEnd) => void;
 }
 
-/** Far more than any expected answer, and small enough to be read without delay. */
+/** Far larger than any expected reply, yet small enough to parse without delay. */
 const MAX_REPLY_BYTES = 256 * 1024;
 const KEEP_ALIVE_MS = 5000;
 
-/** Starts to connect. The result arrives through the link. */
+/** Starts connecting; `connected` reports the outcome. */
 export function openRedisLink({ address, tls, onEnd }: RedisLinkOptions): RedisLink {
   const { socket, connected } = openSocket(address, tls);
   let end: LinkEnd | null = null;
   let client: Redis | null = null;
-  let trouble: Error | null = null;
+  let socketError: Error | null = null;
   let unreadBytes = 0;
 
   const finish = (how: LinkEnd): void => {
@@ -66,17 +66,19 @@ export function openRedisLink({ address, tls, onEnd }: RedisLinkOptions): RedisL
     onEnd(how);
   };
   const gone = watchEnd(socket, (error) => {
-    trouble ??= error;
+    socketError ??= error;
     finish('closed');
   });
 
   const start = async (): Promise<Failure | null> => {
     const error = await connected;
-    if (end === 'dropped' || (end !== null && error === null)) throw new LinkLost(end, trouble);
-    if (error !== null && isCutOff(error)) throw new LinkLost('closed', error);
+    if (end === 'dropped' || (end !== null && error === null)) throw new LinkLost(end, socketError);
+    if (error !== null && isResetByPeer(error)) throw new LinkLost('closed', error);
     if (error !== null) return failureOfConnect(error);
     client = clientOver(socket, () => finish('garbage'));
-    await client.connect().catch((cause: unknown) => Promise.reject(new LinkLost(end ?? 'closed', trouble ?? cause)));
+    await client
+      .connect()
+      .catch((cause: unknown) => Promise.reject(new LinkLost(end ?? 'closed', socketError ?? cause)));
     socket.on('data', (bytes: Buffer) => {
       unreadBytes += bytes.length;
       if (unreadBytes > MAX_REPLY_BYTES) finish('garbage');
@@ -84,30 +86,30 @@ export function openRedisLink({ address, tls, onEnd }: RedisLinkOptions): RedisL
     return null;
   };
 
-  const call = (command: string, ...words: readonly string[]): Promise<RedisReply> => {
-    // Commands of one turn of the event loop go out in one packet.
+  const call = (command: string, ...args: readonly string[]): Promise<RedisReply> => {
+    // Batch the commands of one event loop turn into one packet.
     socket.cork();
     process.nextTick(() => socket.uncork());
-    return ask(command, ...words);
+    return send(command, ...args);
   };
 
-  const ask = async (command: string, ...words: readonly string[]): Promise<RedisReply> => {
+  const send = async (command: string, ...args: readonly string[]): Promise<RedisReply> => {
     if (end !== null || client === null) throw new LinkLost(end ?? 'dropped');
     try {
-      return { kind: 'value', value: await client.call(command, ...words) };
+      return { kind: 'value', value: await client.call(command, ...args) };
     } catch (error) {
       const reply = errorReplyOf(error);
-      if (reply === null) throw new LinkLost(end ?? 'closed', trouble ?? error);
+      if (reply === null) throw new LinkLost(end ?? 'closed', socketError ?? error);
       return reply;
     } finally {
       unreadBytes = 0;
     }
   };
 
-  return { connected: start(), call, ping: () => ask('PING'), drop: () => finish('dropped'), gone };
+  return { connected: start(), call, ping: () => send('PING'), drop: () => finish('dropped'), gone };
 }
 
-/** The event `end` (the other side has closed) comes before `close`. It is the earliest sign. */
+/** `end` fires before `close`, and is the earliest sign that the server has disconnected. */
 function watchEnd(socket: Socket, onEnd: (error: Error | null) => void): Promise<void> {
   socket.once('end', () => onEnd(null));
   socket.on('error', onEnd);
@@ -119,10 +121,10 @@ function watchEnd(socket: Socket, onEnd: (error: Error | null) => void): Promise
   });
 }
 
-/** No reconnecting, no queue, no waiting for a loading server: each of these would hide the state of the server. */
+/** Disables reconnects, queuing and the ready check, each of which would hide the server's state. */
 function clientOver(socket: Socket, onGarbage: () => void): Redis {
   const client = new Redis({
-    Connector: connectorOver({ socket, onGivenUp: onGarbage }),
+    Connector: connectorOver({ socket, onDisconnect: onGarbage }),
     lazyConnect: true,
     protocol: 2,
     retryStrategy: null,
@@ -142,14 +144,14 @@ function clientOver(socket: Socket, onGarbage: () => void): Redis {
 export interface ConnectorOptions {
   readonly socket: Socket;
   /** The client library wants the connection closed, because it could not parse the bytes. */
-  readonly onGivenUp: () => void;
+  readonly onDisconnect: () => void;
 }
 
 /**
- * Lets the client library use a socket that is connected already. Quorate itself opens and closes the socket: the
- * library would hide the reason of a failure, and would wait before it destroys a dead connection.
+ * Hands ioredis a connected socket. Quorate manages the socket itself, because ioredis would hide the cause of a
+ * failure and delay destroying a dead connection.
  */
-function connectorOver({ socket, onGivenUp }: ConnectorOptions): new () => AbstractConnector {
+function connectorOver({ socket, onDisconnect }: ConnectorOptions): new () => AbstractConnector {
   return class extends AbstractConnector {
     constructor() {
       super(0);
@@ -160,7 +162,7 @@ function connectorOver({ socket, onGivenUp }: ConnectorOptions): new () => Abstr
     }
 
     override disconnect(): void {
-      onGivenUp();
+      onDisconnect();
     }
   };
 }

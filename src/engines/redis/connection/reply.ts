@@ -1,24 +1,22 @@
+// Represents Redis replies, including errors, as values.
+
 import { withoutArguments } from '../../../platform/logged-error.js';
 
-/** What a server answered to one command. */
-export type RedisReply =
-  | { readonly kind: 'value'; readonly value: unknown }
-  /** `code` is the first word of the error line, by which Redis tells errors apart; `text` is the whole line. */
-  | ErrorReply;
+export type RedisReply = { readonly kind: 'value'; readonly value: unknown } | ErrorReply;
 
-/** A server's refusal: its first word, and all of it, shortened. */
+/** `code` is the error prefix, such as `NOPERM`; `text` is the whole line, truncated. */
 export interface ErrorReply {
   readonly kind: 'error';
   readonly code: string;
   readonly text: string;
 }
 
-/** Whether the server will always refuse this: no right, or a renamed command. Errors like `BUSY` pass. */
+/** Whether the error is permanent (a denied or renamed command), as opposed to transient like `BUSY`. */
 export function isForbidding(reply: RedisReply | null): boolean {
   return reply?.kind === 'error' && (reply.code === 'NOPERM' || reply.code === 'ERR');
 }
 
-/** Why an action failed, by the answer to this command, and what to do if it will always fail. */
+/** Describes a failed command, with a hint if the error is permanent. */
 export function refusalText(command: string, reply: ErrorReply): string {
   const advice = isForbidding(reply) ? '; see docs/reference/redis-acl.md' : '';
   return `answered ${command} with "${reply.text}"${advice}`;
@@ -26,19 +24,19 @@ export function refusalText(command: string, reply: ErrorReply): string {
 
 const MAX_TEXT_CHARS = 200;
 
-/** The error reply inside an error of the client library; null for any other error. */
+/** Extracts the reply from an ioredis error; null for other errors. */
 export function errorReplyOf(error: unknown): ErrorReply | null {
   if (!(error instanceof Error) || error.name !== 'ReplyError') return null;
   const text = withoutArguments(error.message).slice(0, MAX_TEXT_CHARS);
   return { kind: 'error', code: text.split(' ', 1)[0] ?? '', text };
 }
 
-/** The text of a reply; empty when the reply is no text. */
+/** Empty unless the reply is a string. */
 export function textOf(reply: RedisReply): string {
   return reply.kind === 'value' && typeof reply.value === 'string' ? reply.value : '';
 }
 
-/** The value in a reply to `CONFIG GET name`; null when the server did not tell. */
+/** The value in a reply to `CONFIG GET name`, if any. */
 export function settingOf(reply: RedisReply): string | null {
   if (reply.kind !== 'value' || !Array.isArray(reply.value)) return null;
   const value: unknown = reply.value[1];

@@ -1,25 +1,27 @@
+// Opens TCP or TLS sockets to Redis servers.
+
 import { connect as connectTcp, type LookupFunction, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import type { Address } from '../../../platform/endpoint/host-port.js';
 
-/** PEM texts and rules for speaking TLS with a server. */
+/** `ca`, `cert` and `key` are PEM strings. */
 export interface RedisTls {
   readonly ca: string | null;
   readonly cert: string | null;
   readonly key: string | null;
   readonly rejectUnauthorized: boolean;
-  /** The name that the servers' certificates carry, where they do not carry their addresses. */
+  /** The name to verify, if the certificates do not list the servers' addresses. */
   readonly servername?: string;
 }
 
-/** A RedisTls that was read once, for all connections. */
+/** Parsed once and shared by all connections. */
 export interface PreparedTls {
   readonly secureContext: SecureContext;
   readonly rejectUnauthorized: boolean;
   readonly servername?: string;
 }
 
-/** Throws when a PEM text cannot be read. */
+/** Throws on invalid PEM. */
 export function prepareTls(tls: RedisTls): PreparedTls {
   const secureContext = createSecureContext({
     ca: tls.ca ?? undefined,
@@ -38,19 +40,19 @@ export interface OpeningSocket {
   readonly connected: Promise<Error | null>;
 }
 
-/** Begins to connect; never throws. The caller limits the time and destroys the socket. */
+/** Never throws. The caller enforces the timeout and destroys the socket. */
 export function openSocket(address: Address, tls: PreparedTls | null): OpeningSocket {
   const target = { ...address, lookup: refuseNames };
   const socket = tls === null ? connectTcp(target) : connectTls({ ...target, ...tls });
   const connected = new Promise<Error | null>((resolve) => {
     socket.once(tls === null ? 'connect' : 'secureConnect', () => resolve(null));
     socket.once('error', resolve);
-    socket.once('close', () => resolve(Object.assign(new Error('closed by the other side'), { code: 'ECONNRESET' })));
+    socket.once('close', () => resolve(Object.assign(new Error('closed by the peer'), { code: 'ECONNRESET' })));
   });
   return { socket, connected };
 }
 
-/** Names are resolved long before: a lookup here could block for seconds exactly when it matters. */
+/** Names are resolved in advance, because a lookup here could block for seconds during a failover. */
 const refuseNames: LookupFunction = (hostname, _options, callback) => {
   const error: NodeJS.ErrnoException = new Error(`${hostname} is a name, not an address`);
   process.nextTick(() => callback(error, '', 0));

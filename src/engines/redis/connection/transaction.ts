@@ -1,18 +1,19 @@
+// Runs commands atomically with MULTI/EXEC, omitting optional ones that the server forbids.
+
 import type { RedisLink } from './link.js';
 import { errorReplyOf, type ErrorReply, type RedisReply } from './reply.js';
 
-/** A command with its words. */
-export type Words = readonly [string, ...string[]];
+/** A command name and its arguments. */
+export type Command = readonly [string, ...string[]];
 
-/** Commands that take effect in one instant. */
 export interface Transaction {
-  /** The necessary commands, in order. If the server forbids one of them, nothing is done. */
-  readonly essential: readonly Words[];
-  /** Commands for the same instant that are left out if the server forbids them. */
-  readonly optional: readonly Words[];
+  /** If the server forbids any of these, nothing is executed. */
+  readonly essential: readonly Command[];
+  /** Executed after the essential commands, if permitted. */
+  readonly optional: readonly Command[];
 }
 
-/** Sends all in one transaction. Null when the essential commands were carried out, otherwise what was answered. */
+/** Returns null if the essential commands succeeded, otherwise the error reply. */
 export async function transact(link: RedisLink, { essential, optional }: Transaction): Promise<ErrorReply | null> {
   const [begun, ...queued] = await send(link, [...essential, ...optional]);
   const executed = queued.pop();
@@ -20,14 +21,14 @@ export async function transact(link: RedisLink, { essential, optional }: Transac
   const refusal = queued.slice(0, essential.length).find((reply) => reply.kind === 'error');
   if (refusal !== undefined) return refusal;
   if (executed?.kind === 'value') return firstError(executed.value, essential.length);
-  const permitted = optional.filter((_, place) => queued[essential.length + place]?.kind !== 'error');
+  const permitted = optional.filter((_, index) => queued[essential.length + index]?.kind !== 'error');
   if (permitted.length === optional.length) return executed ?? null;
   return transact(link, { essential, optional: permitted });
 }
 
-function send(link: RedisLink, commands: readonly Words[]): Promise<readonly RedisReply[]> {
-  const all: readonly Words[] = [['MULTI'], ...commands, ['EXEC']];
-  return Promise.all(all.map((words) => link.call(...words)));
+function send(link: RedisLink, commands: readonly Command[]): Promise<readonly RedisReply[]> {
+  const all: readonly Command[] = [['MULTI'], ...commands, ['EXEC']];
+  return Promise.all(all.map((args) => link.call(...args)));
 }
 
 function firstError(results: unknown, count: number): ErrorReply | null {

@@ -7,19 +7,19 @@ import type { CopyRequest, CopySink } from '../../contract/diverged-writes.js';
 
 export interface AppendOnlyOptions {
   readonly server: ServerId;
-  /** The server's setting `appendonly`; null when it does not tell. */
+  /** The server's `appendonly` setting; null if unreadable. */
   readonly appendonly: string | null;
   readonly request: CopyRequest;
   readonly timers: Timers;
 }
 
 /**
- * Copies the end of the append-only file: the last writes as commands in their order, which the data alone do not show.
- * Returns a remark when this fails. The copy goes on, because the data are complete without it.
+ * The tail shows the last writes in order, which an RDB snapshot does not. A failure only returns a remark, because the
+ * snapshot is complete without it.
  */
 export async function copyAppendOnly(options: AppendOnlyOptions): Promise<string | null> {
   const { server, appendonly, request, timers } = options;
-  if (appendonly === null) return 'the server does not tell whether it has an append-only file';
+  if (appendonly === null) return 'the server does not report whether it has an append-only file';
   if (appendonly !== 'yes') return null;
   if (!request.isOnThisHost) return 'the append-only file is on another host';
   const launcher = launcherFor('quorate-process');
@@ -28,22 +28,21 @@ export async function copyAppendOnly(options: AppendOnlyOptions): Promise<string
 }
 
 export interface AppendOnlyCopyOptions {
-  /** To `quorate-process`. */
+  /** Launches `quorate-process`. */
   readonly launcher: Launcher;
   readonly server: ServerId;
   readonly timers: Timers;
 }
 
-/** How much of the end of the file is copied, in bytes. */
+/** The maximum length of the tail. */
 const MAX_BYTES = 64 * 1024 * 1024;
-/** Longest time without any data, in ms. */
+/** The idle timeout. */
 const STALL_MS = 30_000;
 const MAX_HEAD_BYTES = 1024;
 
 /**
- * Copies the end of the append-only file of a server on this host: its last writes as commands in their order. The
- * server's process shows which file that is, not the server. Returns null, or the reason of a failure. Errors of the
- * sink are thrown.
+ * The file is identified from the server's process, not from its replies. Returns the reason for a failure, or null.
+ * Throws errors from the sink.
  */
 export async function copyAppendOnlyFile(
   { launcher, server, timers }: AppendOnlyCopyOptions,
@@ -51,9 +50,9 @@ export async function copyAppendOnlyFile(
 ): Promise<string | null> {
   const program = launch(launcher);
   program.input.write(`tail ${server} ${MAX_BYTES}\n`);
-  const pieces = piecesOf(program, timers);
+  const nextChunk = chunkReader(program, timers);
   try {
-    const head = await readHead(pieces);
+    const head = await readHead(nextChunk);
     if (head === null) return await program.ended;
     const size = /^done (\d{1,12})$/.exec(head.line)?.[1];
     if (size === undefined) return head.line.replace(/^\w+ /, '');
@@ -61,22 +60,22 @@ export async function copyAppendOnlyFile(
     await sink.write(head.rest);
     let left = Number(size) - head.rest.length;
     while (left > 0) {
-      const piece = await pieces();
-      if (piece === null) break;
-      await sink.write(piece);
-      left -= piece.length;
+      const chunk = await nextChunk();
+      if (chunk === null) break;
+      await sink.write(chunk);
+      left -= chunk.length;
     }
     await sink.close();
-    return left === 0 ? null : `its copy lacks ${left} bytes: ${await program.ended}`;
+    return left === 0 ? null : `its copy is missing ${left} bytes: ${await program.ended}`;
   } finally {
     program.kill();
   }
 }
 
-/** The next bytes; null when no more come. */
-type Pieces = () => Promise<Buffer | null>;
+/** Resolves with null at the end of the stream. */
+type ChunkReader = () => Promise<Buffer | null>;
 
-function piecesOf(program: RunningProgram, timers: Timers): Pieces {
+function chunkReader(program: RunningProgram, timers: Timers): ChunkReader {
   const chunks: AsyncIterator<Buffer> = program.output[Symbol.asyncIterator]();
   return async () => {
     const cancel = timers.after(STALL_MS, () => program.kill());
@@ -86,12 +85,12 @@ function piecesOf(program: RunningProgram, timers: Timers): Pieces {
   };
 }
 
-async function readHead(pieces: Pieces): Promise<{ readonly line: string; readonly rest: Buffer } | null> {
+async function readHead(nextChunk: ChunkReader): Promise<{ readonly line: string; readonly rest: Buffer } | null> {
   let head: Buffer = Buffer.alloc(0);
   while (head.length < MAX_HEAD_BYTES) {
-    const piece = await pieces();
-    if (piece === null) return null;
-    head = Buffer.concat([head, piece]);
+    const chunk = await nextChunk();
+    if (chunk === null) return null;
+    head = Buffer.concat([head, chunk]);
     const end = head.indexOf('\n');
     if (end >= 0) return { line: head.toString('latin1', 0, end), rest: head.subarray(end + 1) };
   }

@@ -15,40 +15,37 @@ import { WriteCounter } from './write-counter.js';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
 import { promote } from '../actions/promote.js';
 import { settingOf, textOf } from '../connection/reply.js';
-import { ALLOW_COPIES, isWithholding, WITHHOLD_COPIES } from '../session/full-sync.js';
+import { ALLOW_FULL_SYNC, isWithholding, WITHHOLD_FULL_SYNC } from '../session/full-sync.js';
 import type { RedisPeer, Session, SessionOptions } from '../session/session.js';
 import { copyAppendOnly } from './append-only.js';
 
-/** Everything that is needed to copy a server's data. */
-export interface CopyMeans extends ReplicationSocketOptions {
+export interface CopyContext extends ReplicationSocketOptions {
   readonly request: CopyRequest;
-  /** Turns a replica that has lost its master into a fenced master: as a replica it sends its data to nobody. */
+  /** Turns a disconnected replica, which refuses PSYNC, into a fenced master. */
   readonly detach: () => Promise<ActionResult>;
-  /** Runs the request for a full copy, for which a server that withholds copies makes an exception. */
+  /** Runs the request with full syncs temporarily allowed. */
   readonly allowingCopy: (request: () => Promise<string>) => Promise<string>;
-  /** How far the server is with its copy, in percent; null when it does not say. */
-  readonly askPercent: () => Promise<number | null>;
+  /** The progress of the RDB snapshot; null if not reported. */
+  readonly readPercent: () => Promise<number | null>;
   /** Copies the end of the append-only file; resolves with a remark when that fails. */
   readonly copyAppendOnly: () => Promise<string | null>;
 }
 
-/** Between two reports of the progress, in ms. */
-const TELL_MS = 1000;
+const PROGRESS_INTERVAL_MS = 1000;
 
 /**
- * Copies a server's data as a replica would get them (docs/internals/adr/0017-lost-histories.md). If the server still has the
- * stream after the fork, only that is copied, since nothing else would be lost. Otherwise all data are copied. Errors
- * of the order's files are thrown.
+ * Copies over the replication protocol (docs/internals/adr/0017-lost-histories.md): only the stream after the fork if
+ * the backlog still has it, otherwise the whole dataset. Throws errors from the output files.
  */
-export async function copyDivergedWrites(means: CopyMeans): Promise<CopyResult> {
+export async function copyDivergedWrites(context: CopyContext): Promise<CopyResult> {
   const sockets: ReplicationSocket[] = [];
   const connect = async (): Promise<ReplicationSocket> => {
-    const socket = await openReplicationSocket(means);
+    const socket = await openReplicationSocket(context);
     sockets.push(socket);
     return socket;
   };
   try {
-    return await copy(means, connect);
+    return await copy(context, connect);
   } catch (error) {
     if (error instanceof CopyFailure) return { kind: 'failed', reason: error.message };
     throw error;
@@ -59,24 +56,24 @@ export async function copyDivergedWrites(means: CopyMeans): Promise<CopyResult> 
 
 type Connect = () => Promise<ReplicationSocket>;
 
-async function copy(means: CopyMeans, connect: Connect): Promise<CopyResult> {
-  const { request } = means;
+async function copy(context: CopyContext, connect: Connect): Promise<CopyResult> {
+  const { request } = context;
   const first = await connect();
-  const info = parseInfo(await first.askText('INFO'));
+  const info = parseInfo(await first.sendForText('INFO'));
   const position = positionIn(info);
   const fork = position === null ? null : request.forkOf(position);
   if (fork?.bytes === 0) return { kind: 'nothing', why: 'the master has all its data', position };
   if (isEmpty(info)) return { kind: 'nothing', why: 'it holds no keys', position };
   const isEnough = position !== null && fork !== null && hasStream(info, fork);
   // The ID of the server's current lineage also covers older writes. The server knows only one older ID.
-  const writes = isEnough ? await copyStream(means, first, { ...fork, lineage: position.lineage }) : null;
+  const writes = isEnough ? await copyStream(context, first, { ...fork, lineage: position.lineage }) : null;
   if (writes === 0) return { kind: 'nothing', why: 'nothing was written after the fork', position };
   if (writes !== null) return { kind: 'copied', found: { position, fork, writes, remarks: [] } };
   if (!request.mayCopyAll) return { kind: 'large', isUnderway: isBeingCopied(info) };
   const refusal = await request.admit(dataBytes(info));
   if (refusal !== null) return { kind: 'failed', reason: refusal };
-  await copyData(means, await connect());
-  const remark = await means.copyAppendOnly();
+  await copyData(context, await connect());
+  const remark = await context.copyAppendOnly();
   return { kind: 'copied', found: { position, fork, writes, remarks: remark === null ? [] : [remark] } };
 }
 
@@ -95,44 +92,41 @@ function dataBytes(info: InfoFields): number {
   return parseWhole(info.get('used_memory_dataset')) ?? parseWhole(info.get('used_memory')) ?? 0;
 }
 
-/**
- * Whether the server can still send the stream after the fork. If asked for a stream that it no longer has, it would
- * start to send all data.
- */
+/** Whether the backlog still reaches the fork. If not, PSYNC would start a full sync. */
 function hasStream(info: InfoFields, { offset }: Fork): boolean {
   const first = parseWhole(info.get('repl_backlog_first_byte_offset'));
   return info.get('repl_backlog_active') === '1' && first !== null && first <= offset + 1;
 }
 
-/** Whether all data are being sent to a client that is no replica. Such a client names no port. */
+/** Whether a full sync to a non-replica is in progress. Such clients announce no port. */
 function isBeingCopied(info: InfoFields): boolean {
   const clients = [...info].filter(([name]) => /^slave\d+$/.test(name)).map(([, text]) => text);
   return clients.some((text) => /,port=0,state=(?:wait_bgsave|send_bulk)/.test(text));
 }
 
-/** Asks for the stream from the fork on, or for everything. */
-async function requestSync(means: CopyMeans, socket: ReplicationSocket, fork: Fork | null): Promise<void> {
-  // A server that does not know these words sends its data with their length, which works as well.
-  await socket.ask('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
-  const words = fork === null ? ['PSYNC', '?', '-1'] : ['PSYNC', fork.lineage, String(fork.offset + 1)];
-  const ask = (): Promise<string> =>
-    fork === null ? means.allowingCopy(() => socket.ask(...words)) : socket.ask(...words);
-  let answer = await ask();
-  if (answer.startsWith('-NOMASTERLINK')) {
-    const detached = await means.detach();
+/** Requests the stream after the fork, or a full sync if `fork` is null. */
+async function requestSync(context: CopyContext, socket: ReplicationSocket, fork: Fork | null): Promise<void> {
+  // A server without these capabilities sends a length-prefixed snapshot, which also works.
+  await socket.send('REPLCONF', 'capa', 'eof', 'capa', 'psync2');
+  const args = fork === null ? ['PSYNC', '?', '-1'] : ['PSYNC', fork.lineage, String(fork.offset + 1)];
+  const send = (): Promise<string> =>
+    fork === null ? context.allowingCopy(() => socket.send(...args)) : socket.send(...args);
+  let reply = await send();
+  if (reply.startsWith('-NOMASTERLINK')) {
+    const detached = await context.detach();
     if (!detached.isDone) throw new CopyFailure(detached.reason);
-    answer = await ask();
+    reply = await send();
   }
-  if (!answer.startsWith(fork === null ? '+FULLRESYNC' : '+CONTINUE')) {
-    throw new CopyFailure(`answered PSYNC with "${answer.slice(0, 200)}"`);
+  if (!reply.startsWith(fork === null ? '+FULLRESYNC' : '+CONTINUE')) {
+    throw new CopyFailure(`answered PSYNC with "${reply.slice(0, 200)}"`);
   }
 }
 
-/** Copies the commands after the fork. Returns the number of writes; null when the stream is not understood. */
-async function copyStream(means: CopyMeans, socket: ReplicationSocket, fork: Fork): Promise<number | null> {
-  await requestSync(means, socket, fork);
+/** Copies the commands after the fork. Returns the number of writes, or null if the stream is malformed. */
+async function copyStream(context: CopyContext, socket: ReplicationSocket, fork: Fork): Promise<number | null> {
+  await requestSync(context, socket, fork);
   const counter = new WriteCounter();
-  const sink = await means.request.open('stream.resp');
+  const sink = await context.request.open('stream.resp');
   for (let left = fork.bytes; left > 0; ) {
     const bytes = await socket.read(left);
     counter.feed(bytes);
@@ -143,32 +137,32 @@ async function copyStream(means: CopyMeans, socket: ReplicationSocket, fork: For
   return counter.count();
 }
 
-async function copyData(means: CopyMeans, socket: ReplicationSocket): Promise<void> {
-  const { request, timers, askPercent } = means;
-  await requestSync(means, socket, null);
-  let toldAtMs = timers.nowMs();
+async function copyData(context: CopyContext, socket: ReplicationSocket): Promise<void> {
+  const { request, timers, readPercent } = context;
+  await requestSync(context, socket, null);
+  let reportedAtMs = timers.nowMs();
   const sink = await request.open('dump.rdb');
   await transferRdb(socket, sink, async (done, total) => {
-    if (timers.nowMs() - toldAtMs < TELL_MS) return;
-    toldAtMs = timers.nowMs();
-    request.onProgress(total === null ? await askPercent() : Math.floor((100 * done) / total));
+    if (timers.nowMs() - reportedAtMs < PROGRESS_INTERVAL_MS) return;
+    reportedAtMs = timers.nowMs();
+    request.onProgress(total === null ? await readPercent() : Math.floor((100 * done) / total));
   });
 }
 
-interface Given {
+interface CopyOptions {
   readonly session: Session;
   readonly request: CopyRequest;
   readonly server: ServerId;
   readonly options: Omit<SessionOptions, 'address'>;
 }
 
-const QUESTION_MS = 2000;
-const DETACH_MS = 5000;
+const QUERY_TIMEOUT_MS = 2000;
+const DETACH_TIMEOUT_MS = 5000;
 
-/** The questions of a copy on the server's ordinary connection, while the data come on a separate one. */
-export function meansOf({ session, request, server, options: { auth, tls, timers } }: Given): CopyMeans {
-  const ask = <T>(task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> =>
-    session.run({ kind: 'question', timeoutMs: QUESTION_MS, task, otherwise: () => null });
+/** Control commands use the regular session, while the data arrives on a separate connection. */
+export function copyContextOf({ session, request, server, options: { auth, tls, timers } }: CopyOptions): CopyContext {
+  const send = <T>(task: (peer: RedisPeer) => Promise<T | null>): Promise<T | null> =>
+    session.run({ kind: 'query', timeoutMs: QUERY_TIMEOUT_MS, task, otherwise: () => null });
   return {
     request,
     address: splitAddress(server),
@@ -178,27 +172,27 @@ export function meansOf({ session, request, server, options: { auth, tls, timers
     detach: () =>
       session.run({
         kind: 'action',
-        timeoutMs: DETACH_MS,
+        timeoutMs: DETACH_TIMEOUT_MS,
         task: (peer) => promote(peer, { opens: false, limits: null }),
         otherwise: ({ why }) => ({ isDone: false, reason: why }),
       }),
     allowingCopy: async (start) => {
-      const isException = await ask(makeException);
+      const isException = await send(makeException);
       try {
         return await start();
       } finally {
-        if (isException === true) await ask(({ link }) => link.call(...WITHHOLD_COPIES));
+        if (isException === true) await send(({ link }) => link.call(...WITHHOLD_FULL_SYNC));
       }
     },
-    askPercent: () => ask(readSavedPercent),
-    copyAppendOnly: async () => copyAppendOnly({ server, appendonly: await ask(readAppendOnly), request, timers }),
+    readPercent: () => send(readSavedPercent),
+    copyAppendOnly: async () => copyAppendOnly({ server, appendonly: await send(readAppendOnly), request, timers }),
   };
 }
 
-/** Replicas that wait would get the same copy, so they are disconnected first. */
+/** Waiting replicas would receive the same snapshot, so they are disconnected first. */
 async function makeException({ link }: RedisPeer): Promise<boolean> {
   if (!(await isWithholding(link))) return false;
-  await Promise.all([link.call('CLIENT', 'KILL', 'TYPE', 'replica'), link.call(...ALLOW_COPIES)]);
+  await Promise.all([link.call('CLIENT', 'KILL', 'TYPE', 'replica'), link.call(...ALLOW_FULL_SYNC)]);
   return true;
 }
 
@@ -206,7 +200,7 @@ async function readAppendOnly({ link }: RedisPeer): Promise<string | null> {
   return settingOf(await link.call('CONFIG', 'GET', 'appendonly'));
 }
 
-/** Only a save that is under way has these fields. */
+/** These fields are set only during a save. */
 async function readSavedPercent({ link }: RedisPeer): Promise<number | null> {
   const info = parseInfo(textOf(await link.call('INFO', 'persistence')));
   const done = parseWhole(info.get('current_save_keys_processed'));

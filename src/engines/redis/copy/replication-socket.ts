@@ -3,12 +3,12 @@
 import { encodeCommand } from '../../../net/resp-codec/request-encoder.js';
 import type { Address } from '../../../platform/endpoint/host-port.js';
 import { within, type Timers } from '../../../platform/timers.js';
-import { loginWords, type RedisAuth } from '../connection/greeting.js';
+import { authArguments, type RedisAuth } from '../connection/greeting.js';
 import { failureOfConnect } from '../connection/failure.js';
 import { openSocket, type PreparedTls } from '../connection/socket.js';
 import type { CopySink } from '../../contract/diverged-writes.js';
 
-/** Why a copy failed: the rest of a sentence that begins with the address of the server. */
+/** The message completes a sentence that starts with the server's address. */
 export class CopyFailure extends Error {
   constructor(reason: string, options: { cause?: unknown } = {}) {
     super(reason, options);
@@ -16,19 +16,16 @@ export class CopyFailure extends Error {
   }
 }
 
-/**
- * A connection that behaves like one of a replica: after the first answers the server sends bytes that are no replies.
- * Everything here throws CopyFailure and nothing else.
- */
+/** A raw connection, because after PSYNC the server sends data that are not replies. Throws only CopyFailure. */
 export interface ReplicationSocket {
-  /** Sends a command; the first line of the answer, with its first character, but without line end. */
-  ask(...words: readonly string[]): Promise<string>;
-  /** Sends a command whose answer is a text, such as INFO. */
-  askText(...words: readonly string[]): Promise<string>;
-  /** The next line that is not empty. A busy server sends empty lines as a sign of life. */
+  /** Returns the first line of the reply, including its type byte but not the line ending. */
+  send(...args: readonly string[]): Promise<string>;
+  /** Sends a command that returns a bulk string, such as INFO. */
+  sendForText(...args: readonly string[]): Promise<string>;
+  /** Skips empty lines, which a busy server sends as keepalives. */
   readLine(): Promise<string>;
-  /** At least one byte, at most `most`. */
-  read(most: number): Promise<Buffer>;
+  /** Returns at least one byte. */
+  read(maxBytes: number): Promise<Buffer>;
   close(): void;
 }
 
@@ -39,7 +36,7 @@ export interface ReplicationSocketOptions {
   readonly timers: Timers;
 }
 
-/** How long a server may send nothing at all, in ms; while it prepares a copy it sends an empty line each second. */
+/** The idle timeout. While preparing a snapshot, Redis sends an empty line every second. */
 const STALL_MS = 30_000;
 const CONNECT_MS = 5000;
 const MAX_LINE_BYTES = 4096;
@@ -84,9 +81,9 @@ function overChunks({ chunks, timers, write, end }: Ends): ReplicationSocket {
     if (next.done === true) throw new CopyFailure('closed the connection');
     return next.value;
   };
-  const read = async (most: number): Promise<Buffer> => {
+  const read = async (maxBytes: number): Promise<Buffer> => {
     if (rest.length === 0) rest = await more();
-    const bytes = rest.subarray(0, most);
+    const bytes = rest.subarray(0, maxBytes);
     rest = rest.subarray(bytes.length);
     return bytes;
   };
@@ -108,69 +105,73 @@ function overChunks({ chunks, timers, write, end }: Ends): ReplicationSocket {
       if (line !== '') return line;
     }
   };
-  const ask = async (...words: readonly string[]): Promise<string> => {
-    write(encodeCommand(words));
+  const send = async (...args: readonly string[]): Promise<string> => {
+    write(encodeCommand(args));
     return readLine();
   };
-  const askText = async (...words: readonly string[]): Promise<string> => {
-    const head = await ask(...words);
+  const sendForText = async (...args: readonly string[]): Promise<string> => {
+    const head = await send(...args);
     const length = Number(/^\$(\d{1,7})$/.exec(head)?.[1] ?? Number.NaN);
-    if (!(length <= MAX_TEXT_BYTES)) throw new CopyFailure(`answered ${words[0]} with "${head.slice(0, 200)}"`);
+    if (!(length <= MAX_TEXT_BYTES)) throw new CopyFailure(`answered ${args[0]} with "${head.slice(0, 200)}"`);
     const parts: Buffer[] = [];
     for (let left = length + 2; left > 0; left -= parts.at(-1)?.length ?? 0) parts.push(await read(left));
     return Buffer.concat(parts).toString('utf8', 0, length);
   };
-  return { ask, askText, readLine, read, close: end };
+  return { send, sendForText, readLine, read, close: end };
 }
 
 async function logIn(socket: ReplicationSocket, { auth }: ReplicationSocketOptions): Promise<void> {
-  const login = loginWords(auth);
+  const login = authArguments(auth);
   if (login === null) return;
-  const answer = await socket.ask('AUTH', ...login);
-  if (!answer.startsWith('-WRONGPASS')) return;
+  const reply = await socket.send('AUTH', ...login);
+  if (!reply.startsWith('-WRONGPASS')) return;
   socket.close();
-  throw new CopyFailure('refused the user or the password');
+  throw new CopyFailure('rejected the user name or password');
 }
 
-/** Called for every piece with the bytes so far and the total; the total is null when the server does not tell. */
+/** Reports progress in bytes after each chunk; `total` is null if unknown. */
 export type OnBytes = (done: number, total: number | null) => Promise<void>;
 
-/** How much is taken from the connection at a time, in bytes. */
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 const MARK_CHARS = 40;
-/** The end of an RDB file: a code, then eight bytes of checksum. */
+/** An RDB file ends with this opcode and an eight-byte checksum. */
 const END_CODE = 0xff;
 const END_BYTES = 9;
 
 /**
- * Takes all data as the server sends them to a new replica: `$LENGTH` and the bytes, or `$EOF:MARK`, the bytes and the
- * mark again (https://redis.io/docs/latest/operate/oss_and_stack/management/replication/).
+ * Receives an RDB snapshot in either framing: `$LENGTH` and the data, or `$EOF:MARK`, the data and the mark again
+ * (https://redis.io/docs/latest/operate/oss_and_stack/management/replication/).
  */
 export async function transferRdb(socket: ReplicationSocket, sink: CopySink, onBytes: OnBytes): Promise<void> {
   const head = await socket.readLine();
   const length = /^\$(\d{1,15})$/.exec(head)?.[1];
   const mark = /^\$EOF:(.{40})$/.exec(head)?.[1];
-  const watched = watch(sink);
-  if (length !== undefined) await takeCounted(socket, watched, Number(length), onBytes);
-  else if (mark !== undefined) await takeMarked(socket, watched, Buffer.from(mark, 'latin1'), onBytes);
+  const checked = checkFraming(sink);
+  if (length !== undefined) await takeCounted(socket, checked, Number(length), onBytes);
+  else if (mark !== undefined) await takeMarked(socket, checked, Buffer.from(mark, 'latin1'), onBytes);
   else throw new CopyFailure(`announced its data with "${head.slice(0, 200)}"`);
-  if (!watched.isWhole()) throw new CopyFailure('sent data that do not begin and end like an RDB file');
+  if (!checked.isComplete()) throw new CopyFailure('sent an incomplete or invalid RDB file');
   await sink.close();
 }
 
-async function takeCounted(socket: ReplicationSocket, sink: Watched, length: number, onBytes: OnBytes): Promise<void> {
+async function takeCounted(
+  socket: ReplicationSocket,
+  sink: CheckedSink,
+  length: number,
+  onBytes: OnBytes,
+): Promise<void> {
   for (let done = 0; done < length; ) {
-    const bytes = await socket.read(Math.min(PIECE_BYTES, length - done));
+    const bytes = await socket.read(Math.min(CHUNK_BYTES, length - done));
     await sink.write(bytes);
     done += bytes.length;
     await onBytes(done, length);
   }
 }
 
-async function takeMarked(socket: ReplicationSocket, sink: Watched, mark: Buffer, onBytes: OnBytes): Promise<void> {
+async function takeMarked(socket: ReplicationSocket, sink: CheckedSink, mark: Buffer, onBytes: OnBytes): Promise<void> {
   let held: Buffer = Buffer.alloc(0);
   for (let done = 0; ; ) {
-    held = Buffer.concat([held, await socket.read(PIECE_BYTES)]);
+    held = Buffer.concat([held, await socket.read(CHUNK_BYTES)]);
     if (held.length < MARK_CHARS) continue;
     const bytes = held.subarray(0, held.length - MARK_CHARS);
     held = held.subarray(bytes.length);
@@ -181,13 +182,13 @@ async function takeMarked(socket: ReplicationSocket, sink: Watched, mark: Buffer
   }
 }
 
-interface Watched {
+interface CheckedSink {
   write(bytes: Buffer): Promise<void>;
-  /** Whether the written data begin and end as they must. */
-  isWhole(): boolean;
+  /** Whether the data has an RDB header and trailer. */
+  isComplete(): boolean;
 }
 
-function watch(sink: CopySink): Watched {
+function checkFraming(sink: CopySink): CheckedSink {
   let first: Buffer = Buffer.alloc(0);
   let last: Buffer = Buffer.alloc(0);
   return {
@@ -196,6 +197,6 @@ function watch(sink: CopySink): Watched {
       last = Buffer.concat([last, bytes.subarray(-END_BYTES)]).subarray(-END_BYTES);
       await sink.write(bytes);
     },
-    isWhole: () => first.toString('latin1') === 'REDIS' && last.length === END_BYTES && last[0] === END_CODE,
+    isComplete: () => first.toString('latin1') === 'REDIS' && last.length === END_BYTES && last[0] === END_CODE,
   };
 }

@@ -18,26 +18,23 @@ export interface LimitsFileOptions {
   readonly fs?: FileSystem;
 }
 
-/** What is known of the limits of each server, kept over a restart of the monitor. */
 export interface LimitsFile {
-  /** The operator's own, which a fence or the rule of the group has overwritten. */
-  readonly own: KeptLimits;
-  /** The limits that Quorate set last on the server: they must not be taken for the operator's own. */
-  readonly given: KeptLimits;
+  /** The operator's original limits, which a fence or the group's policy has overwritten. */
+  readonly own: SavedLimits;
+  /** The limits that Quorate last applied, which must not be mistaken for the operator's. */
+  readonly given: SavedLimits;
   close(): Promise<void>;
 }
 
-/** One kind of limits in the file. */
-export interface KeptLimits {
-  /** Null where none are known. */
+export interface SavedLimits {
   of(server: ServerId): WriteLimits | null;
   /** Resolves when the limits are on disk. Rejects with E_STATE_WRITE; `of` returns the new limits even then. */
-  keep(server: ServerId, limits: WriteLimits): Promise<void>;
+  save(server: ServerId, limits: WriteLimits): Promise<void>;
 }
 
 /**
- * Reads `limits-GROUP.json`, which is created when the first server is opened or fenced. An unreadable file is logged,
- * and replaced at that moment. Until then the configured limits apply.
+ * Reads `limits-GROUP.json`, which is created on the first fence or unfence. An unreadable file is logged and replaced
+ * on the next save; until then the configured limits apply.
  */
 export async function createLimitsFile(options: LimitsFileOptions): Promise<LimitsFile> {
   const { directory, group, log, fs = nodeFileSystem } = options;
@@ -50,45 +47,42 @@ export async function createLimitsFile(options: LimitsFileOptions): Promise<Limi
     await durable.replace(formatLimits(all));
     written = all;
   });
-  const kept = (kind: keyof AllLimits): KeptLimits => ({
+  const saved = (kind: keyof AllLimits): SavedLimits => ({
     of: (server) => known[kind].get(server) ?? null,
-    keep: async (server, limits) => {
+    save: async (server, limits) => {
       known[kind].set(server, limits);
       if (!isDeepStrictEqual(written[kind].get(server), limits)) await writer.write(copyOf(known));
     },
   });
-  return { own: kept('own'), given: kept('given'), close: () => writer.close() };
+  return { own: saved('own'), given: saved('given'), close: () => writer.close() };
 }
 
 function copyOf({ own, given }: AllLimits): AllLimits {
   return { own: new Map(own), given: new Map(given) };
 }
 
-/** Largest file that is read, in bytes. */
 const READ_LIMIT_BYTES = 1024 * 1024;
 
 async function readLimits(fs: FileSystem, file: string, log: Log): Promise<AllLimits> {
   try {
     return parseLimits(await fs.readText(file, READ_LIMIT_BYTES));
   } catch (error) {
-    if (errorCode(error) !== 'ENOENT') log.warn({ file, err: error }, 'the limits of the operator cannot be read');
+    if (errorCode(error) !== 'ENOENT') log.warn({ file, err: error }, 'cannot read the saved write limits');
     return { own: new Map(), given: new Map() };
   }
 }
 
-/** The limits of each server: the operator's own, and those that it was given last. */
 export interface AllLimits {
   readonly own: Map<ServerId, WriteLimits>;
   readonly given: Map<ServerId, WriteLimits>;
 }
 
-/** JSON for people to read. */
 export function formatLimits({ own, given }: AllLimits): string {
   const content = { format: FORMAT, version: 1, servers: toRows(own), given: toRows(given) };
   return `${JSON.stringify(content, null, 1)}\n`;
 }
 
-/** Throws an error that says what is wrong with the text. */
+/** Throws a descriptive error if the text is invalid. */
 export function parseLimits(text: string): AllLimits {
   const content: unknown = JSON.parse(text);
   const parsed = schema.safeParse(content);

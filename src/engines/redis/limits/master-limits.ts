@@ -1,5 +1,5 @@
-// Chooses the limits under which a master takes writes: the stricter of the operator's and the group's. Fences overwrite
-// the operator's limits, so these are saved first, and told apart from the limits that Quorate has set itself.
+// Chooses a master's write limits: the stricter of the operator's and the group's. A fence overwrites the operator's
+// limits, so they are saved first, and distinguished from limits that Quorate has applied.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { ServerId } from '../../../../sentinel/index.js';
@@ -8,7 +8,7 @@ import { createLimitsFile, type LimitsFile, type LimitsFileOptions } from './lim
 import { stricter, type WriteLimits } from './write-limits.js';
 
 export interface MasterLimitsOptions {
-  /** How long ago a replica may have answered the master to count as healthy. */
+  /** A replica is healthy if it has responded to the master within this time. */
   readonly replicaTimeoutSeconds: number;
   /** Absent where the servers are only probed. */
   readonly home?: LimitsFileOptions;
@@ -42,11 +42,8 @@ export class MasterLimits {
 
   /** Records limits that Quorate has set. Does not wait: a slow disk would keep clients from writing. */
   noteGiven(server: ServerId, limits: WriteLimits): void {
-    this.#file?.given.keep(server, limits).catch((error: unknown) => {
-      this.#options.home?.log.warn(
-        { server, limits, err: error },
-        'the limits that the server was given are not on disk',
-      );
+    this.#file?.given.save(server, limits).catch((error: unknown) => {
+      this.#options.home?.log.warn({ server, limits, err: error }, 'cannot save the applied write limits');
     });
   }
 
@@ -56,8 +53,8 @@ export class MasterLimits {
     return (limits) => {
       const known = [this.#file?.given.of(server), this.of(server)];
       if (this.#file === undefined || known.some((each) => isDeepStrictEqual(each, limits))) return Promise.resolve();
-      const work = this.#file.own.keep(server, limits).catch((error: unknown) => {
-        home?.log.warn({ server, limits, err: error }, 'the limits of the operator are not on disk');
+      const work = this.#file.own.save(server, limits).catch((error: unknown) => {
+        home?.log.warn({ server, limits, err: error }, 'cannot save the original write limits');
       });
       return within({ timers, timeoutMs, work, onTimeout: () => undefined });
     };

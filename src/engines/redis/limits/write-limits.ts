@@ -2,28 +2,28 @@
 
 import { parseWhole } from '../connection/info.js';
 import { isForbidding, type RedisReply } from '../connection/reply.js';
-import type { Words } from '../connection/transaction.js';
+import type { Command } from '../connection/transaction.js';
 import type { RedisLink } from '../connection/link.js';
 
 /**
- * The write limits of Redis, named as in `limits-GROUP.json`. A master takes writes only while so many replicas have
- * answered within so many seconds. 0 switches this off.
+ * Named as in `limits-GROUP.json`. A master accepts writes only while this many replicas have responded within this
+ * many seconds. 0 disables the check.
  */
 export type WriteLimits = Readonly<Record<'min_replicas_to_write' | 'min_replicas_max_lag', number>>;
 
-/** More replicas than any server can have: a master that demands so many takes no write. */
+/** More replicas than any server can have, so a master that requires them refuses all writes. */
 const FENCE_REPLICAS = 1_000_000;
 
-/** Reads both limits at once; a pattern, because Redis 6.2 takes only one name. */
-export const READ_LIMITS: Words = ['CONFIG', 'GET', 'min-replicas-*'];
+/** Uses a pattern, because CONFIG GET in Redis 6.2 accepts only one argument. */
+export const READ_LIMITS: Command = ['CONFIG', 'GET', 'min-replicas-*'];
 
-/** The limits in the reply to READ_LIMITS; null when the server did not tell. */
+/** Parses the reply to READ_LIMITS; null if it does not contain both limits. */
 export function limitsIn(reply: RedisReply): WriteLimits | null {
   if (reply.kind !== 'value' || !Array.isArray(reply.value)) return null;
-  const words: readonly unknown[] = reply.value;
+  const values: readonly unknown[] = reply.value;
   const numberOf = (name: string): number | null => {
-    const value = words[words.indexOf(name) + 1];
-    return words.includes(name) && typeof value === 'string' ? parseWhole(value) : null;
+    const value = values[values.indexOf(name) + 1];
+    return values.includes(name) && typeof value === 'string' ? parseWhole(value) : null;
   };
   const min_replicas_to_write = numberOf('min-replicas-to-write');
   const min_replicas_max_lag = numberOf('min-replicas-max-lag');
@@ -32,7 +32,7 @@ export function limitsIn(reply: RedisReply): WriteLimits | null {
     : { min_replicas_to_write, min_replicas_max_lag };
 }
 
-/** Whether these are the limits of a fence. With a lag of 0 Redis does not count replicas at all. */
+/** The lag matters because 0 disables the replica check. */
 export function isFence({ min_replicas_to_write, min_replicas_max_lag }: WriteLimits): boolean {
   return min_replicas_to_write >= FENCE_REPLICAS && min_replicas_max_lag > 0;
 }
@@ -40,20 +40,20 @@ export function isFence({ min_replicas_to_write, min_replicas_max_lag }: WriteLi
 /** Redis' own default for the lag. */
 const LAG_SECONDS = 10;
 
-/** The fence for a server with these limits: a lag that the operator set stays. */
+/** Returns fencing limits that preserve the operator's lag. */
 export function fenceOver(limits: WriteLimits | null): WriteLimits {
   return { min_replicas_to_write: FENCE_REPLICAS, min_replicas_max_lag: limits?.min_replicas_max_lag || LAG_SECONDS };
 }
 
-/** The commands that set limits; two, because Redis 6.2 sets one at a time. */
-export function wordsToSet({ min_replicas_to_write, min_replicas_max_lag }: WriteLimits): readonly Words[] {
+/** Two commands, because Redis 6.2 sets one parameter at a time. */
+export function commandsToSet({ min_replicas_to_write, min_replicas_max_lag }: WriteLimits): readonly Command[] {
   return [
     ['CONFIG', 'SET', 'min-replicas-max-lag', String(min_replicas_max_lag)],
     ['CONFIG', 'SET', 'min-replicas-to-write', String(min_replicas_to_write)],
   ];
 }
 
-/** The stricter of the operator's own limits, if there are some, and those that the group asks for. */
+/** Combines the operator's limits, if any, with the group's. */
 export function stricter(own: WriteLimits | null, configured: WriteLimits): WriteLimits {
   if (own === null) return configured;
   if (configured.min_replicas_to_write === 0) return own;
@@ -65,8 +65,8 @@ export function stricter(own: WriteLimits | null, configured: WriteLimits): Writ
 }
 
 /**
- * Reads the write limits of a master without a second round trip. If the last answer came from a master, limits and
- * role are asked for together. If the server forbids CONFIG, it is not asked again on this connection.
+ * Reads a master's write limits without a second round trip, by prefetching them if the server was last a master. If
+ * CONFIG is forbidden, it is not retried on this connection.
  */
 export class LimitsReader {
   readonly #link: RedisLink;
@@ -78,16 +78,16 @@ export class LimitsReader {
   }
 
   /** Must be called together with INFO, so that both go in one packet. */
-  async foresee(): Promise<WriteLimits | null> {
+  async prefetch(): Promise<WriteLimits | null> {
     return this.#role === 'master' ? this.#read() : null;
   }
 
-  /** The limits for the role in the INFO reply; null for a replica, or when the server does not tell. */
-  async settle(told: 'master' | 'replica', foreseen: WriteLimits | null): Promise<WriteLimits | null> {
+  /** The limits for the role that INFO reported; null for a replica, or if they are unreadable. */
+  async settle(role: 'master' | 'replica', prefetched: WriteLimits | null): Promise<WriteLimits | null> {
     const expected = this.#role;
-    this.#role = told;
-    if (told === 'replica') return null;
-    return expected === 'master' ? foreseen : this.#read();
+    this.#role = role;
+    if (role === 'replica') return null;
+    return expected === 'master' ? prefetched : this.#read();
   }
 
   async #read(): Promise<WriteLimits | null> {

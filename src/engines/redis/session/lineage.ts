@@ -1,13 +1,14 @@
+// Tracks the ancestors of a master's lineage, of which Redis reports only the most recent.
+
 import { completed, type Position, type ServerReport } from '../../../../sentinel/index.js';
 
-/** Completes the reports of one server, in the order in which they come. */
+/** Adds ancestors to one server's reports, which must be passed in order. */
 export type Lineage = (report: ServerReport) => ServerReport;
 
 /**
- * Remembers the ancestors of a master's lineage, of which Redis names only the nearest. A master without a replication
- * backlog names none: it takes a new replication ID when its first replica connects, and forgets the former one. The
- * process and its data are the same. So this is reported as a fork at the last known position; otherwise the master
- * would look like one that came back empty.
+ * A master without a backlog reports no ancestor: when its first replica connects, it changes its replication ID and
+ * forgets the old one. Its process and data are unchanged, so this is reported as a fork at the last known position.
+ * Otherwise it would appear to have restarted empty.
  */
 export function createLineage(): Lineage {
   let last: { readonly instance: string; readonly position: Position } | null = null;
@@ -16,8 +17,8 @@ export function createLineage(): Lineage {
       last = null;
       return report;
     }
-    const told = last?.instance === report.instance ? continued(last.position, report.position) : report.position;
-    const position = last === null ? told : completed(told, last.position);
+    const reported = last?.instance === report.instance ? continued(last.position, report.position) : report.position;
+    const position = last === null ? reported : completed(reported, last.position);
     last = { instance: report.instance, position };
     return { ...report, position };
   };

@@ -1,16 +1,15 @@
+// Reads a master's `replica-priority`, which INFO does not show.
+
 import type { Timers } from '../../../platform/timers.js';
 import { parseWhole } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { DEFAULT_PRIORITY } from './report.js';
 import { settingOf } from '../connection/reply.js';
 
-/** A change by the operator is seen after this time. */
+/** How long the value is cached. */
 const FRESH_MS = 10_000;
 
-/**
- * Reads the priority of a master from its settings, because INFO does not show it. If the server forbids CONFIG, the
- * default is used, and it is not asked again on this connection.
- */
+/** If CONFIG is forbidden, returns the default and does not retry on this connection. */
 export function createPriorityReader(link: RedisLink, timers: Timers): () => Promise<number> {
   let priority = DEFAULT_PRIORITY;
   let nextReadMs = Number.NEGATIVE_INFINITY;

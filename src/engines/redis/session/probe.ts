@@ -1,3 +1,5 @@
+// Probes a Redis server in one round trip.
+
 import type { ProbeResult, ServerReport, Shortage } from '../../../../sentinel/index.js';
 import { failureOfReply, type Failure } from '../connection/failure.js';
 import { parseInfo, parseWhole, type InfoFields } from '../connection/info.js';
@@ -9,39 +11,39 @@ import type { Vitals } from './vitals.js';
 import { isFence, type WriteLimits } from '../limits/write-limits.js';
 
 /**
- * One probe of a server, in one round trip. A server that loads data still answers INFO; only PING shows the loading. A
- * replica that loads its master's data is reported as syncing.
+ * A loading server still replies to INFO, so PING is needed to detect it. A replica that is loading its master's data
+ * is reported as syncing.
  */
 export async function probe(peer: RedisPeer): Promise<ProbeResult> {
   const [ping, report] = await Promise.all([peer.link.call('PING'), readReport(peer)]);
   const result = resultOf(ping, report);
   peer.latestProbe.hasReported = result.kind === 'answered';
-  if (result.kind === 'answered') void peer.fullSync?.tend(peer.link, result).catch(ignoreLoss);
+  if (result.kind === 'answered') void peer.fullSync?.reconcile(peer.link, result).catch(ignoreLoss);
   // The next probe logs in again, because the fault may be fixed by then.
   if (result.kind === 'faulty') peer.link.drop();
   return result;
 }
 
-/** Sends only PING if the last probe on this connection brought a report. PONG proves that the same process goes on. */
+/** Sends only PING if the last probe on this connection succeeded: PONG proves that it is still the same process. */
 export async function pulse(peer: RedisPeer): Promise<ProbeResult> {
   if (!peer.latestProbe.hasReported) return probe(peer);
   const ping = await peer.link.ping();
   return ping.kind === 'value' ? { kind: 'alive' } : probe(peer);
 }
 
-/** Reads role, position and fence afresh. */
+/** Reads the current role, position and fence state. */
 export async function readReport(peer: RedisPeer): Promise<ServerReport | Failure> {
-  const [info, priority, vitals, foreseen] = await Promise.all([
+  const [info, priority, vitals, prefetched] = await Promise.all([
     peer.link.call('INFO', 'replication'),
     peer.readPriority(),
     peer.readVitals(),
-    peer.limitsReader.foresee(),
+    peer.limitsReader.prefetch(),
   ]);
   if (info.kind === 'error') return failureOfReply('INFO', info);
   const fields = parseInfo(textOf(info));
   const report = reportOf(fields, { instance: peer.identity.runId, priority });
   if (report.kind === 'failure') return report;
-  const limits = await peer.limitsReader.settle(report.role, foreseen);
+  const limits = await peer.limitsReader.settle(report.role, prefetched);
   const isFenced = limits === null ? null : isFence(limits);
   const shortage = shortageOf(fields, limits);
   const refusal = ownRefusal(report, vitals) ?? (shortage === null ? null : 'few-replicas');
@@ -59,7 +61,7 @@ function ownRefusal(
   return isMemoryFull ? 'memory-full' : null;
 }
 
-/** The server's own limit, which is no fence, forbids writes. */
+/** Detects writes refused because of a regular replica requirement, as opposed to a fence. */
 function shortageOf(fields: InfoFields, limits: WriteLimits | null): Shortage | null {
   if (limits === null || isFence(limits)) return null;
   const linked = parseWhole(fields.get('min_slaves_good_slaves'));

@@ -1,3 +1,5 @@
+// Converts `INFO replication` into a server report.
+
 import {
   MAX_MEMBERS,
   serverId,
@@ -13,9 +15,9 @@ import { parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 /** Redis' own default. */
 export const DEFAULT_PRIORITY = 100;
 
-const NO_HISTORY = /^0*$/;
+const NO_LINEAGE = /^0*$/;
 
-/** What `INFO replication` does not tell. */
+/** Values that `INFO replication` does not contain. */
 export interface ReportContext {
   readonly instance: string;
   /** For a master: INFO does not show its priority. */
@@ -25,32 +27,31 @@ export interface ReportContext {
 /** The part of a report that `INFO replication` contains. */
 export type ReplicationReport = Omit<ServerReport, 'isFenced' | 'refusal' | 'shortage' | 'hasData'>;
 
-/** Reads the fields of `INFO replication`. Values that Redis never sends are a fault, and are not passed on. */
+/** Values that Redis would never send are reported as a fault instead of being passed on. */
 export function reportOf(fields: InfoFields, context: ReportContext): ReplicationReport | Failure {
-  const strange = strangeField(fields);
-  if (strange !== null) return faultyFailure('other-engine', `answers INFO with "${strange}", which no Redis does`);
+  const invalid = invalidField(fields);
+  if (invalid !== null) return faultyFailure('other-engine', `returned an invalid INFO field: "${invalid}"`);
   const role = fields.get('role');
   if (role === 'master') return masterReport(fields, context);
   if (role === 'slave') return replicaReport(fields, context);
-  return faultyFailure('other-engine', 'answers INFO without telling its role');
+  return faultyFailure('other-engine', 'does not report its role in INFO');
 }
 
-/** -1 stands for an offset that is not known. */
+/** -1 means unknown. */
 const OFFSET = /^(?:-1|\d{1,16})$/;
-const HISTORY = /^[0-9a-f]{40}$/;
+const REPLICATION_ID = /^[0-9a-f]{40}$/;
 
-/** The format of fields that are compared with other servers, sent to other monitors and kept on disk. */
+/** These fields are validated because they are compared, sent to other monitors and persisted. */
 const FORMS: readonly (readonly [field: string, form: RegExp])[] = [
-  ['master_replid', HISTORY],
-  ['master_replid2', HISTORY],
+  ['master_replid', REPLICATION_ID],
+  ['master_replid2', REPLICATION_ID],
   ['master_repl_offset', OFFSET],
   ['slave_repl_offset', OFFSET],
   ['second_repl_offset', OFFSET],
   ['slave_priority', /^\d{1,10}$/],
 ];
 
-/** The first field with a wrong format. */
-function strangeField(fields: InfoFields): string | null {
+function invalidField(fields: InfoFields): string | null {
   for (const [field, form] of FORMS) {
     const value = fields.get(field);
     if (value !== undefined && !form.test(value)) return `${field}:${value}`;
@@ -85,15 +86,15 @@ function replicaReport(fields: InfoFields, context: ReportContext): ReplicationR
 function positionOf(fields: InfoFields, offsetField: string): Position | null {
   const lineage = fields.get('master_replid');
   const offset = parseWhole(fields.get(offsetField));
-  if (lineage === undefined || NO_HISTORY.test(lineage) || offset === null || offset < 0) return null;
+  if (lineage === undefined || NO_LINEAGE.test(lineage) || offset === null || offset < 0) return null;
   return { lineage, offset, ancestors: parentOf(fields) };
 }
 
-/** Redis names only the nearest ancestor, with the first offset that is no longer shared; the fork is one before it. */
+/** Redis reports only the nearest ancestor, with the first offset that is not shared; the fork is one before it. */
 function parentOf(fields: InfoFields): Position['ancestors'] {
   const lineage = fields.get('master_replid2') ?? '';
   const second = parseWhole(fields.get('second_repl_offset'));
-  if (NO_HISTORY.test(lineage) || second === null || second < 1) return [];
+  if (NO_LINEAGE.test(lineage) || second === null || second < 1) return [];
   return [{ lineage, forkOffset: second - 1 }];
 }
 
@@ -117,7 +118,7 @@ export function countedReplicasOf(fields: InfoFields, maxLagSeconds: number): re
   return replicasOf(fields, (pairs) => pairs.get('state') === 'online' && Number(pairs.get('lag')) <= maxLagSeconds);
 }
 
-/** A replica that has not told its port yet reports 0 and cannot be reached. */
+/** Skips replicas that have not announced their port yet, which appear with port 0. */
 function replicasOf(fields: InfoFields, isWanted: (pairs: InfoFields) => boolean = () => true): readonly ServerId[] {
   const replicas = new Set<ServerId>();
   for (const [name, value] of fields) {
@@ -130,12 +131,12 @@ function replicasOf(fields: InfoFields, isWanted: (pairs: InfoFields) => boolean
 }
 
 /**
- * With `REPLICAOF` a replica can be told to follow a text that is no address. The report must still show that it
- * follows another server, so that this is corrected. No resolver knows the name (RFC 6761).
+ * REPLICAOF accepts strings that are not addresses. The report must still show that the replica follows something else,
+ * so that it is corrected. This name never resolves (RFC 6761).
  */
 const NO_ADDRESS = serverId('not-an-address.invalid:6379');
 
-/** Null when no server can have such an address. */
+/** Null if the address is invalid. */
 function serverOf(host = '', port = ''): ServerId | null {
   const id = joinAddress(canonicalHost(host) ?? host, port);
   return readAddress(id) === null ? null : serverId(id);

@@ -1,22 +1,23 @@
+// Checks whether a Redis server is out of memory, unable to save, or empty.
+
 import type { Timers } from '../../../platform/timers.js';
 import { parseInfo, parsePairs, parseWhole, type InfoFields } from '../connection/info.js';
 import type { RedisLink } from '../connection/link.js';
 import { settingOf, textOf } from '../connection/reply.js';
 
-/** What a server says of its memory, its disk and its data. */
 export interface Vitals {
   /** It refuses writes that need memory. */
   readonly isMemoryFull: boolean;
   /** As a master it would refuse writes, because it cannot save its data. */
   readonly isUnableToSave: boolean;
-  /** Null where the server does not tell. */
+  /** Null if unknown. */
   readonly hasData: boolean | null;
 }
 
-/** How long a reading is used, in ms. During a change a server is probed hundreds of times a second. */
+/** How long a reading is cached. During a change of master, a server is probed hundreds of times a second. */
 const FRESH_MS = 1000;
 
-/** Reads the vitals in one packet with other questions, once a second at most. No answer counts as no problem. */
+/** Its commands are batched with the rest of the probe. Unreadable values count as healthy. */
 export function createVitalsReader(link: RedisLink, timers: Timers): () => Promise<Vitals> {
   let vitals: Vitals = { isMemoryFull: false, isUnableToSave: false, hasData: null };
   let nextReadMs = Number.NEGATIVE_INFINITY;
@@ -64,7 +65,7 @@ function canEvict(policy: string, databases: readonly InfoFields[] | null): bool
   return databases === null || databases.some((counts) => counts.get(evictable) !== '0');
 }
 
-/** Uses the server's own rule. Its settings matter only after a failed snapshot, and are not read before. */
+/** Mirrors Redis's own rule. The settings are read only after an RDB snapshot has failed. */
 async function isUnableToSave(link: RedisLink, fields: InfoFields): Promise<boolean> {
   if (fields.get('aof_enabled') === '1' && fields.get('aof_last_write_status') === 'err') return true;
   if (fields.get('rdb_last_bgsave_status') !== 'err') return false;

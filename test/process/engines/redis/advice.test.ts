@@ -16,12 +16,12 @@ describe('advice on a Redis server', () => {
     const server = await start('repl-diskless-sync no');
     const advice = await attach(server.id).advise?.(TIMEOUT_MS);
     expect(advice?.map(({ problem }) => problem)).to.deep.equal([
-      'asks for no password: everybody who reaches it may write',
-      'cannot withhold a full copy: if it restarts with old data, its replicas lose their newer data',
-      'takes a new replication ID after 3600 s without replicas: a monitor that was not running then fences it for a while',
+      'requires no password: anyone who can reach it can write',
+      'cannot withhold a full sync: if it restarts with stale data, its replicas lose their newer data',
+      'changes its replication ID after 3600 s without replicas: a monitor that misses the change fences it temporarily',
     ]);
-    expect(advice?.[1]?.hint).to.include('put repl-diskless-sync yes into its redis.conf');
-    expect(advice?.[2]?.hint).to.include('put repl-backlog-ttl 0 into its redis.conf');
+    expect(advice?.[1]?.hint).to.include('add repl-diskless-sync yes to its redis.conf');
+    expect(advice?.[2]?.hint).to.include('add repl-backlog-ttl 0 to its redis.conf');
   });
 
   it('is not given for a server that is set up as in the guide', async () => {
@@ -32,21 +32,21 @@ describe('advice on a Redis server', () => {
     );
   });
 
-  it('is given for a master that speaks too seldom for its replicas', async () => {
+  it('is given for a master that pings its replicas too rarely', async () => {
     const server = await start('repl-timeout 10');
     expect((await attach(server.id).advise?.(TIMEOUT_MS))?.at(-1)?.problem).to.equal(
-      'loses its replicas whenever nobody writes: repl-timeout is 10 s, and a master speaks every 10 s',
+      'loses its replicas when idle: repl-timeout is 10 s, and a master pings every 10 s',
     );
   });
 
-  it('says why a server cannot be asked, and what to do', async () => {
+  it('explains why a server cannot be queried, and how to fix it', async () => {
     const advise = async (id: string, password: string | null = null) =>
       (await attach(serverId(id), { auth: { user: null, password } }).advise?.(TIMEOUT_MS))?.[0];
     const locked = await start();
     await locked.cli('CONFIG', 'SET', 'requirepass', 'secret');
-    expect((await advise(`${freshHost()}:6379`))?.hint).to.include('put bind * -::* into its redis.conf');
+    expect((await advise(`${freshHost()}:6379`))?.hint).to.include('add bind * -::* to its redis.conf');
     const refused = await advise(locked.id);
-    expect(refused?.problem).to.match(/^asks for a password: set groups\[\]\.auth/);
-    expect(refused?.hint).to.equal('name its password in auth here');
+    expect(refused?.problem).to.match(/^requires a password: set groups\[\]\.auth/);
+    expect(refused?.hint).to.equal('set its password in groups[].auth');
   });
 });

@@ -34,7 +34,7 @@ describe('a watched web server', () => {
     member = engine.attach(serverId(`${host}:8443`));
   };
 
-  it('is not healthy when it answers only on the connection that it has', async () => {
+  it('is not healthy when it responds only on the connection that it has', async () => {
     await watch(own);
     expect((await member.probe(TIMEOUT_MS)).kind).to.equal('answered');
     web.on('connection', (socket) => socket.destroy());
@@ -43,14 +43,14 @@ describe('a watched web server', () => {
     expect((await member.probe(TIMEOUT_MS)).kind).to.equal('silent');
   });
 
-  it('tells that its certificate is for another address', async () => {
+  it('reports that its certificate is for another address', async () => {
     await watch(foreign);
     const result = await member.probe(TIMEOUT_MS);
     expect(result).to.include({ fault: 'tls-error' });
     expect(result).to.have.property('detail').that.includes('subjectAltName');
   });
 
-  it('tells that its certificate is of another authority', async () => {
+  it('reports that its certificate is from another CA', async () => {
     await watch(own, foreign);
     expect(await member.probe(TIMEOUT_MS))
       .to.have.property('detail')

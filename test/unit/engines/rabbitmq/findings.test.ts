@@ -38,7 +38,7 @@ describe('the findings in a cluster of RabbitMQ', () => {
     ['a mirror that is behind', { slave_nodes: ['b'] }, /not synchronised/, true],
   ];
   for (const [what, queue, found, isNeeded] of rows) {
-    it(`judge ${what}`, () => {
+    it(`evaluate ${what}`, () => {
       expect(
         concernsOf(viewWith(queue), EXPECTED)
           .map(({ text }) => text)

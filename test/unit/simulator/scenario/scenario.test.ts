@@ -38,7 +38,7 @@ describe('a scenario', () => {
     const slow = atHome.filter(({ faults }) => faults.some(({ fault }) => fault.kind === 'slowLine'));
     expect(slow.length).to.be.within(30, 70);
     for (const [seed, { faults, settings, clocks }] of atHome.entries()) {
-      expect(settings).to.deep.equal({ ...plain[seed]?.settings, actsFrom: 'own-host', ownProbes: 3 });
+      expect(settings).to.deep.equal({ ...plain[seed]?.settings, actsFrom: 'own-host', localProbeFactor: 3 });
       expect(clocks).to.deep.equal(plain[seed]?.clocks);
       expect(faults.slice(0, plain[seed]?.faults.length)).to.deep.equal(plain[seed]?.faults);
     }

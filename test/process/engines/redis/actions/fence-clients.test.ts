@@ -63,7 +63,7 @@ describe('the clients of a fenced Redis server', () => {
     ['a replica', ['WAIT', '1', '0']],
   ];
   for (const [what, [command, ...words]] of waits) {
-    it(`do not wait for ${what} any more after they are disconnected`, async () => {
+    it(`stop waiting for ${what} when they are disconnected`, async () => {
       const client = await connect();
       await client.set('key', 'x');
       const waiting = client.call(command, ...words).then(String, (error: Error) => error.message);
@@ -75,7 +75,7 @@ describe('the clients of a fenced Redis server', () => {
     });
   }
 
-  it('do not listen to channels any more after they are disconnected', async () => {
+  it('lose their subscriptions when they are disconnected', async () => {
     const client = await connect();
     await client.subscribe('channel');
     await fence();

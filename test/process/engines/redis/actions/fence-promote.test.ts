@@ -52,7 +52,7 @@ describe('a fenced promotion of a Redis server', () => {
     client.disconnect();
   });
 
-  it('opens the server at once on request, with the limits of the group', async () => {
+  it('unfences the server immediately on request, with the limits of the group', async () => {
     const { replica, quorate } = await startPair();
     done(await quorate.fence({ timeoutMs: TIMEOUT_MS }));
     done(await attach(replica.id, { replicaTimeoutSeconds: 4 }).promote(OPENED));
@@ -76,7 +76,7 @@ describe('a fenced promotion of a Redis server', () => {
     expect(await master.cli('SET', 'key', 'x')).to.equal('OK');
   });
 
-  it('fences or opens a server that is already a master', async () => {
+  it('fences or unfences a server that is already a master', async () => {
     const { master } = await startPair();
     const quorate = attach(master.id);
     done(await quorate.promote(FENCED));
@@ -85,7 +85,7 @@ describe('a fenced promotion of a Redis server', () => {
     expect(await master.cli('SET', 'key', 'x')).to.equal('OK');
   });
 
-  it('fails if CONFIG SET is forbidden, but an open promotion works', async () => {
+  it('fails if CONFIG SET is forbidden, but an unfenced promotion works', async () => {
     const { replica, quorate } = await startPair();
     await replica.cli('ACL', 'SETUSER', 'default', '-config|set');
     expect(notDone(await quorate.promote(FENCED))).to.include('NOPERM');

@@ -21,7 +21,7 @@ describe('the fence of Redis', () => {
 
   const start = (...args: string[]): Promise<RedisProcess> => startRedis({ host: freshHost(), port: 6379, args });
 
-  it('refuses every kind of write, answers every kind of read, and opens again', async () => {
+  it('refuses every kind of write, serves every kind of read, and can be removed', async () => {
     const server = await start();
     await server.cli('SET', 'key', 'before');
     const quorate = attach(server.id);
@@ -105,12 +105,12 @@ describe('the fence of Redis', () => {
     expect(await replica.cli('CONFIG', 'GET', 'min-replicas-to-write')).to.include('1000000');
   });
 
-  it('stays if the request to open the server is no longer wanted', async () => {
+  it('stays if the unfence is cancelled', async () => {
     const server = await start();
     const quorate = attach(server.id);
     done(await quorate.fence(LIMITS));
     const late = { ...LIMITS, isWanted: () => false };
-    expect(notDone(await quorate.unfence(late))).to.include('no longer wanted');
+    expect(notDone(await quorate.unfence(late))).to.include('the unfence was cancelled');
     expect(await server.cli('SET', 'key', 'x')).to.include('NOREPLICAS');
   });
 
@@ -151,10 +151,10 @@ describe('the fence of Redis', () => {
   const refusals: readonly [string, Readonly<Record<string, string>>, string][] = [
     ['CONFIG GET is forbidden', { 'CONFIG GET min-replicas-*': '-NOPERM no\r\n' }, 'CONFIG GET with "NOPERM'],
     ['CONFIG SET is forbidden', { 'CONFIG SET min-replicas-to-write 1000000': '-NOPERM no\r\n' }, 'CONFIG SET with'],
-    ['other limits are read back', { 'CONFIG GET min-replicas-*': limitsReply(0, 10) }, 'shows other limits'],
-    ['the limits are invalid', { 'CONFIG GET min-replicas-*': '*0\r\n' }, 'shows other limits'],
-    ['a write is still accepted', { PERSIST: ':0\r\n' }, 'takes writes although'],
-    ['the answer has no role', { 'INFO replication': bulk('# Replication\r\n') }, 'without telling its role'],
+    ['other limits are read back', { 'CONFIG GET min-replicas-*': limitsReply(0, 10) }, 'reports different limits'],
+    ['the limits are invalid', { 'CONFIG GET min-replicas-*': '*0\r\n' }, 'reports different limits'],
+    ['a write is still accepted', { PERSIST: ':0\r\n' }, 'accepts writes although'],
+    ['the answer has no role', { 'INFO replication': bulk('# Replication\r\n') }, 'does not report its role'],
   ];
   for (const [name, changes, reason] of refusals) {
     it(`is reported as failed when ${name}`, async () => {
@@ -162,7 +162,7 @@ describe('the fence of Redis', () => {
     });
   }
 
-  it('is reported as active, with a doubt, when only the test by a write is forbidden', async () => {
+  it('is reported as active, with a warning, when only the test write is forbidden', async () => {
     const result = await (await startStub({ PERSIST: '-NOPERM no\r\n' })).fence(LIMITS);
     expect(result).to.deep.include({ isDone: true });
     expect('doubt' in result && result.doubt).to.include('NOPERM');
@@ -174,9 +174,9 @@ describe('the fence of Redis', () => {
     }
   });
 
-  it('is not reported as removed when the server shows other limits', async () => {
+  it('is not reported as removed when the server reports different limits', async () => {
     const reason = notDone(await (await startStub({})).unfence(LIMITS));
-    expect(reason).to.include('shows other limits');
+    expect(reason).to.include('reports different limits');
   });
 
   it('is not reported as forbidden to remove while a script keeps the server busy', async () => {
@@ -184,7 +184,7 @@ describe('the fence of Redis', () => {
     expect(await stub.unfence(LIMITS)).to.include({ isDone: false, isForbidden: false });
   });
 
-  it('is unknown if the settings are forbidden; then the monitor does not ask again', async () => {
+  it('is unknown if the settings are forbidden; then the monitor does not retry', async () => {
     let asked = 0;
     const replies = masterReplies({});
     const stub = await startRedisStub({

@@ -37,7 +37,7 @@ describe('a switchover between Redis servers', () => {
     return pair;
   };
 
-  it('answers waiting writes with READONLY, loses no write, and needs no second full copy', async () => {
+  it('answers waiting writes with READONLY, loses no write, and needs no second full sync', async () => {
     const { master, replica, toMaster, toReplica } = await startPair();
     const writers = await Promise.all(Array.from({ length: WRITERS }, () => connectTo(master)));
     await Promise.all(writers.map((writer, place) => writer.set(`acknowledged-${place}`, 'x')));

@@ -22,7 +22,7 @@ describe('the audit of a Redis server', function () {
   const problemsOf = async ({ id }: RedisProcess) =>
     ((await attach(id, { hasLeases: true }).advise?.(TIMEOUT_MS)) ?? []).map(({ problem }) => problem).join('\n');
 
-  /** Probes with one connection until a report is as wanted. Each call begins a period of the audits later. */
+  /** Probes on one connection until a report matches. Each call advances by one audit interval. */
   function watch(
     { id }: RedisProcess,
     other?: RedisProcess,
@@ -51,7 +51,7 @@ describe('the audit of a Redis server', function () {
     ['rename-command MULTI ""', 'run MULTI: it cannot be promoted'],
     ['user default on nopass ~* +@all -exec', 'run EXEC: it cannot be promoted'],
     ['user default on nopass ~* +@all -client|pause', 'run CLIENT PAUSE: a switchover'],
-    ['replica-read-only no', 'takes writes as a replica'],
+    ['replica-read-only no', 'accepts writes as a replica'],
   ] as const) {
     it(`finds the line ${line}`, async () => {
       expect(await problemsOf(await start(line))).to.include(problem);
@@ -64,7 +64,7 @@ describe('the audit of a Redis server', function () {
     expect(await server.cli('INFO', 'commandstats')).not.to.match(/replicaof|rewrite|config\|set|pause|kill/);
   });
 
-  it('shows a replica as not promotable for as long as a right is missing', async () => {
+  it('shows a replica as not promotable for as long as a permission is missing', async () => {
     const server = await start('replicaof 127.0.0.1 1');
     const until = watch(server);
     await until(() => true);
@@ -105,7 +105,7 @@ describe('the audit of a Redis server', function () {
     ['no new connections', ['CONFIG', 'SET', 'maxclients', '1']],
     ['writes paused', ['CLIENT', 'PAUSE', '60000', 'WRITE']],
   ] as const) {
-    it(`says "${word}" after ${command.join(' ')}, although the old connection works`, async () => {
+    it(`reports "${word}" after ${command.join(' ')}, although the old connection works`, async () => {
       const server = await start();
       const until = watch(server);
       await until(() => true);

@@ -103,7 +103,7 @@ describe('access to Redis', () => {
     });
 
     for (const command of ['+ping', '+info']) {
-      it(`is reported as lacking a right when ${command} is missing`, async () => {
+      it(`is reported as missing a permission without ${command}`, async () => {
         const { id } = await startWithUser(command);
         const result = await attach(id, { auth: ACL_USER }).probe(TIMEOUT_MS);
         expect(result).to.deep.include({ kind: 'faulty', fault: 'no-permission' });
@@ -131,7 +131,7 @@ describe('access to Redis', () => {
     }
 
     for (const rule of ['+persist', '~quorate:fence-probe:*']) {
-      it(`fences with a doubt without ${rule}`, async () => {
+      it(`fences with a warning without ${rule}`, async () => {
         const quorate = attach((await startWithUser(rule)).id, { auth: ACL_USER });
         const result = await quorate.fence({ timeoutMs: TIMEOUT_MS });
         done(result);

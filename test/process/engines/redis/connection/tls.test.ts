@@ -54,7 +54,7 @@ describe('Redis over TLS', () => {
     expect(answered(await toMaster.probe(TIMEOUT_MS)).upstream?.master).to.equal(replica.id);
   });
 
-  it('reports a killed process as refused at once', async () => {
+  it('reports a killed process as refused immediately', async () => {
     const master = await startTls(hosts[0]);
     const server = attach(master.id, { tls });
     answered(await server.probe(TIMEOUT_MS));
@@ -69,7 +69,7 @@ describe('Redis over TLS', () => {
     return attach(master.id, { tls: { ...tls, ...changes } }).probe(TIMEOUT_MS);
   };
 
-  it('refuses a certificate of another authority', async () => {
+  it('refuses a certificate from another CA', async () => {
     expect(await probeWith(hosts[0], { ca: null })).to.deep.include({ kind: 'faulty', fault: 'tls-error' });
   });
 

@@ -10,7 +10,7 @@ import { waitFor } from '../../../../kit/wait-for.js';
 import { attach, closeAttached, PROMOTE } from '../../../../kit/servers/redis-engine.js';
 import { copyInto, positionOf, waitForEqual, waitForLink, type Copied } from '../../../../kit/servers/copy-bed.js';
 
-/** Two servers with a common history. `replica` was promoted, and `master` does not know that. */
+/** Two servers with a common lineage. `replica` was promoted, and `master` does not know that. */
 async function fork(lines: readonly string[] = []): Promise<{ master: RedisProcess; replica: RedisProcess }> {
   const master = await startRedis({ host: freshHost(), port: 6379, args: lines });
   await master.cli('SET', 'before', 'the fork');
@@ -34,7 +34,7 @@ async function keysIn(files: Copied): Promise<readonly string[]> {
   }
 }
 
-describe('copying a history from Redis', () => {
+describe('copying diverged writes from Redis', () => {
   let files: Copied;
   beforeEach(() => {
     files = new Map();
@@ -61,7 +61,7 @@ describe('copying a history from Redis', () => {
     expect((await replica.cli('KEYS', '*')).split('\n').toSorted()).to.deep.equal(['after', 'before', 'counter']);
   });
 
-  it('copies the commands after a fork that is older than the histories that the server names', async () => {
+  it('copies the commands after a fork that is older than the lineages that the server names', async () => {
     const master = await startRedis({ host: freshHost(), port: 6379 });
     const first = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
     const second = await startRedis({ host: freshHost(), port: 6379, replicaOf: master });
@@ -145,7 +145,7 @@ describe('copying a history from Redis', () => {
     expect(await keysIn(files)).to.deep.equal(['after', 'before']);
   });
 
-  it('copies the data without the append-only file if that is on another host, and says so', async () => {
+  it('copies the data without the append-only file if that is on another host, and reports that', async () => {
     const { master } = await fork(['appendonly yes']);
     const result = await copyInto(files, attach(master.id), { isLocal: false });
     expect(result).to.have.nested.property('found.remarks[0]', 'the append-only file is on another host');
@@ -183,7 +183,7 @@ describe('copying a history from Redis', () => {
     expect(told.at(-1), told.join()).to.be.within(1, 99);
   });
 
-  it('does not begin if there is no space', async () => {
+  it('does not start without enough disk space', async () => {
     const { master } = await fork();
     const result = await copyInto(files, attach(master.id), { refusal: 'the disk is full' });
     expect(result).to.deep.equal({ kind: 'failed', reason: 'the disk is full' });
@@ -193,10 +193,10 @@ describe('copying a history from Redis', () => {
     const server = await startRedis({ host: freshHost(), port: 6379 });
     await server.kill('SIGKILL');
     const result = await copyInto(files, attach(server.id));
-    expect(result).to.deep.equal({ kind: 'failed', reason: 'does not listen (ECONNREFUSED)' });
+    expect(result).to.deep.equal({ kind: 'failed', reason: 'is not listening (ECONNREFUSED)' });
   });
 
-  it('works for the user of docs/reference/redis-acl.md, and names a missing right', async () => {
+  it('works for the user of docs/reference/redis-acl.md, and names a missing permission', async () => {
     const { master } = await fork(['masteruser default', 'masterauth nopass']);
     const rules = ['on', '>secret', 'resetkeys', 'resetchannels', '-@all', '+info', '+client|setname'];
     await master.cli('ACL', 'SETUSER', 'poor', ...rules);
@@ -206,6 +206,6 @@ describe('copying a history from Redis', () => {
     const quorate = await copyInto(files, attach(master.id, { auth: { user: 'quorate', password: 'secret' } }));
     expect(quorate).to.deep.include({ kind: 'copied' });
     const wrong = await copyInto(files, attach(master.id, { auth: { user: 'quorate', password: 'other' } }));
-    expect(wrong).to.deep.equal({ kind: 'failed', reason: 'refused the user or the password' });
+    expect(wrong).to.deep.equal({ kind: 'failed', reason: 'rejected the user name or password' });
   });
 });

@@ -8,7 +8,7 @@ import { TIMEOUT_MS, attach, closeAttached } from '../../../../kit/servers/redis
 const FOR_EVER = '2147483647';
 const OPEN = { timeoutMs: TIMEOUT_MS };
 
-describe('full copies of a Redis server in a group with leases', () => {
+describe('full syncs of a Redis server in a group with leases', () => {
   afterEach(async () => {
     await closeAttached();
     await stopAllRedis();
@@ -20,7 +20,7 @@ describe('full copies of a Redis server in a group with leases', () => {
   const delayOf = async (server: RedisProcess) =>
     (await server.cli('CONFIG', 'GET', 'repl-diskless-sync-delay')).split('\n')[1];
 
-  it('are withheld by a master that starts fenced until it is opened, and from the start of its next process', async () => {
+  it('are withheld by a master that starts fenced until it is unfenced, and from the start of its next process', async () => {
     const server = await startFenced();
     const toServer = led(server);
     await toServer.probe(TIMEOUT_MS);
@@ -32,7 +32,7 @@ describe('full copies of a Redis server in a group with leases', () => {
     expect(await server.cli('SET', 'k', 'v')).to.include('NOREPLICAS');
   });
 
-  it('are given by a replica once it is linked, and by a successor at once, but not by its next process', async () => {
+  it('are given by a replica once it is linked, and by a successor immediately, but not by its next process', async () => {
     const [master, server] = await Promise.all([start(), start()]);
     const toServer = led(server);
     await toServer.follow(master.id, { keepsClients: true, timeoutMs: TIMEOUT_MS });

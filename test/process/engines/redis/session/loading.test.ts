@@ -31,7 +31,7 @@ describe('a Redis server that loads its data', () => {
     answered(await quorate.probe(TIMEOUT_MS));
   });
 
-  it('is reported as syncing, not as loading, while a replica loads its first copy', async () => {
+  it('is reported as syncing, not as loading, while a replica loads its first sync', async () => {
     const master = await startRedis({ host: freshHost(), port: 6379, args: ['enable-debug-command yes'] });
     await master.cli('DEBUG', 'POPULATE', '1500', 'key', '100');
     const replica = await startRedis({

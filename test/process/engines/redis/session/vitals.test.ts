@@ -57,13 +57,13 @@ describe('the disk of a Redis replica', () => {
     ['its answers do not mention the disk', {}, null],
   ];
   for (const [title, replies, refusal] of cases) {
-    it(`${refusal === null ? 'would not keep' : 'would keep'} it from taking writes as a master: ${title}`, async () => {
+    it(`${refusal === null ? 'would not keep' : 'would keep'} it from accepting writes as a master: ${title}`, async () => {
       stub = await startRedisStub({ replies: masterReplies({ 'INFO replication': REPLICA_INFO, ...replies }) });
       expect(answered(await attach(stub.id).probe(TIMEOUT_MS)).refusal).to.equal(refusal);
     });
   }
 
-  it('is not checked on a master: PING shows at once when it can save again', async () => {
+  it('is not checked on a master: PING shows immediately when it can save again', async () => {
     stub = await startRedisStub({ replies: masterReplies({ ...failedSnapshot, ...stops, ...saves }) });
     expect(answered(await attach(stub.id).probe(TIMEOUT_MS)).refusal).to.equal(null);
   });

@@ -1,5 +1,9 @@
 import { expect } from 'chai';
-import { failureOfConnect, failureOfReply, isCutOff } from '../../../../../src/engines/redis/connection/failure.js';
+import {
+  failureOfConnect,
+  failureOfReply,
+  isResetByPeer,
+} from '../../../../../src/engines/redis/connection/failure.js';
 
 describe('Redis failure', () => {
   const sockets: readonly (readonly [what: string, error: Record<string, string>, kind: string, fault?: string])[] = [
@@ -23,9 +27,9 @@ describe('Redis failure', () => {
   }
 
   it('distinguishes a broken connection from a refused one', () => {
-    expect(isCutOff(Object.assign(new Error('x'), { code: 'ECONNRESET', syscall: 'read' }))).to.equal(true);
-    expect(isCutOff(Object.assign(new Error('x'), { code: 'ECONNRESET', syscall: 'connect' }))).to.equal(false);
-    expect(isCutOff(new Error('x'))).to.equal(false);
+    expect(isResetByPeer(Object.assign(new Error('x'), { code: 'ECONNRESET', syscall: 'read' }))).to.equal(true);
+    expect(isResetByPeer(Object.assign(new Error('x'), { code: 'ECONNRESET', syscall: 'connect' }))).to.equal(false);
+    expect(isResetByPeer(new Error('x'))).to.equal(false);
   });
 
   const replies: readonly (readonly [code: string, kind: string, fault?: string])[] = [

@@ -81,7 +81,7 @@ describe('Redis greeting', () => {
     expect(await probeStub({ replies }, 'secret')).to.deep.include({ kind: 'faulty', fault: 'wrong-password' });
   });
 
-  it('recognises a loading server by its answer to PING', async () => {
+  it('recognises a loading server by its reply to PING', async () => {
     const replies = masterReplies({ PING: '-LOADING Redis is loading the dataset in memory\r\n' });
     expect(await probeStub({ replies })).to.deep.equal({ kind: 'loading' });
   });
@@ -109,7 +109,7 @@ describe('Redis greeting', () => {
     expect(result.kind).to.equal('answered');
   });
 
-  it('gives up a reply that never ends', async () => {
+  it('abandons an endless reply', async () => {
     const endless = `$999999999\r\n${'x'.repeat(5 * 1024 * 1024)}`;
     const result = await probeStub({ replies: masterReplies({ 'INFO replication': endless }) });
     expect(result).to.deep.include({ kind: 'faulty', fault: 'other-engine' });

@@ -30,7 +30,7 @@ describe('counting the writes of a stream', () => {
     });
   }
 
-  it('counts the same if the bytes arrive one by one, or split at any place', () => {
+  it('counts the same if the bytes arrive one by one, or split at any point', () => {
     const stream = Buffer.concat([SET, PING, ...NOISE, SET]);
     expect(count([...stream].map((byte) => Buffer.from([byte])))).to.equal(2);
     for (let at = 0; at <= stream.length; at++) {

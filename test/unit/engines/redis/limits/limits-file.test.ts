@@ -11,7 +11,7 @@ import { listLog } from '../../../../kit/list-log.js';
 const SERVER = serverId('10.0.0.5:6379');
 const LIMITS = { min_replicas_to_write: 3, min_replicas_max_lag: 7 };
 
-describe('the file of the limits', () => {
+describe('the limits file', () => {
   let directory: string;
   let lines: string[];
 
@@ -29,7 +29,7 @@ describe('the file of the limits', () => {
     const first = await open();
     expect(first.own.of(SERVER)).to.equal(null);
     expect(await readdir(directory)).to.deep.equal([]);
-    await first.own.keep(SERVER, LIMITS);
+    await first.own.save(SERVER, LIMITS);
     await first.close();
     expect(await readdir(directory)).to.deep.equal(['limits-telemetry.json']);
     expect((await open()).own.of(SERVER)).to.deep.equal(LIMITS);
@@ -38,14 +38,14 @@ describe('the file of the limits', () => {
 
   it("distinguishes the operator's limits from those that Quorate has set", async () => {
     const first = await open();
-    await first.given.keep(SERVER, LIMITS);
+    await first.given.save(SERVER, LIMITS);
     expect(first.own.of(SERVER)).to.equal(null);
     const second = await open();
     expect([second.own.of(SERVER), second.given.of(SERVER)]).to.deep.equal([null, LIMITS]);
   });
 
   it('belongs to one group, whatever its name', async () => {
-    await (await open('a/../b')).own.keep(SERVER, LIMITS);
+    await (await open('a/../b')).own.save(SERVER, LIMITS);
     expect((await open('a/../b')).own.of(SERVER)).to.deep.equal(LIMITS);
     expect((await open('b')).own.of(SERVER)).to.equal(null);
     expect(await readdir(directory)).to.deep.equal(['limits-a%2F..%2Fb.json']);
@@ -61,10 +61,10 @@ describe('the file of the limits', () => {
       },
     };
     const file = await open('telemetry', counting);
-    await file.own.keep(SERVER, LIMITS);
-    await file.own.keep(SERVER, { ...LIMITS });
+    await file.own.save(SERVER, LIMITS);
+    await file.own.save(SERVER, { ...LIMITS });
     expect(writes).to.equal(1);
-    await file.own.keep(SERVER, { ...LIMITS, min_replicas_max_lag: 8 });
+    await file.own.save(SERVER, { ...LIMITS, min_replicas_max_lag: 8 });
     expect(writes).to.equal(2);
   });
 
@@ -76,14 +76,14 @@ describe('the file of the limits', () => {
         isFull ? Promise.reject(new Error('full')) : nodeFileSystem.writeDurably(file, text),
     };
     const file = await open('telemetry', filling);
-    const failure = await file.own.keep(SERVER, LIMITS).then(
+    const failure = await file.own.save(SERVER, LIMITS).then(
       () => null,
       (error: unknown) => error,
     );
     expect(failure).to.have.property('code', 'E_STATE_WRITE');
     expect(file.own.of(SERVER)).to.deep.equal(LIMITS);
     isFull = false;
-    await file.own.keep(SERVER, LIMITS);
+    await file.own.save(SERVER, LIMITS);
     expect((await open()).own.of(SERVER)).to.deep.equal(LIMITS);
   });
 
@@ -101,15 +101,15 @@ describe('the file of the limits', () => {
       await writeFile(join(directory, 'limits-telemetry.json'), text);
       const file = await open();
       expect(file.own.of(SERVER)).to.equal(null);
-      expect(lines).to.deep.equal(['warn: the limits of the operator cannot be read']);
-      await file.own.keep(SERVER, LIMITS);
+      expect(lines).to.deep.equal(['warn: cannot read the saved write limits']);
+      await file.own.save(SERVER, LIMITS);
       expect((await open()).own.of(SERVER)).to.deep.equal(LIMITS);
     });
   }
 
-  it('is readable for people', async () => {
+  it('is human-readable', async () => {
     const file = await open();
-    await file.own.keep(SERVER, LIMITS);
+    await file.own.save(SERVER, LIMITS);
     const text = await readFile(join(directory, 'limits-telemetry.json'), 'utf8');
     expect(text).to.include('"min_replicas_to_write": 3').and.to.include('"min_replicas_max_lag": 7');
   });
@@ -130,7 +130,7 @@ describe('the file of the limits', () => {
     );
   });
 
-  it('is refused if it was cut off at any place', () => {
+  it('is rejected if it is truncated at any point', () => {
     const whole = formatLimits({ own: new Map([[SERVER, LIMITS]]), given: new Map() }).trimEnd();
     for (let length = 0; length < whole.length; length += 1) {
       expect(() => parseLimits(whole.slice(0, length)), String(length)).to.throw();

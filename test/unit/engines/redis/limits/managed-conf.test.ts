@@ -10,7 +10,7 @@ describe('conf/redis-managed.conf', () => {
       .map((line) => line.split(' ') as [string, string]),
   );
 
-  it('sets a fence, lets full copies be withheld, and keeps the ID of a history', () => {
+  it('sets a fence, lets full syncs be withheld, and preserves the replication ID', () => {
     expect(directives.get('repl-diskless-sync')).to.equal('yes');
     expect(directives.get('repl-backlog-ttl')).to.equal('0');
     expect([...directives.keys()]).to.have.length(4);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { RedisReply } from '../../../../../src/engines/redis/connection/reply.js';
-import { fenceOver, isFence, limitsIn, wordsToSet } from '../../../../../src/engines/redis/limits/write-limits.js';
+import { fenceOver, isFence, limitsIn, commandsToSet } from '../../../../../src/engines/redis/limits/write-limits.js';
 
 describe('the limits of Redis', () => {
   const told = (...value: unknown[]): RedisReply => ({ kind: 'value', value });
@@ -42,7 +42,7 @@ describe('the limits of Redis', () => {
   });
 
   it('are set one after the other, the lag first', () => {
-    expect(wordsToSet(both)).to.deep.equal([
+    expect(commandsToSet(both)).to.deep.equal([
       ['CONFIG', 'SET', 'min-replicas-max-lag', '7'],
       ['CONFIG', 'SET', 'min-replicas-to-write', '3'],
     ]);

@@ -23,7 +23,7 @@ describe('the lineages of a Redis server', () => {
     ...change,
   });
 
-  it('records a new history of the same process as a fork of the one before', () => {
+  it('records a new lineage of the same process as a fork of the one before', () => {
     const lineages = createLineage();
     expect(lineages(report(at('a', 10))).position).to.deep.equal(at('a', 10));
     expect(lineages(report(at('b', 12))).position).to.deep.equal(at('b', 12, { lineage: 'a', forkOffset: 10 }));
@@ -63,7 +63,7 @@ describe('the lineages of a Redis server', () => {
     });
   }
 
-  it('forgets older histories when the server was a replica in between', () => {
+  it('forgets older lineages when the server was a replica in between', () => {
     const lineages = createLineage();
     lineages(report(at('a', 10)));
     lineages(report(at('z', 50), { role: 'replica' }));

@@ -34,7 +34,7 @@ describe('priority of a Redis master', () => {
   });
 
   for (const value of [[], ['replica-priority', 'x'], ['replica-priority'], 'text', null]) {
-    it(`is the default for the answer ${JSON.stringify(value)}`, async () => {
+    it(`is the default for the reply ${JSON.stringify(value)}`, async () => {
       expect(await read([setting(value)], [0])).to.deep.equal([100]);
     });
   }

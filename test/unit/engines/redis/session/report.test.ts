@@ -55,7 +55,7 @@ describe('Redis report', () => {
     });
   });
 
-  it("places the fork one before the first offset of the server's own history", () => {
+  it("places the fork one before the first offset of the server's own lineage", () => {
     const position = report([...MASTER, `master_replid2:${ID2}`, 'second_repl_offset:31'])?.position;
     expect(position?.ancestors).to.deep.equal([{ lineage: ID2, forkOffset: 30 }]);
   });
@@ -74,7 +74,7 @@ describe('Redis report', () => {
     });
   }
 
-  it('recognises the first copy in progress', () => {
+  it('recognises the first sync in progress', () => {
     expect(report([...REPLICA, 'master_sync_in_progress:1'])?.upstream?.isSyncing).to.equal(true);
   });
 
@@ -99,7 +99,7 @@ describe('Redis report', () => {
     expect(report([...REPLICA, 'master_host:2001:db8::5'])?.upstream?.master).to.equal('[2001:db8::5]:6379');
   });
 
-  it('has no position without a history or an offset', () => {
+  it('has no position without a lineage or an offset', () => {
     expect(report([...MASTER, 'master_repl_offset:-1'])?.position).to.equal(null);
     expect(report([...MASTER, `master_replid:${NONE}`])?.position).to.equal(null);
     expect(report(['role:master'])?.position).to.equal(null);
@@ -116,7 +116,7 @@ describe('Redis report', () => {
     'second_repl_offset:0x1',
   ];
   for (const line of strange) {
-    it(`reports a fault for a server that says ${line.slice(0, 40)}`, () => {
+    it(`reports a fault for a server that reports ${line.slice(0, 40)}`, () => {
       const { result } = failure([...REPLICA, line]);
       expect(result.kind === 'faulty' && result.detail).to.match(/^answers INFO with "(master|slave|second)_/);
       expect(result.kind === 'faulty' && result.detail.length).to.be.below(310);
@@ -129,8 +129,8 @@ describe('Redis report', () => {
     });
   }
 
-  it('reports a fault if the answer has no role', () => {
-    expect(failure([]).why).to.equal('answers INFO without telling its role');
+  it('reports a fault if the reply has no role', () => {
+    expect(failure([]).why).to.equal('does not report its role in INFO');
     expect(failure(['role:sentinel']).result).to.include({ kind: 'faulty', fault: 'other-engine' });
   });
 });
