@@ -64,7 +64,7 @@ telemetry  10.0.0.100/32  10.0.0.5        10.0.0.5  50s      3s              10.
       [],
       '10.0.0.5: eth0 is down',
     ],
-    ['a host did not respond', [answerOf('10.0.0.5', here)], ['10.0.0.6:26379'], '10.0.0.6:26379 does not answer'],
+    ['a host did not respond', [answerOf('10.0.0.5', here)], ['10.0.0.6:26379'], '10.0.0.6:26379 did not respond'],
   ];
   for (const [what, answers, silent, text] of cases) {
     it(`reports a problem when ${what}`, () => {
