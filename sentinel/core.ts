@@ -1,5 +1,5 @@
 import { onAddressed, tendVirtualAddress } from './fencing/virtual-address-hold.js';
-import { onVirtualAddressDoubt, onVirtualAddressIncident } from './fencing/virtual-address-notes.js';
+import { onVirtualAddressWarning, onVirtualAddressIncident } from './fencing/virtual-address-notes.js';
 import { newAskedActions } from './state/asked-actions.js';
 import { newVirtualAddressHold } from './state/virtual-address-state.js';
 import { correctServers } from './repair/reconcile.js';
@@ -249,7 +249,7 @@ function onInput(state: State, input: Input): void {
     case 'addressRepaired':
       return onVirtualAddressIncident(state, input);
     case 'virtualAddressWarning':
-      return onVirtualAddressDoubt(state, input.text);
+      return onVirtualAddressWarning(state, input.text);
     case 'requested':
       return onRequest(state, input.id, input.change, null);
     case 'persisted':

@@ -16,7 +16,7 @@ interface AddressIncident {
 }
 
 /** Notes a problem on this host that would make the addresses useless here; null when it is over. */
-export function onVirtualAddressDoubt(state: State, text: string | null): void {
+export function onVirtualAddressWarning(state: State, text: string | null): void {
   if (state.virtualAddress.doubt === text) return;
   state.virtualAddress = { ...state.virtualAddress, doubt: text };
   state.isHeartbeatDue = true;

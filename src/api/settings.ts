@@ -1,8 +1,7 @@
 // The effective configuration of a monitor, with secrets omitted.
 
 import { dirname } from 'node:path';
-import type { GroupConfig, MonitorConfig } from '../config/config.js';
-import { virtualAddressText } from '../config/virtual-address.js';
+import { virtualAddressText, type GroupConfig, type MonitorConfig } from '../config/config.js';
 import { engineOf } from '../engines/registry.js';
 import { toSeconds } from '../platform/values/times.js';
 

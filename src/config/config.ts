@@ -1,10 +1,7 @@
 import type { CoreConfig, MonitorId } from '../../sentinel/index.js';
-import type { VirtualAddress } from './virtual-address.js';
 import type { EngineSettings } from '../engines/contract/engine-kind.js';
 import type { EngineName } from '../engines/registry.js';
 import type { TlsSettings } from '../net/tls/monitor-tls.js';
-import type { NotificationConfig } from './notifications.js';
-import type { KeepalivedConfig, KeepalivedFileConfig } from './keepalived-config.js';
 import type { Labels } from '../texts/status-text.js';
 
 /**
@@ -100,4 +97,64 @@ export interface AddressHooks {
   readonly release: readonly string[];
   /** Succeeds when the address is here. */
   readonly verify: readonly string[];
+}
+
+/** Settings in the keepalived.conf of a host that hold for all of its groups. */
+export interface KeepalivedFileConfig {
+  readonly configFile: string;
+  readonly pidFile: string;
+  /** The program that keepalived runs at each change, and its user; null for none. */
+  readonly notify: { readonly command: string; readonly user: string } | null;
+  /** Null: keepalived sends no mail. */
+  readonly mail: KeepalivedMail | null;
+}
+
+/** Who gets mail from keepalived, and how it is sent. */
+export interface KeepalivedMail {
+  readonly to: readonly string[];
+  readonly from: string;
+  readonly server: string;
+  readonly port: number;
+  readonly timeoutSeconds: number;
+}
+
+/** How keepalived moves the addresses of one group. */
+export interface KeepalivedConfig {
+  /** 1 to 255. */
+  readonly virtualRouterId: number;
+  readonly trackFile: string;
+  readonly advertMs: number;
+  readonly password: string | null;
+}
+
+/** Where events are sent; null for a way that is not used. */
+export interface NotificationConfig {
+  readonly amqp: (Filtered & Login & { readonly exchange: string }) | null;
+  readonly webhook: (Filtered & { readonly url: string; readonly secret: string | null }) | null;
+  readonly mail: (Filtered & Login & { readonly from: string; readonly to: readonly string[] }) | null;
+  readonly program: (Filtered & { readonly command: readonly string[] }) | null;
+  readonly syslog: (Filtered & { readonly url: string }) | null;
+}
+
+interface Filtered {
+  /** Names of events; empty: all events but details. */
+  readonly events: readonly string[];
+}
+
+interface Login {
+  readonly url: string;
+  readonly password: string | null;
+}
+
+/** One address of the configuration, and where it belongs. */
+export interface VirtualAddress {
+  /** In the normal form that is used to compare addresses. */
+  readonly address: string;
+  readonly prefix: number;
+  readonly interfaceName: string;
+}
+
+/** As the operator wrote it. */
+export function virtualAddressText({ address, prefix }: VirtualAddress): string {
+  return `${address}/${prefix}`;
 }

@@ -1,7 +1,10 @@
 import { hostOf, type GroupState } from '../../sentinel/index.js';
 import { AppError } from '../platform/errors.js';
 import type { GroupConfig, MonitorConfig } from './config.js';
-import type { Issue } from './file/problem.js';
+import { describeIssue, type Issue } from './file/problem.js';
+import { existsSync, readFileSync } from 'node:fs';
+import { journalOf, stateIn } from '../store/state-reader.js';
+import { parseSource } from './file/source.js';
 
 /** The members of each group of a monitor, as its record or its memory has them. */
 export type Records = ReadonlyMap<string, { readonly groupState: Members | null }>;
@@ -13,20 +16,20 @@ type Members = Pick<GroupState, 'voters' | 'order'>;
  * configuration.
  */
 export function driftIssues(config: MonitorConfig, records: Records): Issue[] {
-  const known = config.groups.flatMap((group, place) => {
+  const known = config.groups.flatMap((group, index) => {
     const groupState = records.get(group.name)?.groupState ?? null;
-    return groupState === null || group.isWatched ? [] : [{ group, place, groupState }];
+    return groupState === null || group.isWatched ? [] : [{ group, index, groupState }];
   });
   return [
     ...known.flatMap(({ group, groupState }) => absentSelf(config, group, groupState)),
-    ...known.flatMap(({ group, groupState }) => lackingPeers(config, group, groupState)),
+    ...known.flatMap(({ group, groupState }) => missingPeers(config, group, groupState)),
     ...(known.length === config.groups.length
       ? surplusPeers(
           config,
           known.map(({ groupState }) => groupState),
         )
       : []),
-    ...known.flatMap(({ group, place, groupState }) => serverIssues(group, place, groupState)),
+    ...known.flatMap(({ group, index, groupState }) => serverIssues(group, index, groupState)),
   ];
 }
 
@@ -55,10 +58,10 @@ function absentSelf({ monitor }: MonitorConfig, { name }: GroupConfig, { voters 
   return [{ path: ['monitor', 'address'], problem: `is no voter of group ${name}`, hint }];
 }
 
-function lackingPeers({ monitor, peers }: MonitorConfig, { name }: GroupConfig, { voters }: Members): Issue[] {
-  const lacking = voters.filter((voter) => voter !== monitor && !peers.includes(voter));
-  if (lacking.length === 0) return [];
-  const problem = `lacks ${lacking.join(', ')}, which ${lacking.length === 1 ? 'votes' : 'vote'} in group ${name}`;
+function missingPeers({ monitor, peers }: MonitorConfig, { name }: GroupConfig, { voters }: Members): Issue[] {
+  const unlisted = voters.filter((voter) => voter !== monitor && !peers.includes(voter));
+  if (unlisted.length === 0) return [];
+  const problem = `lacks ${unlisted.join(', ')}, which ${unlisted.length === 1 ? 'votes' : 'vote'} in group ${name}`;
   return [
     { path: ['monitor', 'peers'], problem, hint: 'add the missing ones here, or remove them with ts remove host' },
   ];
@@ -75,16 +78,16 @@ function surplusPeers({ peers }: MonitorConfig, groupStates: readonly Members[])
   }));
 }
 
-function serverIssues({ name, servers }: GroupConfig, place: number, { order }: Members): Issue[] {
-  const path = ['groups', place, 'servers'];
-  const lacking = order.filter((server) => !servers.includes(server));
+function serverIssues({ name, servers }: GroupConfig, index: number, { order }: Members): Issue[] {
+  const path = ['groups', index, 'servers'];
+  const unlisted = order.filter((server) => !servers.includes(server));
   const missing =
-    lacking.length === 0
+    unlisted.length === 0
       ? []
       : [
           {
             path,
-            problem: `lacks ${lacking.join(', ')} of group ${name}`,
+            problem: `lacks ${unlisted.join(', ')} of group ${name}`,
             hint: 'add the missing ones here, or remove them with ts remove host',
           },
         ];
@@ -100,4 +103,36 @@ function serverIssues({ name, servers }: GroupConfig, place: number, { order }: 
         ],
   );
   return [...missing, ...surplus];
+}
+
+/**
+ * The lines of a configuration file that name other members than the state of the monitor on this host, as
+ * `FILE:LINE:COLUMN  key: what differs; what to do`. Empty when there is no state that this user may read. Throws
+ * AppError E_CONFIG when the monitor would not start.
+ */
+export function readDrift(config: MonitorConfig, file: string): readonly string[] {
+  const records = readRecords(config.stateFile);
+  if (records === null) return [];
+  requireKnownPort(config, records);
+  const issues = driftIssues(config, records);
+  if (issues.length === 0) return [];
+  const source = parseSource(readFileSync(file, 'utf8'));
+  return issues.map((issue) => {
+    const { line, column, text } = describeIssue(issue, source);
+    return `${file}:${line}:${column}  ${text}`;
+  });
+}
+
+/** Ignores a damaged state file: the daemon reports it when it starts. */
+function readRecords(stateFile: string) {
+  try {
+    const journal = journalOf(stateFile);
+    const texts = {
+      text: readFileSync(stateFile, 'utf8'),
+      journal: existsSync(journal) ? readFileSync(journal, 'utf8') : '',
+    };
+    return stateIn(texts, stateFile).records;
+  } catch {
+    return null;
+  }
 }

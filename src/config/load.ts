@@ -2,23 +2,23 @@ import { AppError } from '../platform/errors.js';
 import type { MonitorConfig } from './config.js';
 import { certificateFindings } from './checks/certificate-checks.js';
 import { crossIssues } from './checks/cross-checks.js';
-import { isHomeless, withOwnAddress } from './checks/monitor-address.js';
+import { isLocalAddressUnknown, withLocalAddress } from './checks/monitor-address.js';
 import { describeIssue, fromSchema, type Issue } from './file/problem.js';
 import { pathText } from './file/path.js';
 import { configSchema } from './file/schema.js';
-import { settle } from './settle.js';
-import { readSideFiles, type SideFile } from './file/side-files.js';
+import { resolveConfig } from './resolve.js';
+import { readReferencedFiles, type ReferencedFile } from './file/referenced-files.js';
 import { parseSource, type Problem, type Source } from './file/source.js';
 
 /** What a configuration needs to know of the host. */
-export interface Surroundings {
+export interface HostContext {
   readonly hostName: string;
   /** Default: the clock of the system. */
   readonly nowUnixMs?: () => number;
   /** Default: no address is. */
   readonly isOwnAddress?: (host: string) => boolean;
   /** Reads a file that the configuration names; throws when it cannot. It also resolves relative paths. */
-  readSideFile(path: string): SideFile;
+  readReferencedFile(path: string): ReferencedFile;
 }
 
 /**
@@ -26,25 +26,26 @@ export interface Surroundings {
  * @throws AppError E_CONFIG. Its message has one line for each problem: `FILE:LINE:COLUMN  key: what is wrong; what is
  * right`. Its cause says why a file that the configuration names cannot be read.
  */
-export function loadConfig(text: string, file: string, surroundings: Surroundings): MonitorConfig {
+export function loadConfig(text: string, file: string, context: HostContext): MonitorConfig {
   if (/^[ \t]*sentinel[ \t]+monitor[ \t]/im.test(text)) throw sentinelConfError(file);
   const source = parseSource(text);
   if (source.problems.length > 0) throw configError(file, source.problems);
   if (source.data === null || source.data === undefined) throw configError(file, [EMPTY]);
-  const data = withOwnAddress(source.data, surroundings.isOwnAddress ?? (() => false));
+  const data = withLocalAddress(source.data, context.isOwnAddress ?? (() => false));
   const parsed = configSchema.safeParse(data);
-  const side = readSideFiles(data, (path) => surroundings.readSideFile(path));
-  const certificate = certificateFindings(data, side.texts, surroundings.nowUnixMs?.() ?? Date.now());
+  const referenced = readReferencedFiles(data, (path) => context.readReferencedFile(path));
+  const certificate = certificateFindings(data, referenced.texts, context.nowUnixMs?.() ?? Date.now());
   const issues = [
     ...(parsed.success ? [] : parsed.error.issues.flatMap((found) => fromSchema(found, source))),
     ...crossIssues(data),
-    ...side.issues,
+    ...referenced.issues,
     ...certificate.issues,
   ];
-  if (isHomeless(data) && issues.every(({ path }) => pathText(path) === 'monitor.address')) throw homeless(file);
-  if (!parsed.success || issues.length > 0) throw configError(file, inOrder(issues, source), side.fault);
-  const warnings = [...side.warnings, ...certificate.warnings];
-  return settle(parsed.data, { hostName: surroundings.hostName, texts: side.texts, warnings });
+  if (isLocalAddressUnknown(data) && issues.every(({ path }) => pathText(path) === 'monitor.address'))
+    throw localAddressError(file);
+  if (!parsed.success || issues.length > 0) throw configError(file, inOrder(issues, source), referenced.fault);
+  const warnings = [...referenced.warnings, ...certificate.warnings];
+  return resolveConfig(parsed.data, { hostName: context.hostName, texts: referenced.texts, warnings });
 }
 
 function sentinelConfError(file: string): AppError {
@@ -54,7 +55,7 @@ function sentinelConfError(file: string): AppError {
 }
 
 /** The file has no mistake: the network of this host may come up later, so the program should be started again. */
-function homeless(file: string): AppError {
+function localAddressError(file: string): AppError {
   const hint =
     'Check that the network is up. If this host has several of these addresses, set monitor.address to the right one.';
   return new AppError('E_LISTEN', `${file}: cannot tell which address in monitor.peers is the one of this host`, {

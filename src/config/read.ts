@@ -4,10 +4,10 @@ import { AppError, errorMessage } from '../platform/errors.js';
 import { isOwnAddress, ownInterfaces } from '../platform/endpoint/own-address.js';
 import type { MonitorConfig } from './config.js';
 import { loadConfig } from './load.js';
-import { closeToOthers, type SideFile } from './file/side-files.js';
+import { restrictCommand, type ReferencedFile } from './file/referenced-files.js';
 
 /** Largest configuration, and largest file that it names, in bytes. */
-const FILE_LIMIT_BYTES = 4 * 1024 * 1024;
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
 /**
  * Reads quorate.yaml and every file that it names (relative to its own directory). Used once, before anything runs.
@@ -17,26 +17,26 @@ export function readConfig(file: string, { hostName }: { hostName: string }): Mo
   const main = readConfigFile(file, 'Name a readable file with --config; conf/quorate.yaml shows every key.');
   const directory = dirname(resolve(file));
   const interfaces = ownInterfaces();
-  const sideTexts = new Set<string>();
-  const readSideFile = (path: string) => {
+  const referencedTexts = new Set<string>();
+  const readReferencedFile = (path: string) => {
     const file = readWhole(resolve(directory, path));
-    sideTexts.add(file.text.trim());
+    referencedTexts.add(file.text.trim());
     return file;
   };
   const config = loadConfig(main.text, file, {
     hostName,
     isOwnAddress: (host) => isOwnAddress(host, interfaces),
-    readSideFile,
+    readReferencedFile,
   });
   const passwords = [config.password, ...config.groups.map(({ auth }) => auth?.password ?? null)];
-  const holdsPassword = passwords.some((password) => password !== null && !sideTexts.has(password));
-  if (!holdsPassword || !main.isOpenToOthers) return config;
-  const warning = `${file} holds a password and every user of this host may read it; run: ${closeToOthers(file)}`;
+  const holdsPassword = passwords.some((password) => password !== null && !referencedTexts.has(password));
+  if (!holdsPassword || !main.isWorldAccessible) return config;
+  const warning = `${file} holds a password and every user of this host may read it; run: ${restrictCommand(file)}`;
   return { ...config, warnings: [...config.warnings, warning] };
 }
 
 /** @throws AppError E_CONFIG_FILE, with this hint. */
-export function readConfigFile(file: string, hint: string): SideFile {
+export function readConfigFile(file: string, hint: string): ReferencedFile {
   try {
     return readWhole(file);
   } catch (cause) {
@@ -48,15 +48,15 @@ export function readConfigFile(file: string, hint: string): SideFile {
 const NON_BLOCKING = constants.O_RDONLY | constants.O_NONBLOCK;
 
 /** Opens without blocking, so that a pipe in the place of a file cannot delay the start. */
-function readWhole(file: string): SideFile {
+function readWhole(file: string): ReferencedFile {
   const handle = openSync(file, NON_BLOCKING);
   try {
     const stat = fstatSync(handle);
     if (!stat.isFile()) throw new Error(`${file} is ${stat.isDirectory() ? 'a directory' : 'not a regular file'}`);
-    if (stat.size > FILE_LIMIT_BYTES) throw new Error(`${file} is larger than ${FILE_LIMIT_BYTES} bytes`);
+    if (stat.size > MAX_FILE_BYTES) throw new Error(`${file} is larger than ${MAX_FILE_BYTES} bytes`);
     const buffer = Buffer.alloc(stat.size);
     const length = readSync(handle, buffer, 0, buffer.length, 0);
-    return { text: buffer.toString('utf8', 0, length), isOpenToOthers: (stat.mode & 0o007) !== 0 };
+    return { text: buffer.toString('utf8', 0, length), isWorldAccessible: (stat.mode & 0o007) !== 0 };
   } finally {
     closeSync(handle);
   }

@@ -27,17 +27,19 @@ export function warningsAbout(config: Omit<MonitorConfig, 'warnings'>): string[]
       );
     }
     if (servers.length === 1) warnings.push(`group ${name} has one server: there is nothing to fail over to`);
-    warnings.push(...lonelyServers(group));
+    warnings.push(...unmonitoredServers(group));
     if (tls?.isVerified === false) warnings.push(`group ${name}: tls.verify is off, so any server is accepted`);
   }
   return warnings;
 }
 
 /** Servers that no monitor can act on. */
-function lonelyServers({ name, servers, voters, actsFrom }: GroupConfig): string[] {
+function unmonitoredServers({ name, servers, voters, actsFrom }: GroupConfig): string[] {
   if (actsFrom !== 'own-host') return [];
-  const lonely = servers.filter((server) => voters.filter((voter) => hostOf(voter) === hostOf(server)).length !== 1);
-  return lonely.map(
+  const unmonitored = servers.filter(
+    (server) => voters.filter((voter) => hostOf(voter) === hostOf(server)).length !== 1,
+  );
+  return unmonitored.map(
     (server) =>
       `group ${name}: ${server} cannot become master, and cannot follow a new master: that needs one monitor on its ` +
       'host; run one there, and list it in monitor.peers',

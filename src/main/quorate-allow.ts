@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, renameSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { ownInterfaces } from '../platform/endpoint/own-address.js';
-import { allowanceOf } from '../config/allowance.js';
+import { allowlistOf } from '../config/allowlist.js';
 import type { GroupConfig } from '../config/config.js';
 import { readConfig } from '../config/read.js';
 
@@ -13,7 +13,7 @@ import { readConfig } from '../config/read.js';
  */
 export function allow(configFile: string, file: string, members?: string): void {
   const config = readConfig(configFile, { hostName: hostname() });
-  writeFileSync(`${file}.new`, allowanceOf(config, ownInterfaces()));
+  writeFileSync(`${file}.new`, allowlistOf(config, ownInterfaces()));
   chmodSync(`${file}.new`, 0o644);
   renameSync(`${file}.new`, file);
   if (members !== undefined) for (const group of config.groups) makeMemberDirectory(members, group);

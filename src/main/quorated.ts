@@ -10,9 +10,9 @@ import type { MonitorConfig } from '../config/config.js';
 import { driftIssues, requireKnownPort, type Records } from '../config/drift.js';
 import { pathText } from '../config/file/path.js';
 import { readConfig } from '../config/read.js';
-import type { GroupParts, WatchedParts } from '../monitor/build-group.js';
+import type { GroupDependencies, WatchedDependencies } from '../monitor/build-group.js';
 import { createCredentials, reload, type Credentials } from '../monitor/credentials.js';
-import { createDaemon, type Daemon } from '../monitor/daemon.js';
+import { Daemon } from '../monitor/daemon.js';
 import { createMonitorPorts } from '../monitor/open-ports.js';
 import { createLog, type Log, type OwnedLog } from '../platform/log.js';
 import { withoutArguments } from '../platform/logged-error.js';
@@ -43,7 +43,7 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
   const { log, close, lastLines } = createLog({
     level: config.logLevel,
     name: config.name,
-    onFault: complain,
+    onFault: reportLogFailure,
   });
   const credentials = createCredentials(config);
   const { daemon, records } = await openDaemon(config, credentials, log);
@@ -64,19 +64,19 @@ async function serve(configFile: string, allowsSimulatedFailures: boolean): Prom
   try {
     requireKnownPort(config, records);
     await ports.listen();
-    endInOrder(async (signal) => {
+    stopOnSignal(async (signal) => {
       log.info({ signal }, 'stopping');
       await stop();
       await close();
     });
-    endOnDefect(log, close);
+    exitOnBug(log, close);
     const warnings = [
       ...config.warnings,
       ...driftWarnings(config, records),
       ...(allowsSimulatedFailures ? [UNSAFE] : []),
     ];
     for (const warning of warnings) log.warn({ warning }, 'configuration');
-    daemon.start(await loadGroupParts(config, daemon, log));
+    daemon.start(await loadGroupDependencies(config, daemon, log));
   } catch (error) {
     // A failed start leaves no open port and no lock behind.
     await stop();
@@ -104,7 +104,7 @@ async function openDaemon(
     log,
     timers: systemTimers,
   });
-  const daemon = createDaemon({
+  const daemon = new Daemon({
     config,
     credentials,
     version,
@@ -136,13 +136,13 @@ function driftWarnings(config: MonitorConfig, records: Records): readonly string
 }
 
 /** This code is loaded after the RESP port is open, because it is the larger part of the program. */
-async function loadGroupParts(
+async function loadGroupDependencies(
   config: MonitorConfig,
   daemon: Daemon,
   log: Log,
-): Promise<ReadonlyMap<string, GroupParts | WatchedParts>> {
-  const { buildGroupParts } = await import('../monitor/build-group.js');
-  return buildGroupParts({
+): Promise<ReadonlyMap<string, GroupDependencies | WatchedDependencies>> {
+  const { buildGroupDependencies } = await import('../monitor/build-group.js');
+  return buildGroupDependencies({
     config,
     timers: systemTimers,
     log,
@@ -153,9 +153,9 @@ async function loadGroupParts(
       log.warn({ group, kind, text }, 'virtual address');
       daemon.reportVirtualAddress(group, { kind, text });
     },
-    onVirtualAddressDoubt: (group, text) => {
+    onVirtualAddressWarning: (group, text) => {
       log.warn({ group, text }, text === null ? 'virtual addresses are as they should be again' : 'virtual address');
-      daemon.reportVirtualAddressDoubt(group, text);
+      daemon.reportVirtualAddressWarning(group, text);
     },
   });
 }
@@ -163,7 +163,7 @@ async function loadGroupParts(
 /** How long stopping may take, in ms. */
 const STOP_TIMEOUT_MS = 5000;
 
-function endInOrder(stop: (signal: string) => Promise<void>): void {
+function stopOnSignal(stop: (signal: string) => Promise<void>): void {
   let isStopping = false;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => {
@@ -179,7 +179,7 @@ function endInOrder(stop: (signal: string) => Promise<void>): void {
 }
 
 /** A defect ends the process. The service manager starts it again, and it continues from its state file. */
-function endOnDefect(log: Log, close: OwnedLog['close']): void {
+function exitOnBug(log: Log, close: OwnedLog['close']): void {
   const end = (error: unknown): void => {
     log.error({ err: error }, 'defect: please report this');
     process.stderr.write(`quorate: a defect: ${withoutArguments(errorStack(error))}\n`);
@@ -190,6 +190,6 @@ function endOnDefect(log: Log, close: OwnedLog['close']): void {
   process.on('unhandledRejection', end);
 }
 
-function complain(error: Error): void {
+function reportLogFailure(error: Error): void {
   process.stderr.write(`quorate: the log cannot be written: ${error.message}\n`);
 }

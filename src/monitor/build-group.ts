@@ -19,10 +19,10 @@ import { createCoprocessPool, type CoprocessPool } from '../platform/processes/c
 import type { Timers } from '../platform/timers.js';
 import type { Caller, Identity, Relay } from '../engines/contract/engine-kind.js';
 import type { ServerId } from '../../sentinel/index.js';
-import { behindWay } from './actions/behind-way.js';
+import { withDependency } from './dependent-engine.js';
 
 /** The parts with which a group acts on its servers. */
-export interface GroupParts {
+export interface GroupDependencies {
   readonly engine: Engine;
   /** Null where leases are off. */
   readonly fencer: Fencer | null;
@@ -35,11 +35,11 @@ export interface GroupParts {
 }
 
 /** What probes the servers of a group that Quorate only watches. */
-export interface WatchedParts {
+export interface WatchedDependencies {
   readonly watched: WatchedEngine;
 }
 
-export interface GroupPartsOptions {
+export interface BuildGroupOptions {
   readonly config: MonitorConfig;
   readonly timers: Timers;
   readonly log: Log;
@@ -48,16 +48,16 @@ export interface GroupPartsOptions {
   readonly onFenceAttempt: (group: string, report: FenceAttempt) => void;
   readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
   /** Called with a problem of a group's virtual addresses on this host; null when there is none any more. */
-  readonly onVirtualAddressDoubt: (group: string, text: string | null) => void;
+  readonly onVirtualAddressWarning: (group: string, text: string | null) => void;
 }
 
 /** Timeout for finding the ports that an earlier run has left blocked, in ms. */
 const RETAIN_TIMEOUT_MS = 1000;
 
 /** Makes everything with which the groups act on their servers; finds ports that an earlier run has left blocked. */
-export async function buildGroupParts(
-  options: GroupPartsOptions,
-): Promise<ReadonlyMap<string, GroupParts | WatchedParts>> {
+export async function buildGroupDependencies(
+  options: BuildGroupOptions,
+): Promise<ReadonlyMap<string, GroupDependencies | WatchedDependencies>> {
   const { config, log, timers } = options;
   const programs = createCoprocessPool(options);
   const portBlock = createPortBlock(() => programs('quorate-block'));
@@ -72,13 +72,13 @@ export async function buildGroupParts(
   }
   const store = await openLostStore(options);
   const forWatchdogs = await preparing;
-  const parts = new Map<string, GroupParts | WatchedParts>();
+  const dependencies = new Map<string, GroupDependencies | WatchedDependencies>();
   const caller = { clientName: `quorate-${config.name}`, timers, address: config.address };
   const identities = new Map<ServerId, Identity>();
   for (const group of config.groups) {
     const kind = engineOf(group.engine);
     if (group.isWatched || kind.elects === 'servers') {
-      parts.set(group.name, { watched: watchedEngineOf(config, group, caller) });
+      dependencies.set(group.name, { watched: watchedEngineOf(config, group, caller) });
       continue;
     }
     const mover = await moverOf(options, group);
@@ -96,35 +96,37 @@ export async function buildGroupParts(
       new PowerFence({ ...group.powerFence, address: config.address, run: createRunCommand({ timers }), timers, log });
     const fencer = fencerOf(options, group, { engine, portBlock, programs, watchdogs });
     const lostAndFound = kind.hasData ? lostAndFoundOf(options, group, store) : null;
-    parts.set(group.name, { engine, fencer, watchdogs, powerFence, mover, lostAndFound });
+    dependencies.set(group.name, { engine, fencer, watchdogs, powerFence, mover, lostAndFound });
   }
-  return parts;
+  return dependencies;
 }
 
 /** Null where this host can have no watchdog. A cluster on loopback addresses needs none: no host of it can be cut off. */
 async function watchdogOptionsOf(
-  options: GroupPartsOptions,
+  options: BuildGroupOptions,
   guarded: readonly GroupConfig[],
 ): Promise<WatchdogOptions | null> {
   const { config, log, timers } = options;
   if (guarded.length === 0 || isLoopback(config.address)) return null;
   const found = { program: createCoprocessPool(options)('quorate-block'), timers, log };
-  const own = guarded
+  const local = guarded
     .flatMap(({ hasWatchdog, servers }) => (hasWatchdog === true ? servers : []))
     .filter((server) => splitAddress(server).host === config.address);
-  return (await prepareWatchdogs(found, own)) ? found : null;
+  return (await prepareWatchdogs(found, local)) ? found : null;
 }
 
 function watchedEngineOf({ groups }: MonitorConfig, group: GroupConfig, caller: Caller): WatchedEngine {
   const open = (each: GroupConfig): WatchedEngine => engineOf(each.engine).open(each, caller);
-  const way = groups.find(({ name }) => name === group.dependsOn);
-  return way === undefined ? open(group) : behindWay(open(group), { ...way, engine: open(way) });
+  const dependency = groups.find(({ name }) => name === group.dependsOn);
+  return dependency === undefined
+    ? open(group)
+    : withDependency(open(group), { ...dependency, engine: open(dependency) });
 }
 
 /**
  * Removes what an earlier run left unfinished. A directory that cannot be read is logged now, and again when needed.
  */
-async function openLostStore({ config, log, nowUnixMs, timers }: GroupPartsOptions): Promise<LostStore> {
+async function openLostStore({ config, log, nowUnixMs, timers }: BuildGroupOptions): Promise<LostStore> {
   const store = createLostStore({ ...config.lostAndFound, nowUnixMs, nowMs: () => timers.nowMs(), log });
   await store
     .sweep({ isStart: true })
@@ -132,7 +134,7 @@ async function openLostStore({ config, log, nowUnixMs, timers }: GroupPartsOptio
   return store;
 }
 
-function lostAndFoundOf(options: GroupPartsOptions, group: GroupConfig, store: LostStore): LostAndFound | null {
+function lostAndFoundOf(options: BuildGroupOptions, group: GroupConfig, store: LostStore): LostAndFound | null {
   const { config, log, nowUnixMs, timers } = options;
   if (group.lease === null) return null;
   const { keepMs } = config.lostAndFound;
@@ -147,8 +149,8 @@ function lostAndFoundOf(options: GroupPartsOptions, group: GroupConfig, store: L
   });
 }
 
-async function moverOf(options: GroupPartsOptions, group: GroupConfig): Promise<VirtualAddressMover | null> {
-  const { timers, log, onVirtualAddress, onVirtualAddressDoubt } = options;
+async function moverOf(options: BuildGroupOptions, group: GroupConfig): Promise<VirtualAddressMover | null> {
+  const { timers, log, onVirtualAddress, onVirtualAddressWarning } = options;
   const { name, addressMode, virtualAddresses: addresses, addressHooks: hooks, servers, voters } = group;
   if (addresses.length === 0) return null;
   const onFinding = (finding: VirtualAddressFinding): void => onVirtualAddress(name, finding);
@@ -161,26 +163,26 @@ async function moverOf(options: GroupPartsOptions, group: GroupConfig): Promise<
     return keepalivedMoverOf(options, group);
   }
   const hosts = [...new Set([...servers, ...voters].map((id) => splitAddress(id).host))];
-  const onDoubt = (text: string | null): void => onVirtualAddressDoubt(name, text);
+  const onDoubt = (text: string | null): void => onVirtualAddressWarning(name, text);
   const overridesStrangers = group.virtualAddressConflict === 'override';
   return new QuorateMover({ addresses, hosts, overridesStrangers, timers, log, onFinding, onDoubt });
 }
 
-interface FenceMeans {
+interface FenceDependencies {
   readonly engine: Engine;
   readonly portBlock: PortBlock;
   readonly programs: CoprocessPool;
   readonly watchdogs: readonly Watchdog[];
 }
 
-function fencerOf(options: GroupPartsOptions, group: GroupConfig, means: FenceMeans): Fencer | null {
+function fencerOf(options: BuildGroupOptions, group: GroupConfig, dependencies: FenceDependencies): Fencer | null {
   if (group.lease === null) return null;
   const { timers, log, onFenceAttempt } = options;
   return createFencer({
-    engine: means.engine,
-    portBlock: means.portBlock,
-    watchdogs: means.watchdogs,
-    openProcesses: () => means.programs('quorate-process'),
+    engine: dependencies.engine,
+    portBlock: dependencies.portBlock,
+    watchdogs: dependencies.watchdogs,
+    openProcesses: () => dependencies.programs('quorate-process'),
     timers,
     log,
     onFenceAttempt: (report) => onFenceAttempt(group.name, report),

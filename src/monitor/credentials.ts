@@ -1,5 +1,4 @@
-import type { MonitorConfig } from '../config/config.js';
-import type { NotificationConfig } from '../config/notifications.js';
+import type { MonitorConfig, NotificationConfig } from '../config/config.js';
 import type { Log } from '../platform/log.js';
 import { MonitorTls } from '../net/tls/monitor-tls.js';
 

@@ -1,49 +1,54 @@
 import { randomBytes } from 'node:crypto';
 import type { Change, DurableRecord, MonitorId } from '../../sentinel/index.js';
 import type { VirtualAddressFinding } from '../host/virtual-address/mover.js';
-import type { GroupParts, WatchedParts } from './build-group.js';
-import type { GroupConfig } from '../config/config.js';
-import { createDoubleIdentities, type DoubleIdentities } from './double-identity.js';
+import type { GroupDependencies, WatchedDependencies } from './build-group.js';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import { createDuplicateIdentities, type DuplicateIdentities } from './duplicate-identity.js';
 import type { FenceAttempt } from '../host/fence/method.js';
 import { createEventFunnel, type EventFunnel } from './event-funnel.js';
 import { startGroup, type Group } from './group.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
-import { createPeerLinks, type PeerLinks } from '../net/peers/links.js';
+import { PeerLinks } from '../net/peers/links.js';
 import { createWantedPeers } from '../net/peers/wanted-peers.js';
-import type { DaemonOptions } from './daemon-options.js';
-import { HostSteering } from './requests/host-control.js';
-import { createRequests } from './requests/pending-requests.js';
-import { createRelays, type Relays } from './requests/relay.js';
+import { HostController } from './host-control.js';
+import { createRequests } from './pending-requests.js';
+import { createRelays, type Relays } from './relay.js';
 import type { Supervisor } from '../api/supervisor.js';
-import { watchGroup, type GroupSurroundings } from './watched-group.js';
+import { watchGroup, type GroupContext } from './watched-group.js';
 import { remarkOn } from '../texts/events.js';
 import { requestEvent } from '../api/event.js';
 import { answerOf, type Answer } from '../texts/refusals.js';
+import type { Credentials } from './credentials.js';
+import type { Log } from '../platform/log.js';
+import type { Channel } from '../events/notifications/channels/channel.js';
+import type { ProgressFile } from '../events/notifications/progress-file.js';
+import type { Store } from '../store/store.js';
+import type { Timers } from '../platform/timers.js';
+import type { EventFile } from '../events/history/event-file.js';
 
-/** A running monitor: its groups, its links to the others, and what its ports may ask of it. */
-export interface Daemon {
-  readonly supervisor: Supervisor;
-  readonly links: PeerLinks;
-  readonly relays: Relays;
-  /** Begins to supervise; to be called when the ports are open. */
-  start(parts: ReadonlyMap<string, GroupParts | WatchedParts>): void;
-  /** Reports an attempt to keep writes from a server. */
-  reportFenceAttempt(group: string, report: FenceAttempt): void;
-  /** Reports an observation or an action that concerns a virtual address of the group. */
-  reportVirtualAddress(group: string, finding: VirtualAddressFinding): void;
-  /** Reports a problem of the group's virtual addresses on this host; null when there is none any more. */
-  reportVirtualAddressDoubt(group: string, text: string | null): void;
-  close(): Promise<void>;
-}
-
-/** Puts the parts together; no group runs and no peer is dialled before `start`. */
-export function createDaemon(options: DaemonOptions): Daemon {
-  return new RunningDaemon(options);
+/** Everything that a monitor is made of. */
+export interface DaemonOptions {
+  readonly config: MonitorConfig;
+  readonly credentials: Credentials;
+  readonly version: string;
+  readonly store: Store;
+  readonly eventFile: EventFile;
+  readonly progressFile: ProgressFile;
+  readonly channels: readonly Channel[];
+  readonly runId: string;
+  readonly timers: Timers;
+  readonly log: Log;
+  readonly random: () => number;
+  /** Unix time in ms. */
+  readonly nowUnixMs: () => number;
+  /** Ends the process at once, as a crash would. */
+  readonly crash: () => void;
 }
 
 type FenceListener = Parameters<Supervisor['listenToFenceAttempts']>[0];
 
-class RunningDaemon implements Daemon {
+/** A running monitor: its groups, its links to the others, and what its ports may ask of it. */
+export class Daemon {
   readonly supervisor: Supervisor;
   readonly links: PeerLinks;
   readonly relays: Relays;
@@ -53,10 +58,10 @@ class RunningDaemon implements Daemon {
   readonly #runIds = new Map<MonitorId, string>();
   readonly #lostAndFound = new Map<string, LostAndFound | null>();
   /** Problems may be found before the group runs. */
-  readonly #addressDoubts = new Map<string, string | null>();
+  readonly #addressWarnings = new Map<string, string | null>();
   readonly #fenceListeners = new Set<FenceListener>();
-  readonly #doubles: DoubleIdentities;
-  readonly #host: HostSteering;
+  readonly #duplicates: DuplicateIdentities;
+  readonly #host: HostController;
   readonly #requests;
   readonly #wanted;
   readonly #events: EventFunnel;
@@ -74,8 +79,12 @@ class RunningDaemon implements Daemon {
     });
     this.#records = new Map(options.store.records);
     this.#requests = createRequests({ timers: options.timers });
-    this.#doubles = createDoubleIdentities(options);
-    this.#host = new HostSteering({ config, groups: this.#groups, askCore: (...given) => this.#askCore(...given) });
+    this.#duplicates = createDuplicateIdentities(options);
+    this.#host = new HostController({
+      config,
+      groups: this.#groups,
+      submitToCore: (...given) => this.#submitToCore(...given),
+    });
     this.relays = createRelays({
       timers: options.timers,
       linkedIn: (group) => this.#votersOf(group).filter((voter) => this.links.isLinked(voter)),
@@ -86,30 +95,34 @@ class RunningDaemon implements Daemon {
     this.#wanted = createWantedPeers({ links: this.links });
   }
 
-  start(parts: ReadonlyMap<string, GroupParts | WatchedParts>): void {
+  /** Begins to supervise; to be called when the ports are open. */
+  start(dependencies: ReadonlyMap<string, GroupDependencies | WatchedDependencies>): void {
     const { config } = this.#options;
     for (const group of config.groups) {
-      const own = parts.get(group.name);
+      const own = dependencies.get(group.name);
       if (own === undefined) continue;
       this.#lostAndFound.set(group.name, 'watched' in own ? null : own.lostAndFound);
       this.#groups.set(group.name, this.#startGroup(group, own));
-      this.reportVirtualAddressDoubt(group.name, this.#addressDoubts.get(group.name) ?? null);
+      this.reportVirtualAddressWarning(group.name, this.#addressWarnings.get(group.name) ?? null);
     }
-    this.#host.tellGroups();
+    this.#host.notifyGroups();
   }
 
+  /** Reports an attempt to keep writes from a server. */
   reportFenceAttempt(group: string, report: FenceAttempt): void {
     for (const listener of this.#fenceListeners) listener(group, report);
   }
 
+  /** Reports an observation or an action that concerns a virtual address of the group. */
   reportVirtualAddress(group: string, { kind, text }: VirtualAddressFinding): void {
     if (kind === 'problem') return;
     const incident = kind === 'conflict' ? 'addressConflict' : 'addressRepaired';
     this.#groups.get(group)?.feed({ kind: incident, text });
   }
 
-  reportVirtualAddressDoubt(group: string, text: string | null): void {
-    this.#addressDoubts.set(group, text);
+  /** Reports a problem of the group's virtual addresses on this host; null when there is none any more. */
+  reportVirtualAddressWarning(group: string, text: string | null): void {
+    this.#addressWarnings.set(group, text);
     this.#groups.get(group)?.feed({ kind: 'virtualAddressWarning', text });
   }
 
@@ -120,9 +133,9 @@ class RunningDaemon implements Daemon {
     await this.#options.store.close();
   }
 
-  #startGroup(group: GroupConfig, parts: GroupParts | WatchedParts): Group {
+  #startGroup(group: GroupConfig, dependencies: GroupDependencies | WatchedDependencies): Group {
     const { config, nowUnixMs, random, timers } = this.#options;
-    const surroundings: GroupSurroundings = {
+    const context: GroupContext = {
       config: { ...group, group: group.name, self: config.monitor },
       unixOffsetMs: () => Math.round(nowUnixMs() - timers.nowMs()),
       timers,
@@ -131,10 +144,10 @@ class RunningDaemon implements Daemon {
       emitEvent: (event) => this.#events.emitEvent(group.name, event, remarkOn(event, this.#groups.get(group.name))),
       answer: (id, outcome) => this.#requests.settle(id, outcome),
     };
-    if ('watched' in parts) return watchGroup({ ...surroundings, engine: parts.watched });
+    if ('watched' in dependencies) return watchGroup({ ...context, engine: dependencies.watched });
     return startGroup({
-      ...surroundings,
-      ...parts,
+      ...context,
+      ...dependencies,
       record: this.#records.get(group.name) ?? null,
       seed: Math.floor(random() * 2 ** 31),
       persist: (record) => this.#persist(group.name, record),
@@ -143,7 +156,7 @@ class RunningDaemon implements Daemon {
     });
   }
 
-  async #askCore(group: string, change: Change): Promise<Answer> {
+  async #submitToCore(group: string, change: Change): Promise<Answer> {
     const running = this.#groups.get(group);
     const outcome = await this.#requests.ask((id) => running?.feed({ kind: 'requested', id, change }));
     return answerOf(outcome, running?.forecast()?.servers);
@@ -172,7 +185,7 @@ class RunningDaemon implements Daemon {
     const { config, credentials, log, random, runId, timers, version } = this.#options;
     const { monitor, name } = config;
     const voters = config.groups.flatMap((group) => this.#records.get(group.name)?.groupState?.voters ?? []);
-    return createPeerLinks({
+    return new PeerLinks({
       self: { monitor, runId, instance: randomBytes(16).toString('hex'), name, version },
       ...credentials,
       expected: [...config.peers, ...voters].filter((peer) => peer !== monitor),
@@ -185,7 +198,7 @@ class RunningDaemon implements Daemon {
       onKnocked: (peer) => {
         for (const [, group] of this.#groups) group.feed({ kind: 'knocked', peer });
       },
-      onDouble: (peer, names) => this.#doubles.found(peer, names),
+      onDuplicate: (peer, names) => this.#duplicates.found(peer, names),
       onLinked: (peer, info) => {
         this.#runIds.set(peer, info.runId);
         for (const [, group] of this.#groups) group.feed({ kind: 'linked', peer });
@@ -210,7 +223,7 @@ class RunningDaemon implements Daemon {
       snapshot: (group) => {
         const snapshot = this.#groups.get(group)?.snapshot();
         const notes = [...(snapshot?.notes ?? []), ...this.#events.notifier.notes(group)];
-        return snapshot && this.#doubles.addTo({ ...snapshot, notes });
+        return snapshot && this.#duplicates.addTo({ ...snapshot, notes });
       },
       forecast: (group) => this.#groups.get(group)?.forecast() ?? null,
       preview: (group, change) =>

@@ -3,13 +3,13 @@ import type { Scheduler, Work } from '../net/client-limits/scheduler.js';
 import type { Cancel, Timers } from '../platform/timers.js';
 
 /** The longest wait, in ms. A failover that takes longer waits for disks or leases, not for this thread. */
-const LONGEST_MS = 150;
+const MAX_DELAY_MS = 150;
 
 /** When the new master is known, its clients come first for this long, in ms. */
 const CLIENTS_MS = 15;
 
 /** The least time from one wait to the next, in ms. Many failovers must not keep pages and probes waiting. */
-const EVERY_MS = 1000;
+const MIN_INTERVAL_MS = 1000;
 
 /** Turns for pages, scrapes and probes: they wait for a moment while a lost master is replaced. */
 export function putFailoverFirst(options: {
@@ -19,9 +19,9 @@ export function putFailoverFirst(options: {
 }): Scheduler {
   const { scheduler, supervisor, timers } = options;
   let waiting: (readonly [sender: string, work: Work])[] | null = null;
-  let beganAtMs = Number.NEGATIVE_INFINITY;
+  let startedAtMs = Number.NEGATIVE_INFINITY;
   let cancel: Cancel = () => undefined;
-  const goOnAfter = (ms: number): void => {
+  const resumeAfter = (ms: number): void => {
     cancel();
     cancel = timers.after(ms, () => {
       const due = waiting ?? [];
@@ -30,12 +30,12 @@ export function putFailoverFirst(options: {
     });
   };
   const stopListening = supervisor.listen((_group, { kind }) => {
-    const lastedMs = timers.nowMs() - beganAtMs;
-    if (kind === 'masterChanged' && lastedMs + CLIENTS_MS < LONGEST_MS) goOnAfter(CLIENTS_MS);
-    if (kind !== 'masterDown' || lastedMs < EVERY_MS) return;
-    beganAtMs = timers.nowMs();
+    const lastedMs = timers.nowMs() - startedAtMs;
+    if (kind === 'masterChanged' && lastedMs + CLIENTS_MS < MAX_DELAY_MS) resumeAfter(CLIENTS_MS);
+    if (kind !== 'masterDown' || lastedMs < MIN_INTERVAL_MS) return;
+    startedAtMs = timers.nowMs();
     waiting ??= [];
-    goOnAfter(LONGEST_MS);
+    resumeAfter(MAX_DELAY_MS);
   });
   return {
     schedule: (sender, work) =>

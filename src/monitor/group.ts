@@ -44,8 +44,8 @@ import type { Watchdog } from '../host/fence/watchdog.js';
 import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { errorMessage } from '../platform/errors.js';
 import type { Cancel, Timers } from '../platform/timers.js';
-import { actOnServer } from './actions/server-action.js';
-import { groupTeller } from './actions/group-teller.js';
+import { actOnServer } from './server-action.js';
+import { engineNotifier } from './engine-notifier.js';
 
 export interface GroupOptions {
   readonly config: Omit<CoreConfig, 'unixOffsetMs'>;
@@ -127,7 +127,7 @@ class RunningGroup implements Group {
     this.#options = options;
     const { seed, record, timers } = options;
     this.#unixOffsetMs = options.unixOffsetMs();
-    this.#noteGroup = groupTeller(options.engine);
+    this.#noteGroup = engineNotifier(options.engine);
     const config = { ...options.config, unixOffsetMs: this.#unixOffsetMs };
     this.#state = create(config, { seed, now: timers.nowMs(), record });
     this.#turn();
@@ -246,16 +246,16 @@ class RunningGroup implements Group {
       case 'performFor':
         return void this.#performFor(effect);
       default:
-        return void this.#act(effect.kind, effect.server, this.#carryOut(effect));
+        return void this.#act(effect.kind, effect.server, this.#execute(effect));
     }
   }
 
   async #probe({ server, depth, timeoutMs }: Extract<Effect, { kind: 'probe' }>): Promise<void> {
     const { lostAndFound, timers } = this.#options;
-    const beganAtMs = timers.nowMs();
+    const startedAtMs = timers.nowMs();
     const reached = this.#reach(server);
     const result = await (depth === 'pulse' ? reached.pulse(timeoutMs) : reached.probe(timeoutMs));
-    if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - beganAtMs);
+    if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - startedAtMs);
     if (result.kind === 'answered' && result.position !== null) lostAndFound?.note(server, result.position);
     if (result.kind === 'answered' && isLeftBehind(this.#state, server, result)) void reached.leave?.(timeoutMs);
     const seen = this.#options.fencer?.completeProbe(server, result);
@@ -290,11 +290,11 @@ class RunningGroup implements Group {
   }
 
   async #performFor({ asker, action }: Extract<Effect, { kind: 'performFor' }>): Promise<void> {
-    const result = await this.#carryOut(action);
+    const result = await this.#execute(action);
     this.feed({ kind: 'performedFor', asker, server: action.server, result });
   }
 
-  #carryOut(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
+  #execute(effect: Extract<Effect, { kind: Action }>): Promise<ActionResult> {
     const { config, fencer, powerFence, lostAndFound, timers } = this.#options;
     fencer?.require(requiredReplicas(this.#state));
     const epoch = this.#state.record.promised;

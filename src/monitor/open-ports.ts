@@ -117,7 +117,7 @@ async function createHttpPorts(options: MonitorPortsOptions, shared: Shared): Pr
   const metrics = createMetrics(shared);
   const lag = recordLag(shared);
   const scheduler = putFailoverFirst(shared);
-  const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfThere(RESOLV_CONF))];
+  const ownNames = [config.name, ...config.httpNames, ...ownHostNames(hostname(), readIfExists(RESOLV_CONF))];
   const server = createHttpServer({
     ...shared,
     scheduler,
@@ -151,6 +151,6 @@ async function openDiagnosis(options: MonitorPortsOptions, { supervisor }: Share
   });
 }
 
-function readIfThere(file: string): string {
+function readIfExists(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }

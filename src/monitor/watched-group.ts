@@ -14,12 +14,12 @@ import type { Cancel } from '../platform/timers.js';
 import type { Group, GroupOptions } from './group.js';
 
 /** What every group needs, however its master is elected. */
-export type GroupSurroundings = Pick<
+export type GroupContext = Pick<
   GroupOptions,
   'config' | 'unixOffsetMs' | 'timers' | 'send' | 'link' | 'emitEvent' | 'answer'
 >;
 
-export interface WatchedGroupOptions extends GroupSurroundings {
+export interface WatchedGroupOptions extends GroupContext {
   readonly engine: WatchedEngine;
 }
 
@@ -105,10 +105,10 @@ class WatchedGroup implements Group {
 
   async #probe(server: ServerId, timeoutMs: number): Promise<void> {
     const { timers } = this.#options;
-    const beganAtMs = timers.nowMs();
+    const startedAtMs = timers.nowMs();
     const result = await this.#servers.get(server)?.probe(timeoutMs);
     if (result === undefined) return;
-    if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - beganAtMs);
+    if (result.kind === 'answered') this.#probeMs.set(server, timers.nowMs() - startedAtMs);
     this.feed({ kind: 'probed', server, result });
   }
 }

@@ -44,11 +44,11 @@ export async function acquireLock(
 const UNWRITABLE: ReadonlySet<string> = new Set(['ENOENT', 'EROFS', 'EACCES', 'EPERM', 'ENOSPC', 'EDQUOT']);
 
 /** How often the lock may change its holder during our attempts. */
-const CLAIM_LIMIT = 5;
+const MAX_CLAIM_ATTEMPTS = 5;
 
 /** A hard link is made completely or not at all, so the lock file always names its holder. */
 async function claim(fs: FileSystem, lockFile: string, candidate: string): Promise<void> {
-  for (let attempt = 0; attempt < CLAIM_LIMIT; attempt += 1) {
+  for (let attempt = 0; attempt < MAX_CLAIM_ATTEMPTS; attempt += 1) {
     try {
       await fs.link(candidate, lockFile);
       return;

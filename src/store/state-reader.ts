@@ -1,6 +1,6 @@
 import { errorCode, errorMessage } from '../platform/errors.js';
 import type { FileSystem } from '../platform/files/file-system.js';
-import { parseJournal } from './journal-format.js';
+import { parseJournal } from './journal.js';
 import { unreadableError } from './state-errors.js';
 import { parseState, type StoredState } from './state-format.js';
 
@@ -10,7 +10,7 @@ export function journalOf(file: string): string {
 }
 
 /** Largest file that is read, in bytes. */
-const LIMIT_BYTES = 64 * 1024 * 1024;
+const MAX_FILE_BYTES = 64 * 1024 * 1024;
 
 /**
  * Reads a state file and its journal. Null if there is no state file, even if there is a journal.
@@ -38,7 +38,7 @@ export function stateIn({ text, journal }: { text: string; journal: string }, fi
 
 async function read(fs: FileSystem, file: string): Promise<string | null> {
   try {
-    return await fs.readText(file, LIMIT_BYTES);
+    return await fs.readText(file, MAX_FILE_BYTES);
   } catch (error) {
     if (errorCode(error) === 'ENOENT') return null;
     throw unreadableError(file, errorMessage(error), error);

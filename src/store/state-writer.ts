@@ -1,8 +1,7 @@
 import type { DurableRecord } from '../../sentinel/index.js';
 import { DurableFile } from '../platform/files/durable-file.js';
 import type { FileSystem } from '../platform/files/file-system.js';
-import { createJournal } from './journal.js';
-import { formatEntry } from './journal-format.js';
+import { createJournal, formatEntry } from './journal.js';
 import { formatState, type DurableRecords, type StoredState } from './state-format.js';
 import { journalOf } from './state-reader.js';
 

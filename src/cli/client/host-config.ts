@@ -23,10 +23,10 @@ export async function readHostConfig(file: string): Promise<HostConfig | null> {
   const content = await readIfPossible(file);
   if (content === null) return null;
   const { parse } = await import('yaml');
-  const { withOwnAddress } = await import('../../config/checks/monitor-address.js');
+  const { withLocalAddress } = await import('../../config/checks/monitor-address.js');
   try {
     const interfaces = ownInterfaces();
-    const document = withOwnAddress(parse(content), (host) => isOwnAddress(host, interfaces));
+    const document = withLocalAddress(parse(content), (host) => isOwnAddress(host, interfaces));
     return hostConfig(document, dirname(file));
   } catch (cause) {
     throw new AppError('E_CONFIG', `${file} is not a valid configuration`, {

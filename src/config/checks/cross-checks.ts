@@ -13,19 +13,19 @@ import { dependencyIssues, isWatched, watchedIssues } from './watched-checks.js'
  * reported together with those of single values.
  */
 export function crossIssues(data: unknown): Issue[] {
-  const peers = endpointPlaces(data, ['monitor', 'peers'], respPortIn(data));
-  const monitors = [...selfPlace(data), ...peers];
+  const peers = endpointValues(data, ['monitor', 'peers'], respPortIn(data));
+  const monitors = [...selfValue(data), ...peers];
   const voters = new Set(monitors.map(({ identity }) => identity)).size;
   const groups = entries(data, ['groups']);
-  const servers = groups.flatMap(({ path }) => serverPlaces(data, path));
+  const servers = groups.flatMap(({ path }) => serverValues(data, path));
   return [
-    ...doubled(peers, 'is listed already', 'list each monitor once'),
+    ...duplicates(peers, 'is listed already', 'list each monitor once'),
     ...samePorts(data),
     ...missingSecret(data),
     ...watchdogDeviceIssues(data, groups),
-    ...doubledPassword(data, ['monitor']),
-    ...doubled(namePlaces(data, groups), 'is the name of another group', 'give each group a name of its own'),
-    ...doubled(servers, 'is listed already', 'list each server once, in one group'),
+    ...passwordConflict(data, ['monitor']),
+    ...duplicates(nameValues(data, groups), 'is the name of another group', 'give each group a name of its own'),
+    ...duplicates(servers, 'is listed already', 'list each server once, in one group'),
     ...serversAtMonitors(servers, monitors),
     ...virtualAddressIssues(
       data,
@@ -43,43 +43,43 @@ export function crossIssues(data: unknown): Issue[] {
 }
 
 /** A value that must be unique, and its place in the file. */
-interface Place {
+interface UniqueValue {
   readonly path: Path;
   readonly identity: string;
 }
 
-function selfPlace(data: unknown): Place[] {
+function selfValue(data: unknown): UniqueValue[] {
   const path = ['monitor', 'address'];
-  const own = valueOf(hostAddress, valueAt(data, path));
-  return own === null ? [] : [{ path, identity: joinAddress(own, respPortIn(data)) }];
+  const local = valueOf(hostAddress, valueAt(data, path));
+  return local === null ? [] : [{ path, identity: joinAddress(local, respPortIn(data)) }];
 }
 
 function respPortIn(data: unknown): number {
   return read(data, ['monitor', 'resp_port'], RESP_PORT);
 }
 
-function serverPlaces(data: unknown, group: Path): Place[] {
+function serverValues(data: unknown, group: Path): UniqueValue[] {
   const { defaultPort } = likelyEngine(valueAt(data, [...group, 'engine']));
-  return endpointPlaces(data, [...group, 'servers'], defaultPort);
+  return endpointValues(data, [...group, 'servers'], defaultPort);
 }
 
-function endpointPlaces(data: unknown, list: Path, defaultPort: number): Place[] {
+function endpointValues(data: unknown, list: Path, defaultPort: number): UniqueValue[] {
   return entries(data, list).flatMap(({ path, value }) => {
     const known = valueOf(endpoint, value);
     return known === null ? [] : [{ path, identity: joinAddress(known.host, known.port ?? defaultPort) }];
   });
 }
 
-function namePlaces(data: unknown, groups: readonly Entry[]): Place[] {
+function nameValues(data: unknown, groups: readonly Entry[]): UniqueValue[] {
   return groups.flatMap(({ path }) => {
     const name = valueAt(data, [...path, 'name']);
     return typeof name === 'string' ? [{ path: [...path, 'name'], identity: name }] : [];
   });
 }
 
-function doubled(places: readonly Place[], problem: string, hint: string): Issue[] {
+function duplicates(items: readonly UniqueValue[], problem: string, hint: string): Issue[] {
   const first = new Map<string, Path>();
-  return places.flatMap(({ path, identity }) => {
+  return items.flatMap(({ path, identity }) => {
     const other = first.get(identity);
     if (other !== undefined) return [{ path, problem: `${problem}, at ${pathText(other)}`, hint }];
     first.set(identity, path);
@@ -87,7 +87,7 @@ function doubled(places: readonly Place[], problem: string, hint: string): Issue
   });
 }
 
-function serversAtMonitors(servers: readonly Place[], monitors: readonly Place[]): Issue[] {
+function serversAtMonitors(servers: readonly UniqueValue[], monitors: readonly UniqueValue[]): Issue[] {
   return servers
     .filter(({ identity }) => monitors.some((monitor) => monitor.identity === identity))
     .map(({ path }) => ({ path, problem: 'is the address of a monitor', hint: 'write the port of the server itself' }));
@@ -102,9 +102,9 @@ function samePorts(data: unknown): Issue[] {
 /** Without a secret, one connection could put a foreign master into the table, and all servers would copy its data. */
 function missingSecret(data: unknown): Issue[] {
   const path = ['monitor', 'secret_file'];
-  const isMeant = valueAt(data, ['monitor', 'without_secret']) === 'anybody-may-command';
+  const isIntended = valueAt(data, ['monitor', 'without_secret']) === 'anybody-may-command';
   const peers = entries(data, ['monitor', 'peers']).flatMap(({ value }) => valueOf(endpoint, value)?.host ?? []);
-  if (valueAt(data, path) !== undefined || isMeant || peers.every(isLoopback)) return [];
+  if (valueAt(data, path) !== undefined || isIntended || peers.every(isLoopback)) return [];
   return [{ path, problem: 'is missing, though there are peers on other hosts', hint: HOW_TO_MAKE_A_SECRET }];
 }
 
@@ -119,9 +119,9 @@ function groupIssues(data: unknown, group: Path, voters: number): Issue[] {
     const hint = `1 to ${voters}: this monitor and its peers`;
     issues.push({ path: [...group, 'quorum'], problem: 'is larger than the number of voters', hint });
   }
-  const patience: Kind<number> = duration('100ms', '24h');
-  const rebootAfter = valueOf(patience, valueAt(data, [...group, 'reboot_after']));
-  const downAfter = valueOf(patience, valueAt(data, [...group, 'down_after']) ?? '5s');
+  const timeout: Kind<number> = duration('100ms', '24h');
+  const rebootAfter = valueOf(timeout, valueAt(data, [...group, 'reboot_after']));
+  const downAfter = valueOf(timeout, valueAt(data, [...group, 'down_after']) ?? '5s');
   if (rebootAfter !== null && downAfter !== null && rebootAfter < downAfter) {
     const path = [...group, 'reboot_after'];
     issues.push({ path, problem: 'is shorter than down_after', hint: 'at least as long; 10 times is usual' });
@@ -154,14 +154,14 @@ function replicaIssues(data: unknown, group: Path): Issue[] {
 /** A misspelt address would leave its server free to become the master. */
 function neverPromoteIssues(data: unknown, group: Path): Issue[] {
   const path = [...group, 'never_promote'];
-  const barred = endpointPlaces(data, path, likelyEngine(valueAt(data, [...group, 'engine'])).defaultPort);
-  const servers = serverPlaces(data, group).map(({ identity }) => identity);
+  const barred = endpointValues(data, path, likelyEngine(valueAt(data, [...group, 'engine'])).defaultPort);
+  const servers = serverValues(data, group).map(({ identity }) => identity);
   if (servers.length > 0 && servers.every((server) => barred.some(({ identity }) => identity === server))) {
     return [{ path, problem: 'lists all servers, so none could be the master', hint: 'remove at least one' }];
   }
   return barred
     .filter(({ identity }) => !servers.includes(identity))
-    .map((place) => ({ path: place.path, problem: 'is not in servers', hint: `one of: ${servers.join(', ')}` }));
+    .map((item) => ({ path: item.path, problem: 'is not in servers', hint: `one of: ${servers.join(', ')}` }));
 }
 
 /** A device counts whole seconds. With a shorter lease it could reset the host between two renewals. */
@@ -186,8 +186,8 @@ function watchdogDeviceIssues(data: unknown, groups: readonly Entry[]): Issue[] 
 /** A command without the address would switch off the same host, whichever is lost. */
 function powerFenceIssues(data: unknown, group: Path): Issue[] {
   const path = [...group, 'power_fence', 'command'];
-  const words = entries(data, path);
-  if (words.length === 0 || words.some(({ value }) => String(value).includes('{host}'))) return [];
+  const args = entries(data, path);
+  if (args.length === 0 || args.some(({ value }) => String(value).includes('{host}'))) return [];
   return [{ path, problem: 'does not name the host', hint: "add the argument '{host}'" }];
 }
 
@@ -209,17 +209,17 @@ function missingKeys(data: unknown, group: Path): Issue[] {
 }
 
 /** A password and a file with it, below one key. */
-function doubledPassword(data: unknown, place: Path): Issue[] {
-  const paths = ['password', 'password_file'].map((key) => [...place, key]);
+function passwordConflict(data: unknown, parent: Path): Issue[] {
+  const paths = ['password', 'password_file'].map((key) => [...parent, key]);
   if (!paths.every((path) => valueAt(data, path) !== undefined)) return [];
   return [
-    { path: [...place, 'password_file'], problem: 'cannot be used together with password', hint: 'keep one of them' },
+    { path: [...parent, 'password_file'], problem: 'cannot be used together with password', hint: 'keep one of them' },
   ];
 }
 
 function authIssues(data: unknown, auth: Path): Issue[] {
   const has = (key: string) => valueAt(data, [...auth, key]) !== undefined;
-  if (!has('user') || has('password') || has('password_file')) return doubledPassword(data, auth);
+  if (!has('user') || has('password') || has('password_file')) return passwordConflict(data, auth);
   return [{ path: [...auth, 'user'], problem: 'has no password', hint: 'add password or password_file' }];
 }
 
@@ -239,7 +239,7 @@ interface Entry {
 
 function entries(data: unknown, path: Path): Entry[] {
   const list = valueAt(data, path);
-  return Array.isArray(list) ? list.map((value: unknown, place) => ({ path: [...path, place], value })) : [];
+  return Array.isArray(list) ? list.map((value: unknown, index) => ({ path: [...path, index], value })) : [];
 }
 
 function read(data: unknown, path: Path, fallback: number): number {

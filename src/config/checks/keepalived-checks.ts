@@ -14,8 +14,8 @@ export function keepalivedIssues(data: unknown, groups: readonly Path[]): Issue[
   const moved = groups.filter((group) => valueAt(data, [...group, 'address_mode']) === 'keepalived');
   return [
     ...moved.flatMap((group) => groupIssues(data, group)),
-    ...doubled(data, moved, 'virtual_router_id', (value) => (typeof value === 'number' ? value : null)),
-    ...doubled(data, moved, 'track_file', (value) => valueOf(keepalivedPath, value)),
+    ...duplicates(data, moved, 'virtual_router_id', (value) => (typeof value === 'number' ? value : null)),
+    ...duplicates(data, moved, 'track_file', (value) => valueOf(keepalivedPath, value)),
   ];
 }
 
@@ -54,13 +54,13 @@ function addressIssues(data: unknown, group: Path): Issue[] {
   const path = [...group, 'virtual_addresses'];
   const given = valueAt(data, path);
   const list: readonly unknown[] = Array.isArray(given) ? given : [];
-  const interfaces = list.flatMap((_, place) => valueOf(interfaceName, valueAt(given, [place, 'interface'])) ?? []);
+  const interfaces = list.flatMap((_, index) => valueOf(interfaceName, valueAt(given, [index, 'interface'])) ?? []);
   if (new Set(interfaces).size > 1) {
     const hint = 'keepalived uses one interface for a group: make a group for each, or use address_mode: quorate';
     return [{ path, problem: 'are on several interfaces', hint }];
   }
-  const families = list.flatMap((_, place) => {
-    const known = valueOf(prefixedAddress, valueAt(given, [place, 'address']));
+  const families = list.flatMap((_, index) => {
+    const known = valueOf(prefixedAddress, valueAt(given, [index, 'address']));
     return known === null ? [] : [isIpv6(known.address)];
   });
   const [first] = hostsOf(data, [...group, 'servers']);
@@ -82,7 +82,7 @@ function passwordIssues(data: unknown, group: Path): Issue[] {
 const PASSWORD_HINT =
   'only VRRP 2 has passwords, and it has neither IPv6 nor parts of a second: leave the password out';
 
-function doubled(
+function duplicates(
   data: unknown,
   groups: readonly Path[],
   key: string,

@@ -8,22 +8,22 @@ import { valueOf } from '../../platform/values/reading.js';
 export function virtualAddressIssues(data: unknown, groups: readonly Path[]): Issue[] {
   const hosts = hostsIn(data, groups);
   const first = new Map<string, Path>();
-  const own = groups.flatMap((group) => {
+  const issues = groups.flatMap((group) => {
     const list = valueAt(data, [...group, 'virtual_addresses']);
-    const places = Array.isArray(list) ? list.map((_, place) => [...group, 'virtual_addresses', place, 'address']) : [];
-    const each = places.flatMap((path) => {
+    const paths = Array.isArray(list) ? list.map((_, index) => [...group, 'virtual_addresses', index, 'address']) : [];
+    const each = paths.flatMap((path) => {
       const known = valueOf(prefixedAddress, valueAt(data, path));
       if (known === null) return [];
       const other = first.get(known.address);
       if (other === undefined) first.set(known.address, path);
-      return [...doubled(path, other), ...(hosts.has(known.address) ? [atHost(path)] : [])];
+      return [...duplicates(path, other), ...(hosts.has(known.address) ? [atHost(path)] : [])];
     });
     return [...each, ...modeIssues(data, group)];
   });
-  return [...own, ...keepalivedIssues(data, groups)];
+  return [...issues, ...keepalivedIssues(data, groups)];
 }
 
-function doubled(path: Path, other: Path | undefined): Issue[] {
+function duplicates(path: Path, other: Path | undefined): Issue[] {
   if (other === undefined) return [];
   const problem = `is listed already, at ${pathText(other)}`;
   return [{ path, problem, hint: 'an address can be moved for one group only: give each its own' }];

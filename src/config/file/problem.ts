@@ -28,7 +28,7 @@ export function fromSchema(found: SchemaIssue, source: Source): Issue[] {
   const path = found.path.map((step) => (typeof step === 'symbol' ? step.toString() : step));
   if (found.keys !== undefined) return found.keys.map((key) => unknownKey([...path, key]));
   if (found.code === 'custom') return [customIssue(path, found)];
-  if (found.code === 'invalid_type') return [wrongShape(path, found.expected, valueAt(source.data, path))];
+  if (found.code === 'invalid_type') return [wrongType(path, found.expected, valueAt(source.data, path))];
   if (found.code === 'too_small') return [{ path, problem: 'is empty', hint: 'at least one entry' }];
   if (found.code === 'too_big') {
     return [{ path, problem: 'has too many entries', hint: `at most ${JSON.stringify(found.maximum)}` }];
@@ -38,11 +38,11 @@ export function fromSchema(found: SchemaIssue, source: Source): Issue[] {
 
 /** One line for the operator: key, what is wrong, the value, what would be right. */
 export function describeIssue(issue: Issue, source: Source): Problem {
-  const place = issue.isAboutKey === true ? source.placeOfKey(issue.path) : source.place(issue.path);
+  const location = issue.isAboutKey === true ? source.locateKey(issue.path) : source.locate(issue.path);
   const found = issue.isAboutKey === true ? '' : foundText(issue.path, valueAt(source.data, issue.path));
   const hint = issue.hint === '' ? '' : `; ${issue.hint}`;
   const key = pathText(issue.isAboutKey === true ? issue.path.slice(0, -1) : issue.path);
-  return { ...place, text: `${key === '' ? '' : `${key}: `}${issue.problem}${found}${hint}` };
+  return { ...location, text: `${key === '' ? '' : `${key}: `}${issue.problem}${found}${hint}` };
 }
 
 function customIssue(path: Path, { message, params }: SchemaIssue): Issue {
@@ -77,12 +77,12 @@ function unknownKey(path: Path): Issue {
   };
 }
 
-function wrongShape(path: Path, expected: unknown, value: unknown): Issue {
-  const shape = expected === 'array' ? 'a list' : 'a mapping';
-  if (value === undefined) return { path, problem: 'is missing', hint: `add it: ${shape}` };
+function wrongType(path: Path, expected: unknown, value: unknown): Issue {
+  const type = expected === 'array' ? 'a list' : 'a mapping';
+  if (value === undefined) return { path, problem: 'is missing', hint: `add it: ${type}` };
   const example =
     expected === 'array' ? `write ${String(path.at(-1) ?? '')}: [...]` : 'write "key: value" lines below it';
-  return { path, problem: `is not ${shape}`, hint: example };
+  return { path, problem: `is not ${type}`, hint: example };
 }
 
 function foundText(path: Path, value: unknown): string {

@@ -3,11 +3,12 @@ import { MAX_MEMBERS } from '../../../sentinel/index.js';
 import { HTTP_PORT, RESP_PORT } from '../../platform/endpoint/host-port.js';
 import { DEFAULT_ENGINE, ENGINE_KEYS, ENGINE_NAMES, ENGINES } from '../../engines/registry.js';
 import { endpoint, hostAddress, interfaceName, portNumber, prefixedAddress } from '../../platform/values/address.js';
-import { keepalivedFile, keepalivedGroup } from './keepalived-schema.js';
-import { notifications } from './notifications-schema.js';
 import { optional, optionalList, required, requiredList, withDefault } from '../../platform/values/key.js';
-import { duration, size } from '../../platform/values/quantity.js';
-import { flag, oneOf, plainName, text, wholeNumber } from '../../platform/values/word.js';
+import { duration, size, wholeSeconds } from '../../platform/values/quantity.js';
+import { flag, oneOf, plainName, text, wholeNumber, url } from '../../platform/values/word.js';
+import { advertInterval, mailAddress, vrrpPassword, keepalivedPath } from '../../platform/values/keepalived-words.js';
+import { eventNames } from '../../texts/events.js';
+import type { Kind } from '../../platform/values/reading.js';
 
 const path = text('a path');
 
@@ -49,6 +50,117 @@ const lostAndFound = z.strictObject({
     size('1MB', '1000000GB'),
     '10GB',
     'Space for all kept histories. If it is full, copies that were only a precaution are removed first. If that is not enough, a returning server does not become a replica.',
+  ),
+});
+
+const keepalivedMail = z.strictObject({
+  to: requiredList(mailAddress, 'Who gets a mail from keepalived when an address comes or goes.'),
+  from: required(mailAddress, 'The sender of that mail.'),
+  server: required(hostAddress, 'The mail server.'),
+  port: withDefault(portNumber, 25, 'Its port.'),
+  timeout: withDefault(wholeSeconds('1s', '10m'), '30s', 'How long it may take to answer.'),
+});
+
+/** Settings that occur once in the keepalived.conf of a host. */
+const keepalivedFile = z.strictObject({
+  config_file: withDefault(
+    keepalivedPath,
+    '/etc/keepalived/keepalived.conf',
+    'The file that `ts print keepalived --write` writes. The monitor also checks it for changes.',
+  ),
+  pid_file: withDefault(keepalivedPath, '/run/keepalived.pid', 'The PID file of keepalived, for `--reload`.'),
+  notify_command: optional(
+    keepalivedPath,
+    'none',
+    'Program that keepalived runs at each change. Its arguments are `took-address`, `gave-up-address`, `may-not-hold-address` or `mover-stopped`, and the group.',
+  ),
+  notify_user: withDefault(plainName, 'root', 'The user that runs `notify_command`.'),
+  mail: z.optional(keepalivedMail),
+});
+
+/** How keepalived moves the addresses of one group. */
+const keepalivedGroup = z.strictObject({
+  virtual_router_id: required(wholeNumber(1, 255), 'Number of the group in VRRP. It must be unique on the network.'),
+  track_file: optional(
+    keepalivedPath,
+    '`/run/quorate/NAME.hold`',
+    'File that tells keepalived whether it may hold the addresses on this host: 1 or 0. Its directory must not disappear when the monitor ends.',
+  ),
+  advert_interval: withDefault(
+    advertInterval,
+    '1s',
+    'Interval of the VRRP messages. To take over an address takes 3.5 intervals, and so does noticing a dead keepalived.',
+  ),
+  password: optional(
+    vrrpPassword,
+    'none',
+    'VRRP password. It is sent without encryption, so it stops mistakes, not attackers. Only for IPv4, and for an interval in whole seconds.',
+  ),
+});
+
+const names = [...eventNames(), 'request'];
+
+const eventName: Kind<string> = {
+  form: 'the name of an event',
+  read: (input) => {
+    const value = names.find((name) => name === input);
+    if (value !== undefined) return { value };
+    const [renamed] = eventNames(({ formerName }) => formerName !== undefined && formerName === input);
+    return {
+      problem: 'is not an event',
+      hint: renamed === undefined ? 'see docs/reference/events.md' : `it was renamed to ${renamed}`,
+    };
+  },
+};
+
+const events = optionalList(
+  eventName,
+  'Only these events. Without a list: all except the single steps of elections and promotions.',
+);
+
+/** Where events are sent. */
+const notifications = z.strictObject({
+  amqp: z.optional(
+    z.strictObject({
+      url: required(url('amqp', 'amqps'), 'The broker, as in `amqp://user@10.0.0.30/vhost`.'),
+      password_file: optional(path, 'none', 'File with the password of that user.'),
+      exchange: withDefault(plainName, 'quorate', 'Durable topic exchange. The routing key is `GROUP.EVENT`.'),
+      events,
+    }),
+  ),
+  webhook: z.optional(
+    z.strictObject({
+      url: required(url('http', 'https'), 'Gets each event in a POST request.'),
+      secret_file: optional(path, 'none: no signature', 'File with a secret that signs the requests.'),
+      events,
+    }),
+  ),
+  mail: z.optional(
+    z.strictObject({
+      url: required(
+        url('smtp', 'smtps'),
+        'The mail server, as in `smtp://10.0.0.25` or `smtps://user@mail.example.org`.',
+      ),
+      password_file: optional(path, 'none', 'File with the password of that user.'),
+      from: required(mailAddress, 'The sender.'),
+      to: requiredList(mailAddress, 'Who gets the mail.'),
+      events,
+    }),
+  ),
+  program: z.optional(
+    z.strictObject({
+      command: requiredList(
+        text('an argument'),
+        'Program and arguments. Every monitor runs it for each event, and adds arguments that describe the event.',
+      ),
+      events,
+    }),
+  ),
+  syslog: z.optional(
+    z.strictObject({
+      url: required(url('udp'), 'A syslog server, as in `udp://10.0.0.26`; default port 514.'),
+      events,
+    }),
   ),
 });
 

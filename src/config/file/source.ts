@@ -17,9 +17,9 @@ export interface Source {
   /** Errors of the YAML itself. */
   readonly problems: readonly Problem[];
   /** Where the value at `path` begins, or the nearest thing around it. */
-  place(path: Path): { readonly line: number; readonly column: number };
+  locate(path: Path): { readonly line: number; readonly column: number };
   /** Where the key itself stands, for a key that should not be there. */
-  placeOfKey(path: Path): { readonly line: number; readonly column: number };
+  locateKey(path: Path): { readonly line: number; readonly column: number };
 }
 
 /** Reads YAML 1.2: one document, no doubled keys, no tags of its own. */
@@ -36,8 +36,8 @@ export function parseSource(text: string): Source {
   }));
   return {
     ...plainData(document, problems),
-    place: (path) => position(offsetOf(document, path)),
-    placeOfKey: (path) => position(keyOffset(document, path) ?? offsetOf(document, path)),
+    locate: (path) => position(offsetOf(document, path)),
+    locateKey: (path) => position(keyOffset(document, path) ?? offsetOf(document, path)),
   };
 }
 

@@ -53,19 +53,19 @@ export async function readSentinelConf(file: string, host: SentinelConfHost): Pr
   };
   // Sentinel accepts the settings of a group before the line that defines it.
   const rank = ({ name }: Directive) => (name === 'sentinel monitor' ? 0 : 1);
-  for (const { place, name, args } of readDirectives(file, host).toSorted((a, b) => rank(a) - rank(b))) {
+  for (const { location, name, args } of readDirectives(file, host).toSorted((a, b) => rank(a) - rank(b))) {
     try {
       await apply(conf, { name, args: args ?? omit('unbalanced quotes') }, host);
     } catch (error) {
       if (!(error instanceof Omission)) throw error;
-      conf.omitted.push(`${name} (${place}): ${error.message}`);
+      conf.omitted.push(`${name} (${location}): ${error.message}`);
     }
   }
   return conf;
 }
 
 interface Directive {
-  readonly place: string;
+  readonly location: string;
   /** In lower case, such as `port` or `sentinel monitor`. */
   readonly name: string;
   /** Null if the line cannot be split into words. */
@@ -87,7 +87,7 @@ function readDirectives(file: string, host: SentinelConfHost, parents: readonly 
     const args = splitWords(head[3] ?? '');
     const included = name === 'include' ? args?.[0] : undefined;
     if (included !== undefined && !/[*?[]/.test(included)) return readDirectives(included, host, [...parents, file]);
-    return [{ place: `line ${index + 1}${parents.length === 0 ? '' : ` of ${file}`}`, name, args }];
+    return [{ location: `line ${index + 1}${parents.length === 0 ? '' : ` of ${file}`}`, name, args }];
   });
 }
 

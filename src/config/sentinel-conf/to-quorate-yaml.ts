@@ -32,7 +32,7 @@ export function toQuorateYaml(conf: SentinelConf, self: MonitorId, monitors: rea
     },
     groups: groups.map((group) => groupTree(group, { voters: monitors.length, adjusted })),
   });
-  for (const path of [['monitor', 'peers'], ...groups.map((_, place) => ['groups', place, 'servers'])]) {
+  for (const path of [['monitor', 'peers'], ...groups.map((_, index) => ['groups', index, 'servers'])]) {
     const list = document.getIn(path, true);
     if (isCollection(list)) list.flow = true;
   }
@@ -40,7 +40,7 @@ export function toQuorateYaml(conf: SentinelConf, self: MonitorId, monitors: rea
   document.comment = asComment([
     ...conf.omitted.map((text) => `Not converted: ${text}`),
     ...adjusted.map((text) => `Check: ${text}`),
-    ...NEWS,
+    ...DIFFERENCES,
   ]);
   return document.toString({ flowCollectionPadding: false, lineWidth: 0 });
 }
@@ -55,18 +55,18 @@ const HEAD = [
   '  head -c 32 /dev/urandom | base64 > /etc/quorate/secret',
 ];
 
-const NEWS = [
+const DIFFERENCES = [
   'New: a master that loses the majority of the monitors, or too many replicas, refuses writes (lease, min_healthy_replicas).',
   'New: a replica that lacks more than 1 MB is not promoted unless you allow it (max_lag).',
 ];
 
-interface GroupSurroundings {
+interface GroupContext {
   readonly voters: number;
   /** Collects what had to be changed, one sentence each. */
   readonly adjusted: string[];
 }
 
-function groupTree(group: SentinelGroup, { voters, adjusted }: GroupSurroundings): object {
+function groupTree(group: SentinelGroup, { voters, adjusted }: GroupContext): object {
   const { name, quorum, parallelSyncs, auth } = group;
   // Each Sentinel lists the replicas in another order, but all hosts must get the same.
   const servers = [...new Set([group.master, ...[...group.replicas].toSorted()])];

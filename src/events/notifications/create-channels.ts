@@ -1,4 +1,4 @@
-import type { NotificationConfig } from '../../config/notifications.js';
+import type { NotificationConfig } from '../../config/config.js';
 import { isNotable } from '../history/relevance.js';
 import type { RunCommand } from '../../platform/processes/run-command.js';
 import type { Timers } from '../../platform/timers.js';

@@ -1,7 +1,7 @@
 // Checks that this host has the programs, privileges, servers and interfaces that its configuration needs.
 
 import { splitAddress } from '../../platform/endpoint/host-port.js';
-import type { GroupConfig, MonitorConfig } from '../../config/config.js';
+import type { GroupConfig, MonitorConfig, VirtualAddress } from '../../config/config.js';
 import type { Issue } from '../../config/file/problem.js';
 import type { Path } from '../../config/file/path.js';
 import { missingIn, mayEnd, type HostView, type Capability, type InterfaceView } from './host-view.js';
@@ -9,7 +9,6 @@ import { dirname } from 'node:path';
 import type { ServerId } from '../../../sentinel/index.js';
 import type { Copy } from '../virtual-address/netlink/address-message.js';
 import { networksBeside } from '../virtual-address/own/address-problems.js';
-import type { VirtualAddress } from '../../config/virtual-address.js';
 
 /** The groups with a server on this host; it may get their virtual addresses. None if the file is for another host. */
 export function groupsHere({ config, host }: Preflight): readonly PlacedGroup[] {

@@ -3,7 +3,7 @@ import { within, pause, type Cancel, type Timers } from '../../platform/timers.j
 import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from './mover.js';
 import { createMutex } from '../../platform/mutex.js';
 import type { RunCommand } from '../../platform/processes/run-command.js';
-import { virtualAddressText, type VirtualAddress } from '../../config/virtual-address.js';
+import { virtualAddressText, type VirtualAddress } from '../../config/config.js';
 
 export interface HooksMoverOptions {
   readonly addresses: readonly VirtualAddress[];

@@ -1,13 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Cancel, Timers } from '../../platform/timers.js';
 
-/** Keeps trying to reach one peer. Between `onConnected` and `again` it does nothing. */
-export interface Dialler {
-  /** The last connection has ended, or must be replaced: connects again after a delay. */
-  again(): void;
-  close(): void;
-}
-
 export interface DiallerOptions {
   /** Begins a connection to the peer. */
   readonly open: () => Socket;
@@ -20,23 +13,19 @@ export interface DiallerOptions {
 }
 
 /** After this time without an answer another attempt starts, while the first goes on: a slow network answers late. */
-const PATIENCE_MS = 1000;
+const ATTEMPT_DELAY_MS = 1000;
 /** Attempts to one peer at the same time; one more ends the oldest. */
 const MAX_ATTEMPTS = 10;
-const FIRST_DELAY_MS = 50;
-const LAST_DELAY_MS = 1000;
+const MIN_DELAY_MS = 50;
+const MAX_DELAY_MS = 1000;
 const JITTER = 0.2;
 
-/** Delays double from 50 ms to the longest. A connection that lasted longer than that resets them. */
-export function createDialler(options: DiallerOptions): Dialler {
-  return new PatientDialler(options);
-}
-
-class PatientDialler implements Dialler {
+/** Keeps trying to reach one peer. Between `onConnected` and `again` it does nothing. */
+export class Dialler {
   readonly #options: DiallerOptions;
   /** Attempts without an answer, the oldest first. */
   readonly #attempts = new Set<Socket>();
-  #delayMs = FIRST_DELAY_MS;
+  #delayMs = MIN_DELAY_MS;
   #connectedAtMs = 0;
   #cancelTimer: Cancel;
   #state: 'dialling' | 'waiting' | 'connected' | 'closed' = 'waiting';
@@ -46,21 +35,22 @@ class PatientDialler implements Dialler {
     this.#cancelTimer = options.timers.after(0, () => this.#dial());
   }
 
+  /** The last connection has ended, or must be replaced: connects again after a delay. */
   again(): void {
     if (this.#state !== 'connected') return;
-    if (this.#options.timers.nowMs() - this.#connectedAtMs > LAST_DELAY_MS) this.#delayMs = FIRST_DELAY_MS;
+    if (this.#options.timers.nowMs() - this.#connectedAtMs > MAX_DELAY_MS) this.#delayMs = MIN_DELAY_MS;
     this.#retry();
   }
 
   close(): void {
     this.#state = 'closed';
     this.#cancelTimer();
-    this.#giveUpAll();
+    this.#abortAll();
   }
 
   #dial(): void {
     const { open, timers, onConnected } = this.#options;
-    const beganAtMs = timers.nowMs();
+    const startedAtMs = timers.nowMs();
     const socket = open();
     this.#state = 'dialling';
     this.#attempts.add(socket);
@@ -76,12 +66,12 @@ class PatientDialler implements Dialler {
     socket.once('connect', () => {
       if (!this.#attempts.delete(socket)) return;
       this.#cancelTimer();
-      this.#giveUpAll();
+      this.#abortAll();
       this.#state = 'connected';
       this.#connectedAtMs = timers.nowMs();
-      onConnected(socket, this.#connectedAtMs - beganAtMs);
+      onConnected(socket, this.#connectedAtMs - startedAtMs);
     });
-    this.#cancelTimer = timers.after(PATIENCE_MS, () => this.#miss('no answer'));
+    this.#cancelTimer = timers.after(ATTEMPT_DELAY_MS, () => this.#miss('no answer'));
   }
 
   #miss(reason: string): void {
@@ -92,18 +82,18 @@ class PatientDialler implements Dialler {
 
   #retry(): void {
     const [oldest] = this.#attempts;
-    if (oldest !== undefined && this.#attempts.size >= MAX_ATTEMPTS) this.#giveUp(oldest);
+    if (oldest !== undefined && this.#attempts.size >= MAX_ATTEMPTS) this.#abort(oldest);
     const waitMs = this.#delayMs * (1 + JITTER * (this.#options.random() - 0.5));
-    this.#delayMs = Math.min(this.#delayMs * 2, LAST_DELAY_MS);
+    this.#delayMs = Math.min(this.#delayMs * 2, MAX_DELAY_MS);
     this.#state = 'waiting';
     this.#cancelTimer = this.#options.timers.after(waitMs, () => this.#dial());
   }
 
-  #giveUpAll(): void {
-    for (const socket of this.#attempts) this.#giveUp(socket);
+  #abortAll(): void {
+    for (const socket of this.#attempts) this.#abort(socket);
   }
 
-  #giveUp(socket: Socket): void {
+  #abort(socket: Socket): void {
     this.#attempts.delete(socket);
     socket.destroy();
   }

@@ -4,16 +4,6 @@ import type { FrameSeal } from './frame-seal.js';
 import { decodeBatch, encodeBatch, type GroupMessage, type TopicMessage } from './message-codec.js';
 import type { Wire } from './handshake/wire.js';
 
-/** A connection to a peer whose handshake is done. */
-export interface PeerLink {
-  /** Sends an encoded message. Those of one turn of the event loop travel together, in their order. */
-  send(encoded: string): void;
-  /** Sends what waits, then closes; no callback follows. */
-  finish(): void;
-  /** Closes at once; `onEnd` follows. */
-  drop(reason: string): void;
-}
-
 export interface PeerLinkOptions {
   readonly wire: Wire;
   readonly seal: FrameSeal;
@@ -59,12 +49,8 @@ const FRAME_LIMITS: DecoderLimits = {
   maxRequestBytes: MAX_FRAME_BYTES + 1024,
 };
 
-/** Takes over a connection after its handshake. */
-export function createPeerLink(options: PeerLinkOptions): PeerLink {
-  return new WireLink(options);
-}
-
-class WireLink implements PeerLink {
+/** A connection to a peer whose handshake is done. */
+export class PeerLink {
   readonly #options: PeerLinkOptions;
   #waiting: string[] = [];
   #waitingLength = 0;
@@ -81,6 +67,7 @@ class WireLink implements PeerLink {
     this.#watch(false);
   }
 
+  /** Sends an encoded message. Those of one turn of the event loop travel together, in their order. */
   send(encoded: string): void {
     if (this.#hasEnded) return;
     // Two bytes are for the brackets. UTF-8 needs at most three bytes a character, so only long messages are measured.
@@ -93,6 +80,7 @@ class WireLink implements PeerLink {
     if (this.#waitingLength > MAX_FRAME_BYTES) this.#flush();
   }
 
+  /** Sends what waits, then closes; no callback follows. */
   finish(): void {
     this.#flush();
     if (this.#hasEnded) return;
@@ -100,6 +88,7 @@ class WireLink implements PeerLink {
     this.#options.wire.finish();
   }
 
+  /** Closes at once; `onEnd` follows. */
   drop(reason: string): void {
     this.#options.wire.destroy();
     this.#end(reason, false);
@@ -128,7 +117,7 @@ class WireLink implements PeerLink {
     if (!batch.isValid) return this.drop(`the peer sent a broken frame: ${batch.reason}`);
     for (const entry of batch.entries) {
       if (this.#hasEnded) return;
-      const problem = entry.isValid ? entry.leftOut : entry.reason;
+      const problem = entry.isValid ? entry.omitted : entry.reason;
       if (problem !== null) this.#options.onBadMessage(problem);
       if (entry.isValid) this.#options.onMessage(entry);
     }
@@ -136,7 +125,7 @@ class WireLink implements PeerLink {
 
   #watch(isGrace: boolean): void {
     const { wire, timers, idleTimeoutMs } = this.#options;
-    const remainingMs = wire.heardAtMs() + idleTimeoutMs - timers.nowMs();
+    const remainingMs = wire.lastReadAtMs() + idleTimeoutMs - timers.nowMs();
     if (remainingMs <= 0 && isGrace) return this.drop(`nothing heard for ${idleTimeoutMs} ms`);
     const waitMs = remainingMs > 0 ? remainingMs : GRACE_MS;
     this.#cancelWatch = timers.after(waitMs, () => this.#watch(remainingMs <= 0));

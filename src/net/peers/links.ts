@@ -3,24 +3,23 @@ import { monitorId, type Message, type MonitorId } from '../../../sentinel/index
 import { readAddress, splitAddress } from '../../platform/endpoint/host-port.js';
 import type { Log } from '../../platform/log.js';
 import type { Timers } from '../../platform/timers.js';
-import { createConnections, type Encounter, type PeerConnections } from './handshake/connections.js';
-import { createCaller, type Caller, type CallerOptions } from './caller.js';
-import { createDialler } from './dialler.js';
+import { createConnections, type Established, type PeerConnections } from './handshake/connections.js';
+import { createConnector, type Connector, type ConnectorOptions } from './connector.js';
+import { Dialler } from './dialler.js';
 import { createAdmission, type Admission } from './handshake/admission.js';
 import { createFrameSeal } from './frame-seal.js';
 import type { Greeting, Identity } from './handshake/greeting.js';
-import { createPeerLink, type PeerLink } from './link.js';
+import { PeerLink } from './link.js';
 import { encodeMessage, encodeTopicMessage, type TopicMessage } from './message-codec.js';
-import { START_IT, createPeer, linkStateOf, type LinkState, type Peer } from './peer.js';
+import { UNREACHABLE_HINT, createPeer, linkStateOf, type LinkState, type Peer } from './peer.js';
 import { RateLimitedLog } from '../../platform/rate-limited-log.js';
-import { REFUSAL_HINTS, REFUSAL_TEXTS } from './handshake/refusal.js';
-import { tellRefusal, type RefusedHandshake } from './handshake/refusal-log.js';
+import { REFUSAL_HINTS, REFUSAL_TEXTS, logRefusal, type RefusedHandshake } from './handshake/refusal.js';
 import { createRenewal, type Renewal } from './renewal.js';
 
 /** What a peer said about itself when the link came up. */
 export type PeerInfo = Pick<Identity, 'runId' | 'name' | 'version'>;
 
-export interface PeerLinksOptions extends CallerOptions {
+export interface PeerLinksOptions extends ConnectorOptions {
   readonly self: Identity;
   /** Secrets that all monitors share, the preferred one first; empty when none is configured. */
   readonly secrets: () => readonly string[];
@@ -42,94 +41,65 @@ export interface PeerLinksOptions extends CallerOptions {
   /** A monitor that was not added has called, and its greeting has the secret. It gets no link. */
   readonly onKnocked?: (peer: MonitorId) => void;
   /** Two processes with the same identity connect in turn. `names` describes both for people. */
-  readonly onDouble: (peer: MonitorId, names: readonly string[]) => void;
-}
-
-/** The connections of this monitor to all others, one per pair: the monitor with the smaller id dials. */
-export interface PeerLinks {
-  /**
-   * Dials or accepts the peer from now on. `isFormer`: the peer was removed and only has to be told so, and is
-   * never logged. It is dialled as often as a member: it must hear of a reset before it opens its server. A repeated call, or one with this monitor's own id, changes nothing.
-   */
-  add(peer: MonitorId, how?: { readonly isFormer: boolean }): void;
-  /** Ends the link, and neither calls nor accepts the peer any more. */
-  remove(peer: MonitorId): void;
-  /** Calls a peer once that would have to dial this monitor. That makes no link, but the peer hears of this monitor. */
-  knock(peer: MonitorId): void;
-  /** Takes over a connection that began with `QUORATE LINK <greeting>`: this command, and the bytes after it. */
-  accept(socket: Socket, args: readonly string[], rest: Buffer): void;
-  /** To be called when the peers are known: handles the waiting connections now, and later ones at once. */
-  admit(): void;
-  /** The secrets or the TLS settings have changed: see `Renewal`. */
-  renew(): void;
-  /** Without a link the message is lost: the core sends everything that matters again. */
-  send(to: MonitorId, group: string, message: Message): void;
-  /** To one monitor, or to all. Without a link the message is lost. */
-  sendOnTopic(to: MonitorId | 'all', message: TopicMessage): void;
-  isLinked(peer: MonitorId): boolean;
-  /** Whether a known peer has this address. */
-  isPeerHost(host: string): boolean;
-  /** Since when the peer is linked, or why it is not. */
-  stateOf(peer: MonitorId): LinkState;
-  /** Sends what waits and ends all connections; no callback follows. */
-  close(): Promise<void>;
+  readonly onDuplicate: (peer: MonitorId, names: readonly string[]) => void;
 }
 
 const DEFAULT_IDLE_TIMEOUT_MS = 3000;
 /** Timeout of a handshake; each timeout doubles it for the next one. */
-const PATIENCE_MS = { least: 2000, most: 60_000 };
+const HANDSHAKE_TIMEOUT_MS = { min: 2000, max: 60_000 };
 /** For the log, when a waiting connection was closed to make room for another. */
-const CROWDED = 'too many connections wait for the handshake of a link';
+const TOO_MANY_HANDSHAKES = 'too many connections wait for the handshake of a link';
 /** Number of processes that are remembered for one identity. */
 const MAX_PROCESSES = 8;
 /** A handshake takes two round trips. Its limit is at least this many times the time that it took to connect. */
 const TRIPS = 8;
 
-/** Holds no link before the first `add` or `accept`. */
-export function createPeerLinks(options: PeerLinksOptions): PeerLinks {
-  return new LinkSet(options);
-}
-
-class LinkSet implements PeerLinks {
+/** The connections of this monitor to all others, one per pair: the monitor with the smaller id dials. */
+export class PeerLinks {
   readonly #options: PeerLinksOptions;
   readonly #limitedLog: RateLimitedLog;
   /** Apart, so that strangers cannot fill the log of the peers. */
-  readonly #strangersLog: RateLimitedLog;
+  readonly #unknownPeersLog: RateLimitedLog;
   readonly #connections: PeerConnections;
   readonly #admission: Admission;
   readonly #peers = new Map<MonitorId, Peer>();
   readonly #expectedHosts: ReadonlySet<string>;
   readonly #renewal: Renewal;
-  readonly #caller: Caller;
+  readonly #connector: Connector;
   #isClosed = false;
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
     this.#limitedLog = new RateLimitedLog(options);
-    this.#strangersLog = new RateLimitedLog(options);
-    this.#caller = createCaller(options);
-    this.#renewal = createRenewal({ ...options, lacksTls: (isEncrypted) => this.#caller.lacksTls(isEncrypted) });
+    this.#unknownPeersLog = new RateLimitedLog(options);
+    this.#connector = createConnector(options);
+    this.#renewal = createRenewal({ ...options, needsTls: (isEncrypted) => this.#connector.needsTls(isEncrypted) });
     this.#connections = createConnections({
       ...options,
-      isWelcome: (monitor) => this.#peers.has(monitor),
+      isKnownPeer: (monitor) => this.#peers.has(monitor),
       onGreeted: (socket) => this.#admission.confirm(socket),
-      onAgreed: (encounter) => this.#establish(encounter),
-      onRefused: (refused) => this.#tellRefused(refused),
+      onAgreed: (established) => this.#establish(established),
+      onRefused: (refused) => this.#onRefused(refused),
     });
     this.#expectedHosts = new Set([...options.expected].map((id) => splitAddress(id).host));
     this.#admission = createAdmission({
       isPeerHost: (host) => this.isPeerHost(host),
       onAdmitted: (link) => this.#connections.receive(link),
-      onCrowded: (remote) => this.#strangersLog.warnOnceAMinute(`places ${remote}`, { remote }, CROWDED),
+      onEvicted: (remote) => this.#unknownPeersLog.warnOnceAMinute(`places ${remote}`, { remote }, TOO_MANY_HANDSHAKES),
     });
   }
 
+  /**
+   * Dials or accepts the peer from now on. `isFormer`: the peer was removed and only has to be told so, and is
+   * never logged. It is dialled as often as a member: it must hear of a reset before it opens its server. A repeated call, or one with this monitor's own id, changes nothing.
+   */
   add(id: MonitorId, { isFormer } = { isFormer: false }): void {
     if (id === this.#options.self.monitor || this.#isClosed) return;
     const peer = this.#peers.get(id) ?? this.#enter(id, isFormer);
     peer.isFormer = isFormer;
   }
 
+  /** Ends the link, and neither calls nor accepts the peer any more. */
   remove(id: MonitorId): void {
     const peer = this.#peers.get(id);
     if (peer === undefined) return;
@@ -138,35 +108,41 @@ class LinkSet implements PeerLinks {
     peer.link?.drop('no longer a peer');
   }
 
+  /** Calls a peer once that would have to dial this monitor. That makes no link, but the peer hears of this monitor. */
   knock(id: MonitorId): void {
     const [peer, address] = [this.#peers.get(id), readAddress(id)];
     if (peer?.dialler !== null || peer.link !== null || address === null || this.#isClosed) return;
-    const socket = this.#caller.open(address).unref();
-    const cancel = this.#options.timers.after(PATIENCE_MS.least, () => socket.destroy());
+    const socket = this.#connector.open(address).unref();
+    const cancel = this.#options.timers.after(HANDSHAKE_TIMEOUT_MS.min, () => socket.destroy());
     socket.on('error', cancel).once('connect', () => {
       cancel();
       if (this.#isClosed) return void socket.destroy();
-      this.#connections.greet(id, this.#caller.secure(socket, peer.isPlain), peer.patienceMs);
+      this.#connections.greet(id, this.#connector.secure(socket, peer.isPlain), peer.handshakeTimeoutMs);
     });
   }
 
+  /** Takes over a connection that began with `QUORATE LINK <greeting>`: this command, and the bytes after it. */
   accept(socket: Socket, args: readonly string[], rest: Buffer): void {
     this.#admission.accept({ socket, args, rest });
   }
 
+  /** To be called when the peers are known: handles the waiting connections now, and later ones at once. */
   admit(): void {
     this.#admission.open();
   }
 
+  /** The secrets or the TLS settings have changed: see `Renewal`. */
   renew(): void {
     for (const peer of this.#peers.values()) peer.isPlain = false;
     this.#renewal.renew(this.#peers.values());
   }
 
+  /** Without a link the message is lost: the core sends everything that matters again. */
   send(to: MonitorId, group: string, message: Message): void {
     this.#peers.get(to)?.link?.send(encodeMessage(group, message));
   }
 
+  /** To one monitor, or to all. Without a link the message is lost. */
   sendOnTopic(to: MonitorId | 'all', message: TopicMessage): void {
     const peers = to === 'all' ? this.#peers.values() : [this.#peers.get(to)];
     for (const peer of peers) peer?.link?.send(encodeTopicMessage(message));
@@ -176,14 +152,17 @@ class LinkSet implements PeerLinks {
     return (this.#peers.get(peer)?.link ?? null) !== null;
   }
 
+  /** Whether a known peer has this address. */
   isPeerHost(host: string): boolean {
     return this.#expectedHosts.has(host) || [...this.#peers.keys()].some((id) => splitAddress(id).host === host);
   }
 
+  /** Since when the peer is linked, or why it is not. */
   stateOf(peer: MonitorId): LinkState {
     return linkStateOf(this.#peers.get(peer), this.#options.timers.nowMs());
   }
 
+  /** Sends what waits and ends all connections; no callback follows. */
   close(): Promise<void> {
     this.#isClosed = true;
     this.#renewal.close();
@@ -200,27 +179,27 @@ class LinkSet implements PeerLinks {
     const address = this.#options.self.monitor < id ? readAddress(id) : null;
     const dialler =
       address &&
-      createDialler({
+      new Dialler({
         ...this.#options,
-        open: () => this.#caller.open(address),
+        open: () => this.#connector.open(address),
         onConnected: (socket, tookMs) => {
-          const timeoutMs = Math.max(peer.patienceMs, tookMs * TRIPS);
-          this.#connections.greet(id, this.#caller.secure(socket, peer.isPlain), timeoutMs);
+          const timeoutMs = Math.max(peer.handshakeTimeoutMs, tookMs * TRIPS);
+          this.#connections.greet(id, this.#connector.secure(socket, peer.isPlain), timeoutMs);
         },
-        onUnreachable: (reason) => this.#tellUnreachable(peer, reason),
+        onUnreachable: (reason) => this.#onUnreachable(peer, reason),
       });
-    const peer = createPeer({ id, dialler, isFormer, patienceMs: PATIENCE_MS.least });
+    const peer = createPeer({ id, dialler, isFormer, handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS.min });
     this.#peers.set(id, peer);
     return peer;
   }
 
-  #establish({ wire, agreed, tookMs }: Encounter): void {
+  #establish({ wire, agreed, tookMs }: Established): void {
     const { monitor: id, runId, name, version } = agreed.peer;
     this.#admission.leave(wire.socket);
     // The peer may have been removed during the handshake.
     const peer = this.#peers.get(id);
     if (peer === undefined) return wire.destroy();
-    const link = createPeerLink({
+    const link = new PeerLink({
       wire,
       seal: createFrameSeal(agreed.keys),
       timers: this.#options.timers,
@@ -234,9 +213,9 @@ class LinkSet implements PeerLinks {
       onLimit: (limit) => this.#limitedLog.warnOnceAMinute(`limit ${id}`, { peer: id, ...limit }, 'link limit reached'),
       onEnd: (reason, isClosed) => this.#lose(peer, link, { reason, isClosed }),
     });
-    const patienceMs = Math.max(PATIENCE_MS.least, tookMs * TRIPS);
+    const handshakeTimeoutMs = Math.max(HANDSHAKE_TIMEOUT_MS.min, tookMs * TRIPS);
     const linkedAtMs = this.#options.timers.nowMs();
-    Object.assign(peer, { secret: agreed.secret, isEncrypted: wire.binding() !== '', patienceMs, linkedAtMs });
+    Object.assign(peer, { secret: agreed.secret, isEncrypted: wire.binding() !== '', handshakeTimeoutMs, linkedAtMs });
     this.#replace(peer, agreed.peer, link);
     this.#options.onLinked(id, { runId, name, version });
   }
@@ -253,38 +232,38 @@ class LinkSet implements PeerLinks {
     peer.processes = [next, latest, ...earlier].slice(0, MAX_PROCESSES);
     if (earlier.every(({ instance }) => instance !== next.instance)) return;
     const names = [latest, next].map(({ name, runId }) => `${name}, run id ${runId}`);
-    this.#options.onDouble(peer.id, names);
+    this.#options.onDuplicate(peer.id, names);
   }
 
   #lose(peer: Peer, link: PeerLink, { reason, isClosed }: { reason: string; isClosed: boolean }): void {
     if (peer.link !== link) return;
     peer.link = null;
-    peer.failure = { problem: `the link was lost: ${reason}`, hint: START_IT };
+    peer.failure = { problem: `the link was lost: ${reason}`, hint: UNREACHABLE_HINT };
     peer.dialler?.again();
     this.#options.onUnlinked(peer.id, reason, isClosed);
   }
 
-  #tellUnreachable(peer: Peer, reason: string): void {
+  #onUnreachable(peer: Peer, reason: string): void {
     const { id, isFormer } = peer;
-    peer.failure = { problem: `cannot be reached: ${reason}`, hint: START_IT };
+    peer.failure = { problem: `cannot be reached: ${reason}`, hint: UNREACHABLE_HINT };
     if (isFormer) return;
     this.#limitedLog.warnOnceAMinute(`unreachable ${id}`, { peer: id, reason }, 'peer cannot be reached');
   }
 
-  #tellRefused(refused: RefusedHandshake): void {
+  #onRefused(refused: RefusedHandshake): void {
     const peer = refused.dialled === null ? undefined : this.#peers.get(refused.dialled);
     const { reason, claimed } = refused.refusal;
     const caller = refused.dialled === null && claimed !== null ? monitorId(claimed) : null;
     if (caller !== null && reason === 'unknown-here') this.#options.onKnocked?.(caller);
     // A knock is always refused.
     if (peer?.dialler === null || (caller !== null && reason === 'wrong-direction' && this.#peers.has(caller))) return;
-    if (peer === undefined) tellRefusal(this.#strangersLog, refused);
-    else if (!peer.isFormer) tellRefusal(this.#limitedLog, refused);
+    if (peer === undefined) logRefusal(this.#unknownPeersLog, refused);
+    else if (!peer.isFormer) logRefusal(this.#limitedLog, refused);
     if (peer === undefined) return;
 
     peer.failure = { problem: REFUSAL_TEXTS[reason].replace('link refused: ', ''), hint: REFUSAL_HINTS[reason] };
     peer.isPlain = !peer.isPlain;
-    if (reason === 'timeout') peer.patienceMs = Math.min(PATIENCE_MS.most, peer.patienceMs * 2);
+    if (reason === 'timeout') peer.handshakeTimeoutMs = Math.min(HANDSHAKE_TIMEOUT_MS.max, peer.handshakeTimeoutMs * 2);
     peer.dialler?.again();
   }
 }

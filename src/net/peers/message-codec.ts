@@ -1,7 +1,7 @@
 import type * as z from 'zod/mini';
 import { MAX_MEMBERS, type Message } from '../../../sentinel/index.js';
 import { parseJson } from '../../platform/json.js';
-import { groupSchema, isNoteSchema, isViewSchema, MESSAGE_SCHEMAS } from './message-schema.js';
+import { groupSchema, isValidNote, isValidView, MESSAGE_SCHEMAS } from './message-schema.js';
 
 /** A message of one group, as it was read from a peer. */
 export interface GroupMessage {
@@ -21,8 +21,8 @@ export interface TopicMessage {
 /** One entry of a batch: a message whose whole shape was checked, or what is wrong with it. */
 export type DecodedMessage =
   /** `leftOut`: what was wrong in optional parts, which were removed; null when nothing was wrong. */
-  | ({ readonly isValid: true; readonly leftOut: string | null } & GroupMessage)
-  | ({ readonly isValid: true; readonly leftOut: null } & TopicMessage)
+  | ({ readonly isValid: true; readonly omitted: string | null } & GroupMessage)
+  | ({ readonly isValid: true; readonly omitted: null } & TopicMessage)
   | { readonly isValid: false; readonly reason: string };
 
 /** Invalid only if it is not a list. A single bad entry does not make it invalid. */
@@ -58,18 +58,18 @@ function decodeEntry(entry: unknown): DecodedMessage {
   if (!group.success) return { isValid: false, reason: 'group: expected a name' };
   const topic = entry['t'];
   if (typeof topic === 'string') {
-    return { isValid: true, leftOut: null, group: group.data, topic, body: entry['b'] };
+    return { isValid: true, omitted: null, group: group.data, topic, body: entry['b'] };
   }
   const body = entry['m'];
   const kind = isRecord(body) ? body['kind'] : undefined;
   if (!isKind(kind)) return { isValid: false, reason: 'unknown kind of message' };
-  const shape: z.ZodMiniType<Message> = MESSAGE_SCHEMAS[kind];
-  const whole = shape.safeParse(body);
-  if (whole.success) return { isValid: true, leftOut: null, group: group.data, message: whole.data };
+  const schema: z.ZodMiniType<Message> = MESSAGE_SCHEMAS[kind];
+  const whole = schema.safeParse(body);
+  if (whole.success) return { isValid: true, omitted: null, group: group.data, message: whole.data };
   const reason = `${kind}: ${firstProblem(whole.error)}`;
-  const rest = kind === 'heartbeat' || kind === 'observation' ? shape.safeParse(withoutBadEntries(body)) : whole;
+  const rest = kind === 'heartbeat' || kind === 'observation' ? schema.safeParse(withoutBadEntries(body)) : whole;
   return rest.success
-    ? { isValid: true, leftOut: reason, group: group.data, message: rest.data }
+    ? { isValid: true, omitted: reason, group: group.data, message: rest.data }
     : { isValid: false, reason };
 }
 
@@ -82,9 +82,9 @@ function withoutBadEntries(body: unknown): unknown {
   const { views, virtualAddressNotes } = body;
   return {
     ...body,
-    views: Array.isArray(views) ? views.filter(isViewSchema).slice(0, MAX_MEMBERS) : [],
+    views: Array.isArray(views) ? views.filter(isValidView).slice(0, MAX_MEMBERS) : [],
     virtualAddressNotes: Array.isArray(virtualAddressNotes)
-      ? virtualAddressNotes.filter(isNoteSchema).slice(0, MAX_MEMBERS)
+      ? virtualAddressNotes.filter(isValidNote).slice(0, MAX_MEMBERS)
       : [],
   };
 }

@@ -112,7 +112,7 @@ const view: z.ZodMiniType<View> = z.object({
 });
 
 /** Whether the value is a valid view in a heartbeat. */
-export const isViewSchema = (value: unknown): boolean => view.safeParse(value).success;
+export const isValidView = (value: unknown): boolean => view.safeParse(value).success;
 const addressNote: z.ZodMiniType<VirtualAddressNote> = z.object({
   kind: z.enum(['virtualAddressProblem', 'virtualAddressWarning', 'virtualAddressIncident']),
   host: text,
@@ -120,7 +120,7 @@ const addressNote: z.ZodMiniType<VirtualAddressNote> = z.object({
 });
 
 /** Whether the value is a valid note in a heartbeat. */
-export const isNoteSchema = (value: unknown): boolean => addressNote.safeParse(value).success;
+export const isValidNote = (value: unknown): boolean => addressNote.safeParse(value).success;
 
 const action: z.ZodMiniType<AskedAction> = z.discriminatedUnion('kind', [
   z.object({

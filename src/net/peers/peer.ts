@@ -17,7 +17,7 @@ export interface Peer extends Renewable {
   /** The processes that have linked under this identity, the latest first. */
   processes: readonly Greeting[];
   /** How long the next handshake may take. */
-  patienceMs: number;
+  handshakeTimeoutMs: number;
   secret: string | null;
   isEncrypted: boolean;
   /** While TLS is being introduced: whether the next call is made without TLS. */
@@ -41,7 +41,7 @@ export interface LinkState {
 }
 
 /** A peer without a link. */
-export function createPeer(known: Pick<Peer, 'id' | 'dialler' | 'isFormer' | 'patienceMs'>): Peer {
+export function createPeer(known: Pick<Peer, 'id' | 'dialler' | 'isFormer' | 'handshakeTimeoutMs'>): Peer {
   return {
     ...known,
     link: null,
@@ -63,5 +63,5 @@ export function linkStateOf(peer: Peer | undefined, nowMs: number): LinkState {
 }
 
 /** What to do when the other monitor cannot be reached. */
-export const START_IT = 'start quorated there, and let its port through every firewall';
-const NOT_YET: LinkFailure = { problem: 'has not connected yet', hint: START_IT };
+export const UNREACHABLE_HINT = 'start quorated there, and let its port through every firewall';
+const NOT_YET: LinkFailure = { problem: 'has not connected yet', hint: UNREACHABLE_HINT };

@@ -24,20 +24,20 @@ export interface Renewal {
 }
 
 /** How long a link with a removed secret may go on: within this time the other hosts need the change, too. */
-const PATIENCE_MS = 60_000;
+const GRACE_MS = 60_000;
 /** Pause between the ends of two links, so that no monitor loses its majority. */
-const PAUSE_MS = 2000;
+const STAGGER_MS = 2000;
 
 export interface RenewalOptions {
   readonly secrets: () => readonly string[];
-  readonly lacksTls: (isEncrypted: boolean) => boolean;
+  readonly needsTls: (isEncrypted: boolean) => boolean;
   readonly timers: Timers;
 }
 
 /** Ends nothing by itself. */
 export function createRenewal(options: RenewalOptions): Renewal {
   const cancels = new Set<Cancel>();
-  const endLater = (peer: Renewable, ms: number): void => {
+  const dropLater = (peer: Renewable, ms: number): void => {
     const { link } = peer;
     const cancel = options.timers.after(ms, () => {
       cancels.delete(cancel);
@@ -49,11 +49,11 @@ export function createRenewal(options: RenewalOptions): Renewal {
     renew: (peers) => {
       const secrets = options.secrets();
       const isOutdated = ({ secret, isEncrypted }: Renewable): boolean =>
-        secret !== (secrets[0] ?? null) || options.lacksTls(isEncrypted);
+        secret !== (secrets[0] ?? null) || options.needsTls(isEncrypted);
       const outdated = [...peers].filter((peer) => peer.link !== null && isOutdated(peer));
-      for (const [place, peer] of outdated.entries()) {
+      for (const [index, peer] of outdated.entries()) {
         peer.dialler?.again();
-        if (peer.secret !== null && !secrets.includes(peer.secret)) endLater(peer, PATIENCE_MS + place * PAUSE_MS);
+        if (peer.secret !== null && !secrets.includes(peer.secret)) dropLater(peer, GRACE_MS + index * STAGGER_MS);
       }
     },
     close: () => {

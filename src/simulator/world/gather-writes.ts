@@ -17,7 +17,7 @@ export interface Gathering {
 }
 
 /**
- * One round of what src/monitor/actions/gather-writes.ts does: the successor gets the writes of each witness whose position
+ * One round of what src/monitor/gather-writes.ts does: the successor gets the writes of each witness whose position
  * is final. The histories themselves are compared here, not the positions that the servers report.
  */
 export function gatherWrites(gathering: Gathering): void {

@@ -13,7 +13,7 @@ const CONFIG = loadConfig(
   `monitor: { address: 10.0.0.5, peers: [10.0.0.6, 10.0.0.7], secret_file: secret }
 groups: [{ name: telemetry, servers: [10.0.0.5, 10.0.0.6, 10.0.0.7] }]`,
   'quorate.yaml',
-  { hostName: 'ts01', readSideFile: () => ({ text: 'sixteen characters and more', isOpenToOthers: false }) },
+  { hostName: 'ts01', readReferencedFile: () => ({ text: 'sixteen characters and more', isWorldAccessible: false }) },
 );
 const REFUSED: LinkState = {
   isCaller: true,

@@ -6,8 +6,8 @@ function settingsOf(keys: string) {
   const text = `
 monitor: { address: 10.0.0.5, peers: [10.0.0.6, 10.0.0.7], secret_file: secret }
 groups: [{ name: main, servers: [10.0.0.5, 10.0.0.6, 10.0.0.7], ${keys} }]`;
-  const readSideFile = () => ({ text: 'a secret that is long enough', isOpenToOthers: false });
-  return loadConfig(text, 'quorate.yaml', { hostName: 'ts01', readSideFile }).groups.map(sharedSettings)[0] ?? {};
+  const readReferencedFile = () => ({ text: 'a secret that is long enough', isWorldAccessible: false });
+  return loadConfig(text, 'quorate.yaml', { hostName: 'ts01', readReferencedFile }).groups.map(sharedSettings)[0] ?? {};
 }
 
 const postgres = (keys: string, dir = '/pg') =>

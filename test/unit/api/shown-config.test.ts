@@ -35,7 +35,7 @@ groups:
 describe('the configuration that a monitor shows', () => {
   const config = loadConfig(FULL_OF_SECRETS, 'quorate.yaml', {
     hostName: 'ts01',
-    readSideFile: () => ({ text: `-----BEGIN ${WATCHWORD}-----`, isOpenToOthers: false }),
+    readReferencedFile: () => ({ text: `-----BEGIN ${WATCHWORD}-----`, isWorldAccessible: false }),
   });
   const shown = shownConfig(config);
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { epoch, monitorId, serverId, type DurableRecord } from '../../../sentinel/index.js';
-import { readDrift } from '../../../src/config/read-drift.js';
+import { readDrift } from '../../../src/config/drift.js';
 import { readConfig } from '../../../src/config/read.js';
 import { formatState } from '../../../src/store/state-format.js';
 

@@ -11,13 +11,13 @@ groups:
     servers: [10.0.0.5, 10.0.0.6:6380]
 `;
 
-const surroundings = {
+const context = {
   hostName: 'ts01',
-  readSideFile: (path: string) => {
+  readReferencedFile: (path: string) => {
     throw new Error(`ENOENT ${path}`);
   },
 };
-const load = (text: string) => loadConfig(text, 'q.yaml', surroundings);
+const load = (text: string) => loadConfig(text, 'q.yaml', context);
 
 function problemsOf(text: string): string[] {
   try {

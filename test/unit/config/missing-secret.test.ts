@@ -10,9 +10,9 @@ function problemsWith(line: string): string {
 groups:
   - { name: telemetry, engine: redis, servers: [10.0.0.5, 10.0.0.6] }
 `;
-  const readSideFile = () => ({ text: 'sixteen characters', isOpenToOthers: false });
+  const readReferencedFile = () => ({ text: 'sixteen characters', isWorldAccessible: false });
   try {
-    loadConfig(text, 'q.yaml', { hostName: 'ts01', readSideFile });
+    loadConfig(text, 'q.yaml', { hostName: 'ts01', readReferencedFile });
   } catch (error) {
     expect(error).to.be.instanceOf(AppError).with.property('code', 'E_CONFIG');
     return (error as AppError).message;

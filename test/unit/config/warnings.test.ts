@@ -16,7 +16,7 @@ function noFile(path: string): never {
 }
 
 describe('the warnings about a configuration', () => {
-  const load = (text: string) => loadConfig(text, 'q.yaml', { hostName: 'ts01', readSideFile: noFile });
+  const load = (text: string) => loadConfig(text, 'q.yaml', { hostName: 'ts01', readReferencedFile: noFile });
   const lonely = (actsFrom: 'anywhere' | 'own-host', servers = ['10.0.0.5:6379', '10.0.0.9:6379']) => {
     const config = load(TEXT);
     const groups = config.groups.map((group) => ({ ...group, actsFrom, servers: servers.map(serverId) }));

@@ -4,7 +4,7 @@ import { ENGINES } from '../../../src/engines/registry.js';
 
 const SURROUNDINGS = {
   hostName: 'ts01',
-  readSideFile: () => ({ text: '', isOpenToOthers: false }),
+  readReferencedFile: () => ({ text: '', isWorldAccessible: false }),
 };
 
 /** What a group of an engine must have. */

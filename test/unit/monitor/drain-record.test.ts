@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { DrainRecord } from '../../../src/monitor/requests/drain-record.js';
+import { DrainRecord } from '../../../src/monitor/drain-record.js';
 import { S } from '../../kit/worlds/lab.js';
 
 const by = (owner: string, isForced = false) => ({ owner, reason: '', isForced });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Position, ServerId, ServerReport } from '../../../sentinel/index.js';
-import { gatherWrites, standingOf } from '../../../src/monitor/actions/gather-writes.js';
+import { gatherWrites, standingOf } from '../../../src/monitor/gather-writes.js';
 import type { EngineServer } from '../../../src/engines/contract/engine.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
 import { S, at, reportOf } from '../../kit/worlds/lab.js';

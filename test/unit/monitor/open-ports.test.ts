@@ -6,9 +6,9 @@ import { gunzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { monitorId } from '../../../sentinel/index.js';
 import { readConfig } from '../../../src/config/read.js';
-import { buildGroupParts } from '../../../src/monitor/build-group.js';
+import { buildGroupDependencies } from '../../../src/monitor/build-group.js';
 import { createCredentials } from '../../../src/monitor/credentials.js';
-import { createDaemon } from '../../../src/monitor/daemon.js';
+import { Daemon } from '../../../src/monitor/daemon.js';
 import { createMonitorPorts } from '../../../src/monitor/open-ports.js';
 import { openEventFile } from '../../../src/events/history/event-file.js';
 import { openProgressFile } from '../../../src/events/notifications/progress-file.js';
@@ -37,7 +37,7 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${WATCHWOR
   const store = await openStore({ file: config.stateFile, lockFile: config.lockFile, newRunId });
   const credentials = createCredentials(config);
   const surroundings = { config, credentials, timers, log, nowUnixMs: Date.now };
-  const daemon = createDaemon({
+  const daemon = new Daemon({
     ...surroundings,
     version: '0.1.0',
     store,
@@ -58,12 +58,12 @@ groups: [{ name: telemetry, servers: [${HOSTS[0]}], auth: { password: ${WATCHWOR
   await ports.listen();
   const ignore = () => undefined;
   daemon.start(
-    await buildGroupParts({
+    await buildGroupDependencies({
       ...surroundings,
       relayOf: (group) => daemon.relays.of(group),
       onFenceAttempt: ignore,
       onVirtualAddress: ignore,
-      onVirtualAddressDoubt: ignore,
+      onVirtualAddressWarning: ignore,
     }),
   );
   ports.admitPeers();

@@ -127,7 +127,7 @@ describe('values that the core gets from outside', () => {
     expect(report.replicas).to.include('10.0.0.7:6379');
     expectReadable(records);
     const heard = decodeBatch(Buffer.from(encodeBatch(said.map((message) => encodeMessage('g', message)))));
-    expect(heard.isValid && heard.entries.every((entry) => entry.isValid && entry.leftOut === null)).to.equal(true);
+    expect(heard.isValid && heard.entries.every((entry) => entry.isValid && entry.omitted === null)).to.equal(true);
   });
 });
 

@@ -16,12 +16,12 @@ interface BuildMoverOptions {
   readonly timers: Timers;
   readonly log: Log;
   readonly onVirtualAddress: (group: string, finding: VirtualAddressFinding) => void;
-  readonly onVirtualAddressDoubt: (group: string, text: string | null) => void;
+  readonly onVirtualAddressWarning: (group: string, text: string | null) => void;
 }
 
 /** The mover that lets keepalived move the addresses of a group; null on a host without a server of the group. */
 export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig): VirtualAddressMover | null {
-  const { config, timers, log, onVirtualAddress, onVirtualAddressDoubt } = options;
+  const { config, timers, log, onVirtualAddress, onVirtualAddressWarning } = options;
   const { name, keepalived, servers, virtualAddresses: addresses } = group;
   if (keepalived === null || config.keepalived === null) return null;
   if (!servers.some((server) => splitAddress(server).host === config.address)) return null;
@@ -33,7 +33,7 @@ export function keepalivedMoverOf(options: BuildMoverOptions, group: GroupConfig
     isRunning: async (file) => (await runningKeepalived(file)) !== null,
     readText: (file, limitBytes) => nodeFileSystem.readText(file, limitBytes),
     timers,
-    onChange: (problem) => onVirtualAddressDoubt(name, problem),
+    onChange: (problem) => onVirtualAddressWarning(name, problem),
   });
   return new KeepalivedMover({
     addresses,

@@ -2,10 +2,14 @@
 
 import { PlanError, renderFiles, type AddressPlan, type FilePlan } from 'keepalived-conf';
 import { splitAddress } from '../../../platform/endpoint/host-port.js';
-import type { GroupConfig, MonitorConfig } from '../../../config/config.js';
-import type { KeepalivedFileConfig, KeepalivedConfig } from '../../../config/keepalived-config.js';
+import {
+  virtualAddressText,
+  type GroupConfig,
+  type MonitorConfig,
+  type KeepalivedFileConfig,
+  type KeepalivedConfig,
+} from '../../../config/config.js';
 import { AppError } from '../../../platform/errors.js';
-import { virtualAddressText } from '../../../config/virtual-address.js';
 
 /** The complete keepalived.conf of one host. */
 export interface KeepalivedFile {

@@ -3,7 +3,7 @@ import { within, pause, type Cancel, type Timers } from '../../../platform/timer
 import type { HoldGuard, TrackFile } from './track-file.js';
 import type { KeepalivedWatch } from './keepalived-watch.js';
 import { failed, type VirtualAddressFinding, type VirtualAddressMover, type VirtualAddressReport } from '../mover.js';
-import { virtualAddressText, type VirtualAddress } from '../../../config/virtual-address.js';
+import { virtualAddressText, type VirtualAddress } from '../../../config/config.js';
 
 export interface KeepalivedMoverOptions {
   readonly addresses: readonly VirtualAddress[];

@@ -8,7 +8,7 @@ import { macText, macBytes } from '../../../platform/endpoint/ip-bytes.js';
 import type { VirtualAddressReport } from '../mover.js';
 import type { AssignmentOptions } from './assignment-options.js';
 import { ConflictDetector } from './conflict-detector.js';
-import { virtualAddressText, type VirtualAddress } from '../../../config/virtual-address.js';
+import { virtualAddressText, type VirtualAddress } from '../../../config/config.js';
 import type { NetworkLink } from './network-interface.js';
 
 /** Why an address cannot be held; null when it is. */

@@ -1,7 +1,7 @@
 import type { KernelAddress } from '../netlink/address-message.js';
 import { isInSubnet } from '../../../platform/endpoint/ip-bytes.js';
 import type { LinkState, NetworkLink } from './network-interface.js';
-import type { VirtualAddress } from '../../../config/virtual-address.js';
+import type { VirtualAddress } from '../../../config/config.js';
 
 /** Why an address cannot be on its interface now, with what to do; null when it can. */
 export function obstacleOf({ interfaceName }: VirtualAddress, state: LinkState | null): string | null {

@@ -1,7 +1,7 @@
 import type { Timers } from '../../../platform/timers.js';
 import type { NetworkLink } from './network-interface.js';
 import type { VirtualAddressFinding } from '../mover.js';
-import type { VirtualAddress } from '../../../config/virtual-address.js';
+import type { VirtualAddress } from '../../../config/config.js';
 
 /** One virtual address on its interface of this host, and the callbacks for what is observed there. */
 export interface AssignmentOptions {

@@ -3,7 +3,7 @@ import { linkProblemOf } from './address-problems.js';
 import { macText } from '../../../platform/endpoint/ip-bytes.js';
 import { holderIn, probeOf, type Holder } from './listener.js';
 import type { AssignmentOptions } from './assignment-options.js';
-import { virtualAddressText } from '../../../config/virtual-address.js';
+import { virtualAddressText } from '../../../config/config.js';
 
 export interface ConflictDetectorOptions extends AssignmentOptions {
   /** Whether this host holds the address. Only then another holder is a conflict. */

@@ -4,7 +4,7 @@ import type { Cancel, Timers } from '../../../platform/timers.js';
 import { openNetworkLink, type NetworkLink } from './network-interface.js';
 import { failed, type VirtualAddressFinding, type VirtualAddressMover } from '../mover.js';
 import { AddressAssignment, type FailureReason } from './address-assignment.js';
-import { virtualAddressText, type VirtualAddress } from '../../../config/virtual-address.js';
+import { virtualAddressText, type VirtualAddress } from '../../../config/config.js';
 
 export interface QuorateMoverOptions {
   readonly addresses: readonly VirtualAddress[];

@@ -3,7 +3,7 @@ import { encodeGreeting, readOpening, type Opening } from './greeting.js';
 import {
   broken,
   ownGreeting,
-  readWord,
+  parseCommand,
   refuse,
   type Handshake,
   type HandshakeOptions,
@@ -13,20 +13,20 @@ import { findCommonSecret, isProofOf, keysOf, proofOf, type Greetings } from './
 import type { RefusalReason } from './refusal.js';
 
 /** What both ends have said, and the secret that both know. */
-interface Meeting {
+interface Session {
   readonly greetings: Greetings;
   readonly secret: string | null;
 }
 
 export interface AcceptingOptions extends HandshakeOptions {
-  readonly isWelcome: (monitor: MonitorId) => boolean;
+  readonly isKnownPeer: (monitor: MonitorId) => boolean;
   /** The greeting was right; a proof is still to come. */
   readonly onGreeted: () => void;
 }
 
 /** The end that accepts the connection. It refuses a dialler without a common secret at the first command. */
 export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
-  let meeting: Meeting | null = null;
+  let session: Session | null = null;
 
   const onLink = (text: string): HandshakeStep => {
     const read = readOpening(text);
@@ -34,27 +34,27 @@ export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
     if (read.kind === 'malformed') return refuse('malformed');
     const peer = read.greeting;
     const common = findCommonSecret(options.secrets, peer);
-    const objection = objectionTo(peer, common !== null);
-    if (objection !== null) return refuse(objection, { claimed: peer.monitor });
+    const reason = refusalReason(peer, common !== null);
+    if (reason !== null) return refuse(reason, { claimed: peer.monitor });
     options.onGreeted();
     const own = ownGreeting(options, peer.monitor);
-    meeting = {
+    session = {
       greetings: { dialler: peer, acceptor: own, binding: options.binding() },
       secret: common?.secret ?? null,
     };
-    return { kind: 'reply', args: ['QUORATE', 'CHALLENGE', encodeGreeting({ ...own, chosen: common?.place ?? null })] };
+    return { kind: 'reply', args: ['QUORATE', 'CHALLENGE', encodeGreeting({ ...own, chosen: common?.index ?? null })] };
   };
-  const objectionTo = (peer: Opening, hasCommonSecret: boolean): RefusalReason | null => {
+  const refusalReason = (peer: Opening, hasCommonSecret: boolean): RefusalReason | null => {
     const [knowsSecret, offersSecret] = [options.secrets.length > 0, peer.proofs.length > 0];
     if (peer.peer !== options.self.monitor) return 'meant-for-another';
     if (peer.monitor === options.self.monitor) return 'wrong-direction';
     if (offersSecret && !knowsSecret) return 'secret-lacking-here';
     if (knowsSecret && !offersSecret) return 'secret-lacking-there';
     if (knowsSecret && !hasCommonSecret) return 'wrong-secret';
-    if (!options.isWelcome(peer.monitor)) return 'unknown-here';
+    if (!options.isKnownPeer(peer.monitor)) return 'unknown-here';
     return peer.monitor > options.self.monitor ? 'wrong-direction' : null;
   };
-  const onProof = (proof: string, { greetings, secret }: Meeting): HandshakeStep => {
+  const onProof = (proof: string, { greetings, secret }: Session): HandshakeStep => {
     const peer = greetings.dialler;
     if (secret === null) return { kind: 'done', args: ['QUORATE', 'READY', ''], agreed: { peer, secret, keys: null } };
     if (!isProofOf('dialler', secret, { greetings, proof })) return refuse('wrong-secret', { claimed: peer.monitor });
@@ -64,10 +64,10 @@ export function createAcceptingHandshake(options: AcceptingOptions): Handshake {
 
   return {
     receive(args) {
-      const said = readWord(args);
-      if (said?.word === 'LINK' && meeting === null) return onLink(said.text);
-      if (said?.word === 'PROOF' && meeting !== null) return onProof(said.text, meeting);
-      return broken(said, meeting?.greetings.dialler.monitor ?? null);
+      const command = parseCommand(args);
+      if (command?.word === 'LINK' && session === null) return onLink(command.text);
+      if (command?.word === 'PROOF' && session !== null) return onProof(command.text, session);
+      return broken(command, session?.greetings.dialler.monitor ?? null);
     },
   };
 }

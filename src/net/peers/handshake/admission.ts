@@ -12,7 +12,7 @@ export interface AdmissionOptions {
   /** Whether a known peer has this address: connections from there do not compete with strangers for places. */
   readonly isPeerHost: (host: string) => boolean;
   /** A connection from this host had to give way, because too many wait. */
-  readonly onCrowded: (host: string) => void;
+  readonly onEvicted: (host: string) => void;
   /** Starts the handshake. */
   readonly onAdmitted: (link: IncomingLink) => void;
 }
@@ -35,36 +35,36 @@ export interface Admission {
 }
 
 /** Limit for connections from all addresses without a peer. Those with a valid greeting are counted separately. */
-const MAX_STRANGERS = 64;
+const MAX_UNKNOWN = 64;
 /** Limit for connections from one address, a peer's or not. Those with a valid greeting are counted separately. */
-const MAX_FROM_ONE = 8;
+const MAX_PER_HOST = 8;
 
-interface Place {
+interface Slot {
   readonly link: IncomingLink;
   readonly host: string;
-  readonly isStranger: boolean;
+  readonly isUnknown: boolean;
   isConfirmed: boolean;
 }
 
 /** Admits no connection before `open`. */
-export function createAdmission({ isPeerHost, onAdmitted, onCrowded }: AdmissionOptions): Admission {
+export function createAdmission({ isPeerHost, onAdmitted, onEvicted }: AdmissionOptions): Admission {
   /** The oldest first. */
-  const places = new Map<Socket, Place>();
+  const slots = new Map<Socket, Slot>();
   let state: 'waiting' | 'open' | 'closed' = 'waiting';
 
-  const makeRoom = (place: Place): void => {
-    const { host, isStranger, isConfirmed } = place;
-    const all = [...places.values()].filter((other) => other !== place && other.isConfirmed === isConfirmed);
+  const evictFor = (slot: Slot): void => {
+    const { host, isUnknown, isConfirmed } = slot;
+    const all = [...slots.values()].filter((other) => other !== slot && other.isConfirmed === isConfirmed);
     const fromHere = all.filter((other) => other.host === host);
-    const strangers = isStranger ? all.filter((other) => other.isStranger) : [];
-    const isFull = fromHere.length >= MAX_FROM_ONE || strangers.length >= MAX_STRANGERS;
-    const oldest = fromHere.length >= MAX_FROM_ONE ? fromHere[0] : strangers[0];
+    const unknown = isUnknown ? all.filter((other) => other.isUnknown) : [];
+    const isFull = fromHere.length >= MAX_PER_HOST || unknown.length >= MAX_UNKNOWN;
+    const oldest = fromHere.length >= MAX_PER_HOST ? fromHere[0] : unknown[0];
     if (!isFull || oldest === undefined) return;
     leave(oldest.link.socket).destroy();
-    onCrowded(oldest.host);
+    onEvicted(oldest.host);
   };
   const leave = (socket: Socket): Socket => {
-    places.delete(socket);
+    slots.delete(socket);
     return socket;
   };
 
@@ -73,9 +73,9 @@ export function createAdmission({ isPeerHost, onAdmitted, onCrowded }: Admission
       const { socket } = link;
       if (state === 'closed' || socket.destroyed) return void socket.destroy();
       const host = plainAddress(socket.remoteAddress);
-      const place = { link, host, isStranger: !isPeerHost(host), isConfirmed: false };
-      makeRoom(place);
-      places.set(socket, place);
+      const slot = { link, host, isUnknown: !isPeerHost(host), isConfirmed: false };
+      evictFor(slot);
+      slots.set(socket, slot);
       socket.once('close', () => leave(socket));
       if (state === 'open') onAdmitted(link);
       else socket.pause().on('error', ignore);
@@ -83,21 +83,21 @@ export function createAdmission({ isPeerHost, onAdmitted, onCrowded }: Admission
     open: () => {
       if (state !== 'waiting') return;
       state = 'open';
-      for (const { link } of places.values()) {
+      for (const { link } of slots.values()) {
         link.socket.off('error', ignore);
         if (!link.socket.destroyed) onAdmitted(link);
       }
     },
     confirm: (socket) => {
-      const place = places.get(socket);
-      if (place === undefined) return;
-      place.isConfirmed = true;
-      makeRoom(place);
+      const slot = slots.get(socket);
+      if (slot === undefined) return;
+      slot.isConfirmed = true;
+      evictFor(slot);
     },
     leave: (socket) => void leave(socket),
     close: () => {
       state = 'closed';
-      for (const socket of places.keys()) leave(socket).destroy();
+      for (const socket of slots.keys()) leave(socket).destroy();
     },
   };
 }

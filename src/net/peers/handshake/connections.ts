@@ -8,13 +8,12 @@ import { createAcceptingHandshake } from './accepting.js';
 import { createDiallingHandshake } from './dialling.js';
 import type { IncomingLink } from './admission.js';
 import { LINK_COMMAND, type Identity } from './greeting.js';
-import type { Agreed, Handshake, HandshakeOptions } from './handshake.js';
-import { negotiate } from './negotiation.js';
-import type { RefusedHandshake } from './refusal-log.js';
+import type { Agreed, Handshake, HandshakeOptions, HandshakeStep } from './handshake.js';
+import type { RefusedHandshake, LinkRefusal, RefusalReason } from './refusal.js';
 import { createWire, type Wire } from './wire.js';
 
 /** A connection after a successful handshake. */
-export interface Encounter {
+export interface Established {
   readonly wire: Wire;
   readonly agreed: Agreed;
   /** How long the handshake took: a measure of the network delay. */
@@ -26,10 +25,10 @@ export interface ConnectionsOptions {
   /** The preferred secret first; read again for each handshake. */
   readonly secrets: () => readonly string[];
   readonly timers: Timers;
-  readonly isWelcome: (monitor: MonitorId) => boolean;
+  readonly isKnownPeer: (monitor: MonitorId) => boolean;
   /** The other end has opened the connection, and its greeting is valid. */
   readonly onGreeted: (socket: Socket) => void;
-  readonly onAgreed: (encounter: Encounter) => void;
+  readonly onAgreed: (established: Established) => void;
   readonly onRefused: (refused: RefusedHandshake) => void;
 }
 
@@ -65,7 +64,7 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
     });
     return wire;
   };
-  const begin = (wire: Wire, { handshake, timeoutMs, dialled }: Beginning): void => {
+  const start = (wire: Wire, { handshake, timeoutMs, dialled }: HandshakeStart): void => {
     const end = (): void => {
       if (wires.has(wire)) wires.set(wire, null);
     };
@@ -96,14 +95,14 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
     greet: (expected, socket, timeoutMs) => {
       const wire = wireOver(socket);
       const handshake = createDiallingHandshake({ ...handshakeOptions(wire), expected });
-      begin(wire, { handshake, timeoutMs, dialled: expected });
+      start(wire, { handshake, timeoutMs, dialled: expected });
       wire.send(handshake.opening);
     },
     receive: ({ socket, args, rest }) => {
       const wire = wireOver(socket);
-      const judges = { isWelcome: options.isWelcome, onGreeted: () => options.onGreeted(socket) };
-      const handshake = createAcceptingHandshake({ ...handshakeOptions(wire), ...judges });
-      begin(wire, { handshake, timeoutMs: RECEIVING_TIMEOUT_MS, dialled: null });
+      const callbacks = { isKnownPeer: options.isKnownPeer, onGreeted: () => options.onGreeted(socket) };
+      const handshake = createAcceptingHandshake({ ...handshakeOptions(wire), ...callbacks });
+      start(wire, { handshake, timeoutMs: RECEIVING_TIMEOUT_MS, dialled: null });
       wire.feed(Buffer.concat([encodeCommand([...LINK_COMMAND, args.at(-1) ?? '']), rest]));
     },
     close: () =>
@@ -119,8 +118,53 @@ export function createConnections(options: ConnectionsOptions): PeerConnections 
   };
 }
 
-interface Beginning {
+interface HandshakeStart {
   readonly handshake: Handshake;
   readonly timeoutMs: number;
   readonly dialled: MonitorId | null;
+}
+
+/** After a pause of this process, input that waits is read before the other end counts as too slow. */
+const GRACE_MS = 50;
+
+interface NegotiationOptions {
+  readonly wire: Wire;
+  readonly handshake: Handshake;
+  readonly timers: Timers;
+  /** How long both ends together may take to agree. */
+  readonly timeoutMs: number;
+  /** From here on the wire belongs to the caller. `tookMs`: a measure of the network delay. */
+  readonly onAgreed: (agreed: Agreed, tookMs: number) => void;
+  /** The wire is closed or closing. */
+  readonly onRefused: (refusal: LinkRefusal) => void;
+}
+
+/** Carries one handshake out over a wire; calls back exactly once, unless the caller destroys the wire before. */
+function negotiate(options: NegotiationOptions): { cancel(): void } {
+  const { wire, handshake, timers } = options;
+  const startedAtMs = timers.nowMs();
+  const failed = (reason: RefusalReason): void => {
+    cancelTimeout();
+    options.onRefused({ reason, claimed: null, theirProtocol: null });
+  };
+  const abort = (): void => {
+    wire.destroy();
+    failed('timeout');
+  };
+  let cancelTimeout = timers.after(options.timeoutMs, () => {
+    cancelTimeout = timers.after(GRACE_MS, abort);
+  });
+  const take = (step: HandshakeStep): void => {
+    if (step.args !== null) wire.send(step.args);
+    if (step.kind === 'reply') return;
+    cancelTimeout();
+    if (step.kind === 'done') return options.onAgreed(step.agreed, timers.nowMs() - startedAtMs);
+    wire.finish();
+    options.onRefused(step.refusal);
+  };
+  wire.listen({
+    onCommand: (args) => take(handshake.receive(args)),
+    onEnd: ({ kind }) => failed(kind === 'garbage' ? 'malformed' : kind === 'tls' ? 'no-tls' : 'closed'),
+  });
+  return { cancel: () => cancelTimeout() };
 }

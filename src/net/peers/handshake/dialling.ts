@@ -3,7 +3,7 @@ import { encodeGreeting, LINK_COMMAND, readChallenge, type Challenge } from './g
 import {
   broken,
   ownGreeting,
-  readWord,
+  parseCommand,
   refuse,
   type Handshake,
   type HandshakeOptions,
@@ -24,26 +24,26 @@ export function createDiallingHandshake(
 ): DiallingHandshake {
   const { secrets } = options;
   const own = ownGreeting(options, options.expected);
-  let meeting: { readonly greetings: Greetings; readonly secret: string | null } | null = null;
+  let session: { readonly greetings: Greetings; readonly secret: string | null } | null = null;
 
   const onChallenge = (text: string): HandshakeStep => {
     const read = readChallenge(text);
     if (read.kind === 'otherProtocol') return refuse('other-protocol', { theirProtocol: read.protocol });
     if (read.kind !== 'greeting') return refuse('malformed');
     const peer = read.greeting;
-    const objection = objectionTo(peer);
-    if (objection !== null) return refuse(objection, { claimed: peer.monitor });
+    const reason = refusalReason(peer);
+    if (reason !== null) return refuse(reason, { claimed: peer.monitor });
     const greetings = { dialler: own, acceptor: peer, binding: options.binding() };
     const secret = secrets[peer.chosen ?? 0] ?? null;
-    meeting = { greetings, secret };
+    session = { greetings, secret };
     return { kind: 'reply', args: ['QUORATE', 'PROOF', secret === null ? '' : proofOf('dialler', secret, greetings)] };
   };
-  const objectionTo = ({ monitor, peer, chosen }: Challenge): RefusalReason | null => {
+  const refusalReason = ({ monitor, peer, chosen }: Challenge): RefusalReason | null => {
     if (monitor !== options.expected || peer !== own.monitor) return 'other-monitor';
     if (chosen === null) return secrets.length === 0 ? null : 'secret-lacking-there';
     return chosen < secrets.length ? null : 'malformed';
   };
-  const onReady = (proof: string, agreed: NonNullable<typeof meeting>): HandshakeStep => {
+  const onReady = (proof: string, agreed: NonNullable<typeof session>): HandshakeStep => {
     const { greetings, secret } = agreed;
     const peer = greetings.acceptor;
     if (secret === null) return { kind: 'done', args: null, agreed: { peer, secret, keys: null } };
@@ -57,11 +57,11 @@ export function createDiallingHandshake(
       encodeGreeting({ ...own, proofs: secrets.map((secret) => proofOfOpening(secret, own)) }),
     ],
     receive(args) {
-      const said = readWord(args);
-      if (said?.word === 'CHALLENGE' && meeting === null) return onChallenge(said.text);
-      if (said?.word === 'READY' && meeting !== null) return onReady(said.text, meeting);
-      if (said === null && meeting === null) return NOT_QUORATE;
-      return broken(said, meeting?.greetings.acceptor.monitor ?? null);
+      const command = parseCommand(args);
+      if (command?.word === 'CHALLENGE' && session === null) return onChallenge(command.text);
+      if (command?.word === 'READY' && session !== null) return onReady(command.text, session);
+      if (command === null && session === null) return NOT_QUORATE;
+      return broken(command, session?.greetings.acceptor.monitor ?? null);
     },
   };
 }

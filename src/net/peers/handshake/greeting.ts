@@ -69,8 +69,8 @@ const challengeSchema: z.ZodMiniType<Challenge> = z.object({ ...greeting, chosen
 const headSchema = z.object({ protocol: z.int() });
 
 /** As JSON, which the other end reads with `readOpening` or `readChallenge`. */
-export function encodeGreeting(words: Opening | Challenge): string {
-  return JSON.stringify({ protocol: LINK_PROTOCOL, ...words });
+export function encodeGreeting(fields: Opening | Challenge): string {
+  return JSON.stringify({ protocol: LINK_PROTOCOL, ...fields });
 }
 
 /** Reads the first message of the dialler. */
@@ -84,11 +84,11 @@ export function readChallenge(text: string): Read<Challenge> {
 }
 
 /** The version is read first, to distinguish a greeting of another version from garbage. */
-function read<T extends Greeting>(text: string, shape: z.ZodMiniType<T>): Read<T> {
+function read<T extends Greeting>(text: string, schema: z.ZodMiniType<T>): Read<T> {
   const json = parseJson(text);
   const head = headSchema.safeParse(json);
   if (!head.success) return { kind: 'malformed' };
   if (head.data.protocol !== LINK_PROTOCOL) return { kind: 'otherProtocol', protocol: head.data.protocol };
-  const words = shape.safeParse(json);
-  return words.success ? { kind: 'greeting', greeting: words.data } : { kind: 'malformed' };
+  const fields = schema.safeParse(json);
+  return fields.success ? { kind: 'greeting', greeting: fields.data } : { kind: 'malformed' };
 }

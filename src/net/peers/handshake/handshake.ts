@@ -60,16 +60,16 @@ export function refuse(reason: RefusalReason, about: Partial<LinkRefusal> = {}):
 }
 
 /** Splits `QUORATE <word> <text>`; null for anything else. */
-export function readWord(args: readonly Buffer[]): { word: string; text: string } | null {
+export function parseCommand(args: readonly Buffer[]): { word: string; text: string } | null {
   const [name, word, text] = args;
   if (args.length !== 3 || name === undefined || word === undefined || text === undefined) return null;
   return name.toString('latin1') === 'QUORATE' ? { word: word.toString('latin1'), text: text.toString('utf8') } : null;
 }
 
 /** The step that follows when the other end did not go on with the handshake. */
-export function broken(said: { word: string; text: string } | null, claimed: string | null): HandshakeStep {
-  if (said?.word !== 'REFUSED') return refuse('malformed', { claimed });
-  const theirs = decodeRefusal(said.text);
+export function broken(command: { word: string; text: string } | null, claimed: string | null): HandshakeStep {
+  if (command?.word !== 'REFUSED') return refuse('malformed', { claimed });
+  const theirs = decodeRefusal(command.text);
   const refusal: LinkRefusal = {
     reason: theirs?.reason ?? 'malformed',
     claimed,

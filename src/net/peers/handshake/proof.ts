@@ -33,11 +33,11 @@ export function proofOfOpening(secret: string, greeting: Greeting): string {
 export function findCommonSecret(
   secrets: readonly string[],
   opening: Opening,
-): { readonly secret: string; readonly place: number } | null {
+): { readonly secret: string; readonly index: number } | null {
   const own = secrets.map((secret) => ({ secret, proof: proofOfOpening(secret, opening) }));
-  for (const [place, given] of opening.proofs.entries()) {
+  for (const [index, given] of opening.proofs.entries()) {
     const found = own.find(({ proof }) => constantTimeEqual(given, proof));
-    if (found !== undefined) return { secret: found.secret, place };
+    if (found !== undefined) return { secret: found.secret, index };
   }
   return null;
 }

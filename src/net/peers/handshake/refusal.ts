@@ -1,6 +1,8 @@
 import * as z from 'zod/mini';
 import { parseJson } from '../../../platform/json.js';
 import { LINK_PROTOCOL } from './greeting.js';
+import type { MonitorId } from '../../../../sentinel/index.js';
+import type { RateLimitedLog } from '../../../platform/rate-limited-log.js';
 
 /** Why a connection does not become a link, as the monitor that reports it sees it. */
 export type RefusalReason =
@@ -69,7 +71,7 @@ export const REFUSAL_HINTS: Readonly<Record<RefusalReason, string>> = {
 };
 
 const REASONS = Object.keys(REFUSAL_TEXTS) as RefusalReason[];
-const shape = z.object({ protocol: z.int(), reason: z.enum(REASONS) });
+const schema = z.object({ protocol: z.int(), reason: z.enum(REASONS) });
 
 /** The reason for the other end, from that end's point of view. */
 export function encodeRefusal(reason: RefusalReason): string {
@@ -78,7 +80,7 @@ export function encodeRefusal(reason: RefusalReason): string {
 
 /** Null when the text is no refusal. */
 export function decodeRefusal(text: string): { reason: RefusalReason; protocol: number } | null {
-  return shape.safeParse(parseJson(text)).data ?? null;
+  return schema.safeParse(parseJson(text)).data ?? null;
 }
 
 function mirrored(reason: RefusalReason): RefusalReason {
@@ -98,4 +100,25 @@ function mirrored(reason: RefusalReason): RefusalReason {
     default:
       return reason;
   }
+}
+
+/** A handshake that came to nothing. */
+export interface RefusedHandshake {
+  readonly refusal: LinkRefusal;
+  /** Where the other end is. */
+  readonly remote: string;
+  /** The monitor that was dialled; null when the other end dialled. */
+  readonly dialled: MonitorId | null;
+}
+
+/** Tells the operator why two monitors do not link, once a minute for each reason and address. */
+export function logRefusal(limitedLog: RateLimitedLog, { refusal, remote, dialled }: RefusedHandshake): void {
+  const { reason, theirProtocol, claimed } = refusal;
+  if (reason === 'closed' && dialled === null) return;
+  const peer = dialled ?? claimed;
+  const protocols = theirProtocol === null ? {} : { ourProtocol: LINK_PROTOCOL, theirProtocol };
+  const fields = { peer, claimed, remote, reason, ...protocols };
+  const key = `${reason} ${dialled ?? remote}`;
+  if (reason === 'unknown-here') limitedLog.warnOnce(`${key} ${peer}`, fields, REFUSAL_TEXTS[reason]);
+  else limitedLog.warnOnceAMinute(key, fields, REFUSAL_TEXTS[reason]);
 }

@@ -16,7 +16,7 @@ export interface Wire {
   /** Bytes that the operating system has not taken yet. */
   waitingBytes(): number;
   /** When the last bytes came, or when the wire was made; in the time of the timers. */
-  heardAtMs(): number;
+  lastReadAtMs(): number;
   /** Sends what waits, then closes; the listener is not called any more. */
   finish(): void;
   /** Closes at once; the listener is not called any more. */
@@ -74,7 +74,7 @@ class SocketWire implements Wire {
   readonly #decoder;
   #listener: WireListener | null = null;
   #hasEnded = false;
-  #heardAtMs: number;
+  #lastReadAtMs: number;
   #cancelFinish: Cancel = () => undefined;
 
   constructor(options: WireOptions) {
@@ -82,7 +82,7 @@ class SocketWire implements Wire {
     this.socket = socket;
     this.#timers = options.timers;
     this.#decoder = new RequestDecoder(options.limits);
-    this.#heardAtMs = options.timers.nowMs();
+    this.#lastReadAtMs = options.timers.nowMs();
     this.remoteHost = socket.remoteAddress ?? '';
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEPALIVE_MS);
@@ -106,7 +106,7 @@ class SocketWire implements Wire {
 
   feed(chunk: Buffer): void {
     if (this.#hasEnded) return;
-    this.#heardAtMs = this.#timers.nowMs();
+    this.#lastReadAtMs = this.#timers.nowMs();
     this.#decoder.append(chunk);
     for (let one = this.#next(); one !== null; one = this.#next()) {
       if (one.kind === 'command') this.#listener?.onCommand(one.args);
@@ -137,8 +137,8 @@ class SocketWire implements Wire {
     return socket.exportKeyingMaterial(BINDING_BYTES, 'EXPORTER-quorate-link', Buffer.alloc(0)).toString('hex');
   }
 
-  heardAtMs(): number {
-    return this.#heardAtMs;
+  lastReadAtMs(): number {
+    return this.#lastReadAtMs;
   }
 
   finish(): void {

@@ -2,7 +2,7 @@ import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { VirtualAddressResult } from '../../../../sentinel/index.js';
 import type { VirtualAddressReport } from '../../../../src/host/virtual-address/mover.js';
-import type { VirtualAddress } from '../../../../src/config/virtual-address.js';
+import type { VirtualAddress } from '../../../../src/config/config.js';
 import { bundled } from '../hosts/bundled.js';
 import type { Network } from '../hosts/network.js';
 

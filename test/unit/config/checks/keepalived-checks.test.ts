@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { loadConfig } from '../../../../src/config/load.js';
 import { AppError } from '../../../../src/platform/errors.js';
 
-const around = { hostName: 'ts01', readSideFile: () => ({ text: '', isOpenToOthers: false }) };
+const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
 
 interface Given {
   readonly name?: string;

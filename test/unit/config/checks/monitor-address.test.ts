@@ -12,7 +12,7 @@ describe('one configuration for all hosts', () => {
       {
         hostName: 'ts01',
         isOwnAddress: (host) => own.includes(host),
-        readSideFile: () => ({ text: '0123456789abcdef', isOpenToOthers: false }),
+        readReferencedFile: () => ({ text: '0123456789abcdef', isWorldAccessible: false }),
       },
     );
   }

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { AppError } from '../../../../src/platform/errors.js';
 import { loadConfig } from '../../../../src/config/load.js';
 
-const around = { hostName: 'ts01', readSideFile: () => ({ text: '', isOpenToOthers: false }) };
+const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
 
 function load(lines: string, more = '') {
   const group = `  - name: telemetry\n    engine: redis\n    servers: [10.0.0.5, 10.0.0.6]\n${lines}`;

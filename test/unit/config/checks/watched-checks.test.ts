@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { allowanceOf } from '../../../../src/config/allowance.js';
+import { allowlistOf } from '../../../../src/config/allowlist.js';
 import { loadConfig } from '../../../../src/config/load.js';
 
-const AROUND = { hostName: 'ts01', readSideFile: () => ({ text: '', isOpenToOthers: false }) };
+const AROUND = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
 const load = (lines: string) =>
   loadConfig(
     `monitor: { address: 10.0.0.5 }
@@ -20,7 +20,7 @@ describe('the configuration of a group that is only watched', () => {
   it('has no leases, and allows no program to touch a server', () => {
     const config = load('    down_after: 2s\n    auth: { password: secret }\n');
     expect(config.groups[0]).to.include({ isWatched: true, lease: null, downAfterMs: 2000 });
-    expect(allowanceOf(config, {})).to.equal('');
+    expect(allowlistOf(config, {})).to.equal('');
   });
 
   for (const line of ['lease: 5s', 'quorum: 1', 'replica_timeout: 5s', 'failback: manual', 'virtual_addresses: []']) {

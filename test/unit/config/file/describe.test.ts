@@ -22,12 +22,12 @@ describe('the description of the configuration', () => {
   const sample = readText('conf/quorate.yaml');
   const allShown = sample.replaceAll(/^(\s*)#(?=[a-z]|- )/gm, '$1');
   let certificates: Certificates;
-  const surroundings = {
+  const context = {
     hostName: 'ts01',
     isOwnAddress: (host: string) => host === '10.0.0.5',
-    readSideFile: (file: string) => {
+    readReferencedFile: (file: string) => {
       const pem = file.endsWith('monitor.pem') ? certificates.cert : file.endsWith('.key') ? certificates.key : null;
-      return { text: pem ?? '-----BEGIN 16 characters', isOpenToOthers: false };
+      return { text: pem ?? '-----BEGIN 16 characters', isWorldAccessible: false };
     },
   };
 
@@ -37,7 +37,7 @@ describe('the description of the configuration', () => {
   after(() => certificates.remove());
 
   it('conf/quorate.yaml loads as it is', () => {
-    const config = loadConfig(sample, 'conf/quorate.yaml', surroundings);
+    const config = loadConfig(sample, 'conf/quorate.yaml', context);
     expect(config.peers).to.have.length(2);
     expect(config.groups[0]).to.include({ quorum: null, rebootAfterMs: 50_000, parallelSyncs: 3 });
   });
@@ -49,7 +49,7 @@ describe('the description of the configuration', () => {
 
   it('conf/quorate.yaml loads with every key in use', () => {
     const text = allShown.replaceAll(/^ *password_file.*\n/gm, '');
-    const config = loadConfig(text, 'conf/quorate.yaml', surroundings);
+    const config = loadConfig(text, 'conf/quorate.yaml', context);
     expect(config).to.deep.include({ name: 'ts01', password: 'change me', secrets: ['-----BEGIN 16 characters'] });
     expect(config.groups[0]?.auth).to.deep.equal({ user: 'quorate', password: 'change me' });
     expect(config.groups[0]?.tls).to.include({ isVerified: true });

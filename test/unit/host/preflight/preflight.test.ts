@@ -5,7 +5,7 @@ import type { HostView } from '../../../../src/host/preflight/host-view.js';
 import { findingsOf, groupsHere } from '../../../../src/host/preflight/preflight.js';
 import { ALL_RIGHTS, NO_RIGHTS, QUIET, fakeHost, interfaceWith } from './fake-host.js';
 
-const around = { hostName: 'ts01', readSideFile: () => ({ text: '', isOpenToOthers: false }) };
+const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
 const ONE = '{ address: 10.0.0.100/32, interface: eth0 }';
 const MAC = '02:00:00:00:00:66';
 

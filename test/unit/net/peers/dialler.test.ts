@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, Socket } from 'node:net';
 import { expect } from 'chai';
-import { createDialler } from '../../../../src/net/peers/dialler.js';
+import { Dialler } from '../../../../src/net/peers/dialler.js';
 import { waitFor } from '../../../kit/wait-for.js';
 import { portOf } from './link-bed.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
@@ -12,7 +12,7 @@ describe('peers/dialler', () => {
   const setUp = (port: number, random = () => 0.5) => {
     const timers = createManualTimers();
     const seen = { connected: 0, reasons: [] as string[] };
-    const dialler = createDialler({
+    const dialler = new Dialler({
       open: () => connect({ host: HOST, port }),
       timers,
       random,
@@ -30,7 +30,7 @@ describe('peers/dialler', () => {
     const timers = createManualTimers();
     const seen = { tookMs: [] as number[], reasons: [] as string[] };
     const sockets: Socket[] = [];
-    const dialler = createDialler({
+    const dialler = new Dialler({
       open: () => sockets[sockets.push(new Socket()) - 1] ?? new Socket(),
       timers,
       random: () => 0.5,

@@ -3,12 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { monitorId, type Message, type MonitorId } from '../../../../sentinel/index.js';
 import { readAddress } from '../../../../src/platform/endpoint/host-port.js';
-import {
-  createPeerLinks,
-  type PeerInfo,
-  type PeerLinks,
-  type PeerLinksOptions,
-} from '../../../../src/net/peers/links.js';
+import { PeerLinks, type PeerInfo, type PeerLinksOptions } from '../../../../src/net/peers/links.js';
 import { encodeCommand } from '../../../../src/net/resp-codec/request-encoder.js';
 import { RequestDecoder, UNAUTHENTICATED_LIMITS } from '../../../../src/net/resp-codec/request-decoder.js';
 import { processorMs, systemTimers } from '../../../../src/platform/timers.js';
@@ -56,7 +51,7 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
     'received' | 'events' | 'infos' | 'logged'
   >;
   const log = (fields: object, text: string) => bed.logged.push({ fields: { ...fields }, text });
-  const links = createPeerLinks({
+  const links = new PeerLinks({
     self: {
       monitor: id,
       runId: options.runId ?? runIdOf(host),
@@ -78,7 +73,7 @@ export async function startMonitor(host: string, options: BedOptions = {}): Prom
       bed.infos.push(info);
     },
     onUnlinked: (peer, reason) => bed.events.push(`-${peer} ${reason}`),
-    onDouble: (peer, names) => bed.events.push(`double ${peer}: ${names.join('; ')}`),
+    onDuplicate: (peer, names) => bed.events.push(`double ${peer}: ${names.join('; ')}`),
     ...options,
   });
   links.admit();

@@ -2,7 +2,7 @@ import { Socket } from 'node:net';
 import { expect } from 'chai';
 import type { Message } from '../../../../sentinel/index.js';
 import { createFrameSeal } from '../../../../src/net/peers/frame-seal.js';
-import { createPeerLink, MAX_FRAME_BYTES } from '../../../../src/net/peers/link.js';
+import { PeerLink, MAX_FRAME_BYTES } from '../../../../src/net/peers/link.js';
 import { encodeMessage } from '../../../../src/net/peers/message-codec.js';
 import type { Wire, WireListener } from '../../../../src/net/peers/handshake/wire.js';
 import { PROBE_REQUEST } from './arbitrary-message.js';
@@ -20,21 +20,21 @@ function setUp() {
     limits: [] as string[],
     isFinished: false,
   };
-  const state = { heardAtMs: 0, waitingBytes: 0, listener: null as WireListener | null };
+  const state = { lastReadAtMs: 0, waitingBytes: 0, listener: null as WireListener | null };
   const wire: Wire = {
     listen: (listener) => void (state.listener = listener),
     feed: () => undefined,
     send: (args) => void seen.frames.push(Buffer.from(args[1] ?? '')),
     setLimits: () => undefined,
     waitingBytes: () => state.waitingBytes,
-    heardAtMs: () => state.heardAtMs,
+    lastReadAtMs: () => state.lastReadAtMs,
     finish: () => void (seen.isFinished = true),
     destroy: () => undefined,
     remoteHost: '127.0.0.1',
     socket: new Socket(),
     binding: () => '',
   };
-  const link = createPeerLink({
+  const link = new PeerLink({
     wire,
     seal: createFrameSeal(null),
     timers,
@@ -60,7 +60,7 @@ describe('peers/link', () => {
   it('stays if this process was paused, and the waiting data are read within the 50 ms', () => {
     const { timers, seen, state } = setUp();
     timers.advance(3000);
-    state.heardAtMs = 3010;
+    state.lastReadAtMs = 3010;
     timers.advance(1000);
     expect(seen.ends).to.deep.equal([]);
     timers.advance(2060);

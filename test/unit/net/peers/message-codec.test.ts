@@ -40,7 +40,7 @@ describe('peers/message-codec', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.string({ minLength: 1, maxLength: 256 }), aMessage)), (messages) => {
         const body = encodeBatch(messages.map(([group, message]) => encodeMessage(group, message)));
-        const entries = messages.map(([group, message]) => ({ isValid: true, leftOut: null, group, message }));
+        const entries = messages.map(([group, message]) => ({ isValid: true, omitted: null, group, message }));
         expect(decodeBatch(Buffer.from(body))).to.deep.equal({ isValid: true, entries });
       }),
     );
@@ -86,7 +86,7 @@ describe('peers/message-codec', () => {
     const result = decode([{ g: 'g', m: { ...PROBE_REQUEST, extra: 1 }, x: 2 }]);
     expect(result).to.deep.equal({
       isValid: true,
-      entries: [{ isValid: true, leftOut: null, group: 'g', message: PROBE_REQUEST }],
+      entries: [{ isValid: true, omitted: null, group: 'g', message: PROBE_REQUEST }],
     });
   });
 
@@ -145,7 +145,7 @@ describe('peers/message-codec', () => {
       const result = decode([{ g: 'g', m: { ...HEARTBEAT, lease, views } }]);
       const entry = result.isValid ? result.entries[0] : undefined;
       expect(entry).to.deep.include({ isValid: true, message: { ...HEARTBEAT, lease, views: [VIEW, VIEW] } });
-      expect(entry?.isValid === true && entry.leftOut).to.contain(reason);
+      expect(entry?.isValid === true && entry.omitted).to.contain(reason);
     });
   }
 

@@ -3,7 +3,7 @@ import { findBlocks, getField, parse } from 'keepalived-conf';
 import { keepalivedFiles } from '../../../../../src/host/virtual-address/keepalived/keepalived-files.js';
 import { loadConfig } from '../../../../../src/config/load.js';
 
-const around = { hostName: 'ts01', readSideFile: () => ({ text: '', isOpenToOthers: false }) };
+const around = { hostName: 'ts01', readReferencedFile: () => ({ text: '', isWorldAccessible: false }) };
 
 function filesOf(servers: readonly string[], address: string) {
   const text = `monitor: { address: '${servers[0]}' }

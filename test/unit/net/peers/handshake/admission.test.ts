@@ -32,7 +32,7 @@ describe('peers/handshake/admission', () => {
     createAdmission({
       isPeerHost: (host) => host === PEER,
       onAdmitted: (link) => void admitted.push(link),
-      onCrowded: (host) => void crowded.push(host),
+      onEvicted: (host) => void crowded.push(host),
     });
 
   async function visit(from = PEER): Promise<{ readonly client: Socket; readonly link: IncomingLink }> {

@@ -26,13 +26,13 @@ type Given = string | readonly string[] | null;
 const listOf = (given: Given): readonly string[] => [given ?? []].flat();
 const dialler = (given: Given, expected = B, self = A) =>
   createDiallingHandshake({ self: identity(self), secrets: listOf(given), nonce: nonce(), binding: plain, expected });
-const acceptor = (given: Given, isWelcome = () => true, self = B) =>
+const acceptor = (given: Given, isKnownPeer = () => true, self = B) =>
   createAcceptingHandshake({
     self: identity(self),
     secrets: listOf(given),
     nonce: nonce(),
     binding: plain,
-    isWelcome,
+    isKnownPeer,
     onGreeted: () => undefined,
   });
 

@@ -4,14 +4,14 @@ import type { Issue } from './problem.js';
 import { pathText, valueAt, type Path } from './path.js';
 
 /** A file that the configuration names. */
-export interface SideFile {
+export interface ReferencedFile {
   readonly text: string;
   /** Whether every user of the host may read it. */
-  readonly isOpenToOthers: boolean;
+  readonly isWorldAccessible: boolean;
 }
 
 /** What the files beside the configuration hold, and what is wrong with them. */
-export interface SideFiles {
+export interface ReferencedFiles {
   /** Contents by the key that names the file, such as `groups[0].tls.ca_file`. */
   readonly texts: ReadonlyMap<string, string>;
   readonly issues: readonly Issue[];
@@ -21,18 +21,21 @@ export interface SideFiles {
 }
 
 /** Reads every file that the configuration names, and reports all problems with them. */
-export function readSideFiles(data: unknown, readSideFile: (path: string) => SideFile): SideFiles {
+export function readReferencedFiles(
+  data: unknown,
+  readReferencedFile: (path: string) => ReferencedFile,
+): ReferencedFiles {
   const texts = new Map<string, string>();
   const issues: Issue[] = [];
   const warnings: string[] = [];
   let fault: unknown = null;
   for (const wanted of wantedFiles(data)) {
     try {
-      const { text, isOpenToOthers } = readSideFile(wanted.file);
+      const { text, isWorldAccessible } = readReferencedFile(wanted.file);
       const problem = wanted.check(text);
       if (problem !== null) issues.push({ path: wanted.path, ...problem });
       texts.set(pathText(wanted.path), wanted.isSecret && !wanted.isPem ? text.trim() : text);
-      if (isOpenToOthers && wanted.isSecret) warnings.push(openText(wanted));
+      if (isWorldAccessible && wanted.isSecret) warnings.push(permissionWarning(wanted));
     } catch (error) {
       fault ??= error;
       const reason = errorMessage(error);
@@ -56,7 +59,7 @@ interface WantedFile {
 
 function wantedFiles(data: unknown): WantedFile[] {
   const groups = valueAt(data, ['groups']);
-  const places = Array.isArray(groups) ? groups.map((_, place) => place) : [];
+  const indexes = Array.isArray(groups) ? groups.map((_, index) => index) : [];
   return [
     wanted(data, ['monitor', 'secret_file'], checkSecret, { isSecret: true, isPem: false }),
     wanted(data, ['monitor', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
@@ -66,11 +69,11 @@ function wantedFiles(data: unknown): WantedFile[] {
     wanted(data, ['notifications', 'amqp', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
     wanted(data, ['notifications', 'webhook', 'secret_file'], checkPassword, { isSecret: true, isPem: false }),
     wanted(data, ['notifications', 'mail', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
-    ...places.flatMap((place) => [
-      wanted(data, ['groups', place, 'auth', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
-      wanted(data, ['groups', place, 'tls', 'ca_file'], checkPem, { isSecret: false, isPem: true }),
-      wanted(data, ['groups', place, 'tls', 'cert_file'], checkPem, { isSecret: false, isPem: true }),
-      wanted(data, ['groups', place, 'tls', 'key_file'], checkPem, { isSecret: true, isPem: true }),
+    ...indexes.flatMap((index) => [
+      wanted(data, ['groups', index, 'auth', 'password_file'], checkPassword, { isSecret: true, isPem: false }),
+      wanted(data, ['groups', index, 'tls', 'ca_file'], checkPem, { isSecret: false, isPem: true }),
+      wanted(data, ['groups', index, 'tls', 'cert_file'], checkPem, { isSecret: false, isPem: true }),
+      wanted(data, ['groups', index, 'tls', 'key_file'], checkPem, { isSecret: true, isPem: true }),
     ]),
   ].filter((file) => file !== null);
 }
@@ -102,11 +105,11 @@ function checkPem(text: string) {
   return { problem: 'names a file that is not PEM', hint: 'a file with a block that starts with -----BEGIN' };
 }
 
-function openText({ path, file }: WantedFile): string {
-  return `${pathText(path)}: every user of this host may read ${file}; run: ${closeToOthers(file)}`;
+function permissionWarning({ path, file }: WantedFile): string {
+  return `${pathText(path)}: every user of this host may read ${file}; run: ${restrictCommand(file)}`;
 }
 
 /** The shell command for a hint. The monitor does not own the file, but must still be able to read it. */
-export function closeToOthers(file: string): string {
+export function restrictCommand(file: string): string {
   return `chgrp quorate ${file} && chmod 640 ${file}`;
 }

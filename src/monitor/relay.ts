@@ -1,8 +1,8 @@
 import * as z from 'zod/mini';
-import { hostOf, type MonitorId, type ServerId } from '../../../sentinel/index.js';
-import type { Relay } from '../../engines/contract/engine-kind.js';
-import type { TopicMessage } from '../../net/peers/message-codec.js';
-import { within, type Timers } from '../../platform/timers.js';
+import { hostOf, type MonitorId, type ServerId } from '../../sentinel/index.js';
+import type { Relay } from '../engines/contract/engine-kind.js';
+import type { TopicMessage } from '../net/peers/message-codec.js';
+import { within, type Timers } from '../platform/timers.js';
 
 export interface RelaysOptions {
   readonly timers: Timers;
@@ -22,7 +22,7 @@ const bodySchema = z.object({ id: z.int(), answer: z.optional(z.unknown()) });
 
 /** Lets monitors probe a server through the monitor on its host. */
 export function createRelays({ timers, linkedIn, send }: RelaysOptions): Relays {
-  const answerers = new Map<string, () => Promise<unknown>>();
+  const handlers = new Map<string, () => Promise<unknown>>();
   const waiting = new Map<number, { readonly localMonitor: MonitorId; readonly resolve: (answer: unknown) => void }>();
   let lastId = 0;
   const ask = (group: string, server: ServerId, timeoutMs: number): Promise<unknown> => {
@@ -36,14 +36,14 @@ export function createRelays({ timers, linkedIn, send }: RelaysOptions): Relays 
   return {
     of: (group) => ({
       ask: (server, timeoutMs) => ask(group, server, timeoutMs),
-      serve: (answer) => void answerers.set(group, answer),
+      serve: (answer) => void handlers.set(group, answer),
     }),
     receive: (from, { group, topic, body }) => {
       const { id, answer } = (topic === 'probe' || topic === 'probed' ? bodySchema.safeParse(body).data : null) ?? {};
       if (id === undefined) return;
       if (topic === 'probe') {
         const reply = (state: unknown) => send(from, { group, topic: 'probed', body: { id, answer: state } });
-        void answerers.get(group)?.().then(reply);
+        void handlers.get(group)?.().then(reply);
       } else if (waiting.get(id)?.localMonitor === from) waiting.get(id)?.resolve(answer);
     },
   };

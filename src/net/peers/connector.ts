@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 import type { Address } from '../../platform/endpoint/host-port.js';
 import type { MonitorTls } from '../tls/monitor-tls.js';
 
-export interface CallerOptions {
+export interface ConnectorOptions {
   /** This monitor's address, from which peers expect it. */
   readonly localAddress: string;
   /** Null: links are not encrypted. */
@@ -10,17 +10,17 @@ export interface CallerOptions {
 }
 
 /** Opens connections to other monitors. */
-export interface Caller {
+export interface Connector {
   /** Begins a connection. */
   open(address: Address): Socket;
   /** Starts TLS. While TLS is being introduced, peers that do not speak it are called without it. */
   secure(socket: Socket, isPlain: boolean): Socket;
   /** Whether the link is not encrypted, but should be. */
-  lacksTls(isEncrypted: boolean): boolean;
+  needsTls(isEncrypted: boolean): boolean;
 }
 
 /** Opens no connection by itself. */
-export function createCaller({ localAddress, tls }: CallerOptions): Caller {
+export function createConnector({ localAddress, tls }: ConnectorOptions): Connector {
   return {
     open: ({ host, port }) => {
       // Peers keep places for the address that they know. Without this the system could choose another address of this
@@ -32,6 +32,6 @@ export function createCaller({ localAddress, tls }: CallerOptions): Caller {
       const settings = tls?.settings() ?? null;
       return tls?.call(socket, settings !== null && !(settings.acceptsPlain && isPlain)) ?? socket;
     },
-    lacksTls: (isEncrypted) => !isEncrypted && (tls?.settings() ?? null) !== null,
+    needsTls: (isEncrypted) => !isEncrypted && (tls?.settings() ?? null) !== null,
   };
 }

@@ -8,22 +8,22 @@ import {
   votersOf,
   type State,
   type GroupState,
-} from '../../../sentinel/index.js';
-import type { Engine } from '../../engines/contract/engine.js';
+} from '../../sentinel/index.js';
+import type { Engine } from '../engines/contract/engine.js';
 
 /** The function to call after each step. It tells the engine of the group at first, and whenever the group state or the lease has changed. */
-export function groupTeller(engine: Engine): (state: State) => void {
-  let told: GroupState | null | undefined;
+export function engineNotifier(engine: Engine): (state: State) => void {
+  let notified: GroupState | null | undefined;
   let wasWitness = false;
-  let toldTimeline: number | undefined;
+  let notifiedTimeline: number | undefined;
   return (state) => {
     const { groupState, highestTimeline } = state.record;
     const untilMs = holdsLease(state) ? leaseEndMs(state) : 0;
     engine.noteLease?.({ untilMs, hasGroupState: groupState !== null, mayHaveOpened: mayHaveOpened(state) });
     const detachment = detachmentHere(state);
-    if (groupState === told && wasWitness === (detachment !== null) && highestTimeline === toldTimeline) return;
-    toldTimeline = highestTimeline;
-    told = groupState;
+    if (groupState === notified && wasWitness === (detachment !== null) && highestTimeline === notifiedTimeline) return;
+    notifiedTimeline = highestTimeline;
+    notified = groupState;
     wasWitness = detachment !== null;
     const leaving = leavingServer(state);
     const master = groupState?.phase === 'stable' ? groupState.master : null;

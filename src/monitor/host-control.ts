@@ -1,19 +1,13 @@
 import { dirname, join } from 'node:path';
-import type { Change, GroupSnapshot, Input, Preview, PreviewedChange, ServerId } from '../../../sentinel/index.js';
-import {
-  ledObstacle,
-  localServers,
-  serversObstacle,
-  type HostDocument,
-  type HostGroupDocument,
-} from '../../api/host.js';
-import type { DrainClaim, HostControl } from '../../api/supervisor.js';
-import type { GroupConfig, MonitorConfig } from '../../config/config.js';
-import type { Steering } from '../../engines/contract/engine.js';
-import { engineOf } from '../../engines/registry.js';
-import { errorMessage } from '../../platform/errors.js';
-import { answerOf, type Answer } from '../../texts/refusals.js';
-import { isServing } from '../../api/group-status.js';
+import type { Change, GroupSnapshot, Input, Preview, PreviewedChange, ServerId } from '../../sentinel/index.js';
+import { ledObstacle, localServers, serversObstacle, type HostDocument, type HostGroupDocument } from '../api/host.js';
+import type { DrainClaim, HostControl } from '../api/supervisor.js';
+import type { GroupConfig, MonitorConfig } from '../config/config.js';
+import type { Steering } from '../engines/contract/engine.js';
+import { engineOf } from '../engines/registry.js';
+import { errorMessage } from '../platform/errors.js';
+import { answerOf, type Answer } from '../texts/refusals.js';
+import { isServing } from '../api/group-status.js';
 import { DrainRecord } from './drain-record.js';
 
 /** What is needed of a group that runs. */
@@ -25,28 +19,28 @@ export interface ControlledGroup {
   preview(change: PreviewedChange): Preview;
 }
 
-export interface HostSteeringOptions {
+export interface HostControllerOptions {
   readonly config: MonitorConfig;
   readonly groups: ReadonlyMap<string, ControlledGroup>;
   /** Gives a request to the core. */
-  readonly askCore: (group: string, change: Change) => Promise<Answer>;
+  readonly submitToCore: (group: string, change: Change) => Promise<Answer>;
 }
 
-const MOVE = { kind: 'failover', acceptLossBytes: 0 } as const;
+const SWITCHOVER = { kind: 'failover', acceptLossBytes: 0 } as const;
 
 /** Carries out what operators ask for: by the core where the monitors lead, and by the cluster's own means elsewhere. */
-export class HostSteering implements HostControl {
-  readonly #options: HostSteeringOptions;
+export class HostController implements HostControl {
+  readonly #options: HostControllerOptions;
   readonly #record: DrainRecord;
   readonly #busy = new Set<string>();
 
-  constructor(options: HostSteeringOptions) {
+  constructor(options: HostControllerOptions) {
     this.#options = options;
     this.#record = new DrainRecord(join(dirname(options.config.stateFile), 'drained'));
   }
 
   /** For groups that have just been started. */
-  tellGroups(): void {
+  notifyGroups(): void {
     const isDrained = this.#record.drain !== null;
     for (const group of this.#options.groups.values()) group.feed({ kind: 'drained', isDrained });
   }
@@ -55,12 +49,12 @@ export class HostSteering implements HostControl {
     const { stepDown, setOrder } = this.#options.groups.get(name)?.steering ?? {};
     if (change.kind === 'failover' && stepDown !== undefined) return this.#steer(name, stepDown);
     if (change.kind === 'order' && setOrder !== undefined) return this.#steer(name, () => setOrder(change.order));
-    return this.#options.askCore(name, change);
+    return this.#options.submitToCore(name, change);
   }
 
   check(): HostDocument {
     const { config } = this.#options;
-    const groups = config.groups.map((group) => this.#judge(group));
+    const groups = config.groups.map((group) => this.#evaluate(group));
     const is_safe = groups.every(({ leads, obstacle }) => !leads && obstacle === null);
     const { drain } = this.#record;
     return { monitor: config.monitor, is_drained: drain !== null, drain, is_safe, groups };
@@ -68,7 +62,7 @@ export class HostSteering implements HostControl {
 
   async mark(isDrained: boolean, claim: DrainClaim): Promise<void> {
     await (isDrained ? this.#record.begin(claim) : this.#record.end(claim));
-    this.tellGroups();
+    this.notifyGroups();
   }
 
   async drain(name: string, claim: DrainClaim): Promise<Answer> {
@@ -77,26 +71,26 @@ export class HostSteering implements HostControl {
     if (obstacle !== null) return { isDone: false, code: 'E_UNSAFE', text: obstacle };
     const group = this.#options.groups.get(name);
     // A member that leads nothing now could be elected at any moment.
-    if (group?.steering !== undefined) return this.#steerOwn(name, 'drain');
+    if (group?.steering !== undefined) return this.#steerLocal(name, 'drain');
     const isManual = this.#options.config.groups.some((each) => each.name === name && each.rejoin === 'manual');
     const snapshot = isManual ? group?.snapshot() : undefined;
-    const order = snapshot === undefined ? null : ownLast(snapshot);
+    const order = snapshot === undefined ? null : localLast(snapshot);
     if (snapshot === undefined || order === null) {
-      return leads ? this.#options.askCore(name, MOVE) : { isDone: true, text: NOTHING };
+      return leads ? this.#options.submitToCore(name, SWITCHOVER) : { isDone: true, text: NOTHING };
     }
     await this.#record.noteReorder({ group: name, before: [...snapshot.order], during: order });
-    return this.#options.askCore(name, { kind: 'order', order });
+    return this.#options.submitToCore(name, { kind: 'order', order });
   }
 
   async undrain(name: string, claim: DrainClaim): Promise<Answer> {
     this.#record.requireOwner(claim);
     const reorder = this.#record.reorderOf(name);
-    if (reorder === null) return this.#steerOwn(name, 'undrain');
+    if (reorder === null) return this.#steerLocal(name, 'undrain');
     const order = this.#options.groups.get(name)?.snapshot().order;
     if (order === undefined) return { isDone: false, code: 'E_BUSY', text: STARTING };
     // An order that an operator has set since then stays.
     if (order.join() !== reorder.during.join()) return { isDone: true, text: NOTHING };
-    return this.#options.askCore(name, { kind: 'order', order: reorder.before });
+    return this.#options.submitToCore(name, { kind: 'order', order: reorder.before });
   }
 
   rebalance(name: string): Promise<Answer> {
@@ -109,31 +103,32 @@ export class HostSteering implements HostControl {
     });
   }
 
-  #judge(config: GroupConfig): HostGroupDocument {
+  #evaluate(config: GroupConfig): HostGroupDocument {
     const named = { group: config.name, engine: config.engine };
     const group = this.#options.groups.get(config.name);
     if (group === undefined) return { ...named, leads: false, obstacle: STARTING };
     const snapshot = group.snapshot();
-    const own = localServers(snapshot).map(({ server }) => server);
-    const isMaster = own.some((server) => server === snapshot.master);
+    const local = localServers(snapshot).map(({ server }) => server);
+    const isMaster = local.some((server) => server === snapshot.master);
     if (!config.isWatched) {
-      const obstacle = ledObstacle(snapshot, minServers(config, snapshot)) ?? (isMaster ? whyNoMove(group) : null);
+      const obstacle =
+        ledObstacle(snapshot, minServers(config, snapshot)) ?? (isMaster ? switchoverObstacle(group) : null);
       return { ...named, leads: isMaster, obstacle };
     }
     const { steering } = group;
-    const [needed = null] = own.flatMap((server) => steering?.whyNeeded(server) ?? []);
+    const [needed = null] = local.flatMap((server) => steering?.whyNeeded(server) ?? []);
     const unsteered =
       isMaster && steering === undefined ? 'its master is on this host: move it with the tool of the cluster' : null;
     const obstacle = needed ?? unsteered ?? serversObstacle(snapshot, config.minWorking ?? 1);
-    return { ...named, leads: own.some((server) => steering?.leads(server) === true), obstacle };
+    return { ...named, leads: local.some((server) => steering?.leads(server) === true), obstacle };
   }
 
-  #steerOwn(name: string, verb: 'drain' | 'undrain'): Promise<Answer> {
+  #steerLocal(name: string, verb: 'drain' | 'undrain'): Promise<Answer> {
     const group = this.#options.groups.get(name);
-    const [own] = group === undefined ? [] : localServers(group.snapshot());
+    const [local] = group === undefined ? [] : localServers(group.snapshot());
     const steering = group?.steering;
-    if (own === undefined || steering === undefined) return Promise.resolve({ isDone: true, text: NOTHING });
-    return this.#steer(name, () => steering[verb](own.server));
+    if (local === undefined || steering === undefined) return Promise.resolve({ isDone: true, text: NOTHING });
+    return this.#steer(name, () => steering[verb](local.server));
   }
 
   async #steer(name: string, work: () => Promise<string>): Promise<Answer> {
@@ -172,16 +167,16 @@ function minServers(
 }
 
 /** As the first of the order it would count as failed after its restart. */
-function ownLast(snapshot: GroupSnapshot): ServerId[] | null {
+function localLast(snapshot: GroupSnapshot): ServerId[] | null {
   const { order, master, servers } = snapshot;
-  const own = localServers(snapshot).find(({ server }) => server === order[0])?.server;
-  const isWell = (server: string): boolean => servers.some((each) => each.server === server && isServing(each));
-  const rank = (server: string): number => (server === own ? 3 : server === master ? 0 : isWell(server) ? 1 : 2);
-  return own === undefined ? null : order.toSorted((a, b) => rank(a) - rank(b));
+  const local = localServers(snapshot).find(({ server }) => server === order[0])?.server;
+  const isHealthy = (server: string): boolean => servers.some((each) => each.server === server && isServing(each));
+  const rank = (server: string): number => (server === local ? 3 : server === master ? 0 : isHealthy(server) ? 1 : 2);
+  return local === undefined ? null : order.toSorted((a, b) => rank(a) - rank(b));
 }
 
-function whyNoMove(group: ControlledGroup): string | null {
-  const preview = group.preview(MOVE);
+function switchoverObstacle(group: ControlledGroup): string | null {
+  const preview = group.preview(SWITCHOVER);
   const answer = preview.kind === 'answered' ? answerOf(preview.outcome) : null;
   return answer === null || answer.isDone ? null : answer.text;
 }

@@ -7,14 +7,14 @@ import { isOwnAddress, type Interfaces } from '../platform/endpoint/own-address.
  * virtual addresses that may come here, and the watchdog device. Root writes the list before the monitor starts (conf/systemd/quorated.service),
  * so a faulty or hijacked monitor can harm nothing else.
  */
-export function allowanceOf({ address, groups }: MonitorConfig, interfaces: Interfaces | null): string {
+export function allowlistOf({ address, groups }: MonitorConfig, interfaces: Interfaces | null): string {
   const isHere = (host: string): boolean => host === address || isOwnAddress(host, interfaces);
   const lines = groups.flatMap(({ servers, isWatched, addressMode, virtualAddresses, watchdogDevice }) => {
-    const own = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
-    const moved = own.length > 0 && addressMode === 'quorate' ? virtualAddresses : [];
+    const local = isWatched ? [] : servers.filter((server) => isHere(splitAddress(server).host));
+    const moved = local.length > 0 && addressMode === 'quorate' ? virtualAddresses : [];
     return [
-      ...own.map((server) => `server ${server}`),
-      ...(own.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
+      ...local.map((server) => `server ${server}`),
+      ...(local.length > 0 && watchdogDevice !== undefined ? [`device ${watchdogDevice}`] : []),
       ...moved.map(({ interfaceName, address: ip, prefix }) => `address ${interfaceName} ${ip}/${prefix}`),
     ];
   });

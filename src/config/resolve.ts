@@ -4,14 +4,19 @@ import { joinAddress, type GivenAddress } from '../platform/endpoint/host-port.j
 import type { Auth, Tls } from '../engines/contract/engine-kind.js';
 import { engineOf } from '../engines/registry.js';
 import { parseSecrets } from '../platform/secrets.js';
-import type { GroupConfig, MonitorConfig } from './config.js';
+import type {
+  GroupConfig,
+  MonitorConfig,
+  NotificationConfig,
+  KeepalivedConfig,
+  KeepalivedFileConfig,
+  KeepalivedMail,
+} from './config.js';
 import type { ConfigTree } from './file/schema.js';
-import { settleKeepalived, settleKeepalivedFile } from './keepalived-settle.js';
-import { settleNotifications } from './notifications.js';
 import { warningsAbout } from './warnings.js';
 
 /** What comes from outside the file itself. */
-export interface OutsideValues {
+export interface ExternalValues {
   readonly hostName: string;
   /** Contents of the files that the configuration names, by key. */
   readonly texts: ReadonlyMap<string, string>;
@@ -21,14 +26,14 @@ export interface OutsideValues {
 /**
  * Turns a checked file into the monitor's configuration: ids, defaults that depend on other keys, contents of files.
  */
-export function settle(tree: ConfigTree, outside: OutsideValues): MonitorConfig {
+export function resolveConfig(tree: ConfigTree, external: ExternalValues): MonitorConfig {
   const { monitor } = tree;
   const id = (peer: GivenAddress) => monitorId(joinAddress(peer.host, peer.port ?? monitor.resp_port));
   const self = id({ host: monitor.address, port: null });
   // The file may be the same on all hosts; then its peers include this monitor.
   const peers = monitor.peers.map(id).filter((peer) => peer !== self);
   const config = {
-    name: monitor.name ?? outside.hostName,
+    name: monitor.name ?? external.hostName,
     address: monitor.address,
     monitor: self,
     respPort: monitor.resp_port,
@@ -42,21 +47,21 @@ export function settle(tree: ConfigTree, outside: OutsideValues): MonitorConfig 
       keepMs: monitor.lost_and_found.retention,
       maxBytes: monitor.lost_and_found.max_bytes,
     },
-    keepalived: settleKeepalivedFile(tree),
-    notifications: settleNotifications(tree, outside.texts),
+    keepalived: resolveKeepalivedFile(tree),
+    notifications: resolveNotifications(tree, external.texts),
     peers,
-    secrets: parseSecrets(outside.texts.get('monitor.secret_file') ?? ''),
-    tls: settleMonitorTls(tree, outside.texts),
-    password: monitor.password ?? outside.texts.get('monitor.password_file') ?? null,
+    secrets: parseSecrets(external.texts.get('monitor.secret_file') ?? ''),
+    tls: resolveMonitorTls(tree, external.texts),
+    password: monitor.password ?? external.texts.get('monitor.password_file') ?? null,
     logLevel: monitor.log_level,
-    groups: tree.groups.map((group, place) =>
-      settleGroup(group, { voters: [self, ...peers], texts: textsUnder(outside.texts, place), monitor }),
+    groups: tree.groups.map((group, index) =>
+      resolveGroup(group, { voters: [self, ...peers], texts: textsUnder(external.texts, index), monitor }),
     ),
   };
-  return { ...config, warnings: [...outside.warnings, ...warningsAbout(config)] };
+  return { ...config, warnings: [...external.warnings, ...warningsAbout(config)] };
 }
 
-function settleMonitorTls({ monitor }: ConfigTree, texts: OutsideValues['texts']): MonitorConfig['tls'] {
+function resolveMonitorTls({ monitor }: ConfigTree, texts: ExternalValues['texts']): MonitorConfig['tls'] {
   const [cert, key] = ['cert_file', 'key_file'].map((name) => texts.get(`monitor.tls.${name}`));
   if (monitor.tls === undefined || cert === undefined || key === undefined) return null;
   return { cert, key, acceptsPlain: monitor.tls.plaintext === 'accept' };
@@ -67,16 +72,16 @@ type GroupTree = ConfigTree['groups'][number];
 /** Looks up the content of a file by its key inside one group. */
 type TextOf = (key: string) => string | null;
 
-function textsUnder(texts: OutsideValues['texts'], place: number): TextOf {
-  return (key) => texts.get(`groups[${place}].${key}`) ?? null;
+function textsUnder(texts: ExternalValues['texts'], index: number): TextOf {
+  return (key) => texts.get(`groups[${index}].${key}`) ?? null;
 }
 
-function settleGroup(
+function resolveGroup(
   group: GroupTree,
-  around: { voters: readonly MonitorId[]; texts: TextOf; monitor: ConfigTree['monitor'] },
+  context: { voters: readonly MonitorId[]; texts: TextOf; monitor: ConfigTree['monitor'] },
 ): GroupConfig {
-  const { voters } = around;
-  const watchdogDevice = around.monitor.watchdog_device;
+  const { voters } = context;
+  const watchdogDevice = context.monitor.watchdog_device;
   const kind = engineOf(group.engine);
   const isWatched = kind.elects === 'servers' || group.watch_only;
   const led = kind.elects === 'monitors' ? kind : null;
@@ -98,8 +103,8 @@ function settleGroup(
     actionTimeoutMs: group.action_timeout ?? led?.actionTimeoutMs ?? 1000,
     ...(led?.acknowledgements === undefined ? {} : { acknowledgements: led.acknowledgements(engineKeys) }),
     ...(led?.localProbeFactor === undefined ? {} : { localProbeFactor: led.localProbeFactor }),
-    ...ownRulesOf(group, engineKeys),
-    lease: isWatched ? null : settleLease(group, kind.unfenceableMs(engineKeys)),
+    ...optionalSettings(group, engineKeys),
+    lease: isWatched ? null : resolveLease(group, kind.unfenceableMs(engineKeys)),
     // A program without data stops by itself when its lease ends.
     ...(!isWatched && led?.hasData === true && group.watchdog ? { hasWatchdog: true } : {}),
     ...(!isWatched && group.watchdog && watchdogDevice !== undefined ? { watchdogDevice } : {}),
@@ -111,11 +116,11 @@ function settleGroup(
     addressMode: group.address_mode,
     virtualAddressConflict: group.address_conflict,
     addressHooks: group.address_hooks ?? null,
-    keepalived: settleKeepalived(group),
+    keepalived: resolveKeepalived(group),
     minHealthyReplicas: group.min_healthy_replicas ?? null,
     parallelSyncs: group.parallel_syncs ?? group.servers.length,
-    auth: settleAuth(group, around.texts),
-    tls: settleTls(group, around.texts),
+    auth: resolveAuth(group, context.texts),
+    tls: resolveTls(group, context.texts),
   };
 }
 
@@ -124,7 +129,7 @@ function serverIdsOf(listed: GroupTree['servers'], defaultPort: number): GroupCo
 }
 
 /** What most groups do not have. */
-function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Partial<GroupConfig> {
+function optionalSettings(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Partial<GroupConfig> {
   const kind = engineOf(group.engine);
   const neverPromoted = serverIdsOf(group.never_promote, kind.defaultPort);
   const { confirm_delay, rejoin, depends_on, labels, servers, power_fence: power } = group;
@@ -146,22 +151,68 @@ function ownRulesOf(group: GroupTree, engineKeys: GroupConfig['engineKeys']): Pa
 }
 
 /** The margin covers clocks that run at different rates: a tenth, but at least the time that a message may take. */
-function settleLease({ down_after, lease }: GroupTree, unfenceableMs: number): LeaseLength {
+function resolveLease({ down_after, lease }: GroupTree, unfenceableMs: number): LeaseLength {
   const lengthMs = lease ?? Math.max(500, down_after);
   return { lengthMs, marginMs: Math.max(100, lengthMs / 10), unfenceableMs };
 }
 
-function settleAuth({ auth }: GroupTree, textOf: TextOf): Auth | null {
+function resolveAuth({ auth }: GroupTree, textOf: TextOf): Auth | null {
   if (auth === undefined) return null;
   return { user: auth.user ?? null, password: auth.password ?? textOf('auth.password_file') };
 }
 
-function settleTls({ tls }: GroupTree, textOf: TextOf): Tls | null {
+function resolveTls({ tls }: GroupTree, textOf: TextOf): Tls | null {
   if (tls === undefined) return null;
   return {
     ca: textOf('tls.ca_file'),
     cert: textOf('tls.cert_file'),
     key: textOf('tls.key_file'),
     isVerified: tls.verify,
+  };
+}
+
+type MailTree = NonNullable<ConfigTree['monitor']['keepalived']['mail']>;
+
+/** The keepalived settings for all groups; null when no group uses keepalived for its addresses. */
+function resolveKeepalivedFile({ monitor, groups }: ConfigTree): KeepalivedFileConfig | null {
+  if (!groups.some(usesKeepalived)) return null;
+  const { config_file, pid_file, notify_command, notify_user, mail } = monitor.keepalived;
+  return {
+    configFile: config_file,
+    pidFile: pid_file,
+    notify: notify_command === undefined ? null : { command: notify_command, user: notify_user },
+    mail: mail === undefined ? null : resolveMail(mail),
+  };
+}
+
+function resolveMail({ timeout, ...mail }: MailTree): KeepalivedMail {
+  return { ...mail, timeoutSeconds: timeout / 1000 };
+}
+
+/** The keepalived settings of one group. */
+function resolveKeepalived({ name, keepalived }: GroupTree): KeepalivedConfig | null {
+  if (keepalived === undefined) return null;
+  return {
+    virtualRouterId: keepalived.virtual_router_id,
+    trackFile: keepalived.track_file ?? `/run/quorate/${name}.hold`,
+    advertMs: keepalived.advert_interval,
+    password: keepalived.password ?? null,
+  };
+}
+
+function usesKeepalived({ address_mode, virtual_addresses }: GroupTree): boolean {
+  return address_mode === 'keepalived' && virtual_addresses.length > 0;
+}
+
+/** `texts` has the contents of the files that the configuration names. */
+function resolveNotifications({ notifications }: ConfigTree, texts: ReadonlyMap<string, string>): NotificationConfig {
+  const { amqp, webhook, mail, program, syslog } = notifications;
+  const textOf = (key: string): string | null => texts.get(`notifications.${key}`) ?? null;
+  return {
+    amqp: amqp === undefined ? null : { ...amqp, password: textOf('amqp.password_file') },
+    webhook: webhook === undefined ? null : { ...webhook, secret: textOf('webhook.secret_file') },
+    mail: mail === undefined ? null : { ...mail, password: textOf('mail.password_file') },
+    program: program ?? null,
+    syslog: syslog ?? null,
   };
 }

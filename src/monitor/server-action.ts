@@ -1,12 +1,12 @@
-import type { Action, ActionResult, Effect } from '../../../sentinel/index.js';
-import type { EngineServer } from '../../engines/contract/engine.js';
-import type { Fencer } from '../../host/fence/fencer.js';
-import type { PowerFence } from '../../host/fence/power-fence.js';
-import type { LostAndFound } from '../../host/lost-and-found/lost-and-found.js';
+import type { Action, ActionResult, Effect } from '../../sentinel/index.js';
+import type { EngineServer } from '../engines/contract/engine.js';
+import type { Fencer } from '../host/fence/fencer.js';
+import type { PowerFence } from '../host/fence/power-fence.js';
+import type { LostAndFound } from '../host/lost-and-found/lost-and-found.js';
 import { gatherWrites, type Gathering } from './gather-writes.js';
 
 /** With what a group acts on one of its servers. */
-export interface ActionTools extends Omit<Gathering, 'witnesses'> {
+export interface ActionDependencies extends Omit<Gathering, 'witnesses'> {
   readonly server: EngineServer;
   /** How long the action may take, in ms. */
   readonly timeoutMs: number;
@@ -22,11 +22,14 @@ export interface ActionTools extends Omit<Gathering, 'witnesses'> {
 }
 
 /** Carries out what the core wants of a server; never rejects. */
-export function actOnServer(effect: Extract<Effect, { kind: Action }>, tools: ActionTools): Promise<ActionResult> {
-  const { server, timeoutMs, fencer } = tools;
+export function actOnServer(
+  effect: Extract<Effect, { kind: Action }>,
+  dependencies: ActionDependencies,
+): Promise<ActionResult> {
+  const { server, timeoutMs, fencer } = dependencies;
   switch (effect.kind) {
     case 'promote':
-      return promote(effect, tools);
+      return promote(effect, dependencies);
     case 'fence':
       return fencer?.fence(effect.server, effect) ?? NO_FENCER;
     case 'unfence':
@@ -38,9 +41,9 @@ export function actOnServer(effect: Extract<Effect, { kind: Action }>, tools: Ac
         timeoutMs,
       });
     case 'saveDivergedWrites':
-      return saveDivergedWrites(effect, tools);
+      return saveDivergedWrites(effect, dependencies);
     case 'powerOff':
-      return tools.powerFence?.powerOff(effect.server) ?? NO_FENCER;
+      return dependencies.powerFence?.powerOff(effect.server) ?? NO_FENCER;
     case 'hold':
       return server.hold(effect.timeoutMs, timeoutMs);
     case 'resume':
@@ -50,20 +53,21 @@ export function actOnServer(effect: Extract<Effect, { kind: Action }>, tools: Ac
 
 async function promote(
   { opens, isReturn, witnesses = 0 }: Extract<Effect, { kind: 'promote' }>,
-  tools: ActionTools,
+  dependencies: ActionDependencies,
 ): Promise<ActionResult> {
-  const { server, timeoutMs, fencer } = tools;
-  const lack = witnesses === 0 ? null : await gatherWrites({ ...tools, witnesses, timeoutMs: timeoutMs / 2 });
-  if (lack !== null) return { isDone: false, reason: lack };
+  const { server, timeoutMs, fencer } = dependencies;
+  const shortfall =
+    witnesses === 0 ? null : await gatherWrites({ ...dependencies, witnesses, timeoutMs: timeoutMs / 2 });
+  if (shortfall !== null) return { isDone: false, reason: shortfall };
   if (fencer === null) return server.promote({ timeoutMs, opens: true, isReturn });
   return server.promote({ timeoutMs, opens, isReturn });
 }
 
 function saveDivergedWrites(
   { master, reference }: Extract<Effect, { kind: 'saveDivergedWrites' }>,
-  { server, fencer, lostAndFound, fenceTimeoutMs, onSaveProgress }: ActionTools,
+  { server, fencer, lostAndFound, fenceTimeoutMs, onSaveProgress }: ActionDependencies,
 ): Promise<ActionResult> {
-  if (lostAndFound === null) return NOTHING_KEPT;
+  if (lostAndFound === null) return NOTHING_SAVED;
   const isBlocked = fencer?.isBlocked(server.server) === true;
   return lostAndFound.keep({ server, master, reference, isBlocked, fenceTimeoutMs, onProgress: onSaveProgress });
 }
@@ -72,4 +76,4 @@ function saveDivergedWrites(
 const NO_FENCER = Promise.resolve({ isDone: false, reason: 'leases are off' } as const);
 
 /** Nobody keeps histories where leases are off, and the core does not ask for it there. */
-const NOTHING_KEPT = Promise.resolve({ isDone: true, position: null } as const);
+const NOTHING_SAVED = Promise.resolve({ isDone: true, position: null } as const);

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { monitorId } from '../../../sentinel/index.js';
-import { createDoubleIdentities } from '../../../src/monitor/double-identity.js';
+import { createDuplicateIdentities } from '../../../src/monitor/duplicate-identity.js';
 import { noteText } from '../../../src/texts/notes.js';
 import { sampleSnapshot } from '../../kit/monitor/sample-snapshot.js';
 import { createManualTimers } from '../../kit/manual-timers.js';
@@ -10,7 +10,7 @@ describe('two processes that run as the same monitor', () => {
     const timers = createManualTimers();
     const logged: string[] = [];
     const log = { warn: (_fields: object, text: string) => void logged.push(text) };
-    const doubles = createDoubleIdentities({ log, timers });
+    const doubles = createDuplicateIdentities({ log, timers });
     const snapshot = sampleSnapshot();
     const [first] = snapshot.monitors;
     if (first === undefined) throw new Error('the sample has no monitor');

@@ -5,7 +5,7 @@ import type { Timers } from '../platform/timers.js';
 /**
  * Notes about monitors that run twice under one identity. Their votes count as one: an epoch could have two leaders.
  */
-export interface DoubleIdentities {
+export interface DuplicateIdentities {
   /** Processes of these names both speak as the monitor. */
   found(monitor: MonitorId, names: readonly string[]): void;
   /** The snapshot, with a note for each such monitor of the group. */
@@ -16,17 +16,23 @@ export interface DoubleIdentities {
 const NOTE_MS = 30_000;
 
 /** Knows of none at first. */
-export function createDoubleIdentities({ log, timers }: { log: Pick<Log, 'warn'>; timers: Timers }): DoubleIdentities {
+export function createDuplicateIdentities({
+  log,
+  timers,
+}: {
+  log: Pick<Log, 'warn'>;
+  timers: Timers;
+}): DuplicateIdentities {
   const notes = new Map<MonitorId, { readonly note: Note; readonly untilMs: number }>();
-  const isStanding = (monitor: MonitorId): boolean => (notes.get(monitor)?.untilMs ?? 0) > timers.nowMs();
+  const isActive = (monitor: MonitorId): boolean => (notes.get(monitor)?.untilMs ?? 0) > timers.nowMs();
   return {
     found: (monitor, names) => {
-      if (!isStanding(monitor)) log.warn({ peer: monitor, names }, 'two processes run under one identity');
+      if (!isActive(monitor)) log.warn({ peer: monitor, names }, 'two processes run under one identity');
       notes.set(monitor, { note: { kind: 'duplicateIdentity', monitor, names }, untilMs: timers.nowMs() + NOTE_MS });
     },
     addTo: (snapshot) => {
       if (notes.size === 0) return snapshot;
-      const own = snapshot.monitors.filter(({ monitor }) => isStanding(monitor));
+      const own = snapshot.monitors.filter(({ monitor }) => isActive(monitor));
       return {
         ...snapshot,
         notes: [...snapshot.notes, ...own.flatMap(({ monitor }) => notes.get(monitor)?.note ?? [])],

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import type { Outcome } from '../../../sentinel/index.js';
-import type { Cancel, Timers } from '../../platform/timers.js';
+import type { Outcome } from '../../sentinel/index.js';
+import type { Cancel, Timers } from '../platform/timers.js';
 
 /** Longer than the core itself waits: only a defect or a stopped group can exceed this limit. */
 const TIMEOUT_MS = 55_000;

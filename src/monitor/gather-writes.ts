@@ -1,7 +1,7 @@
-import { forkOf, type Position, type ServerId, type ServerReport } from '../../../sentinel/index.js';
-import type { EngineServer } from '../../engines/contract/engine.js';
-import { createMutex } from '../../platform/mutex.js';
-import { pause, type Timers } from '../../platform/timers.js';
+import { forkOf, type Position, type ServerId, type ServerReport } from '../../sentinel/index.js';
+import type { EngineServer } from '../engines/contract/engine.js';
+import { createMutex } from '../platform/mutex.js';
+import { pause, type Timers } from '../platform/timers.js';
 
 /** A successor, and the servers that may have acknowledged writes which it lacks. */
 export interface Gathering {
@@ -39,13 +39,13 @@ export function gatherWrites(gathering: Gathering): Promise<string | null> {
         if (covered >= witnesses) resolve(null);
       });
     });
-    const lack = () =>
-      `${server.server} may lack acknowledged writes: it has those of ${covered} other servers, not of ${witnesses}. Only servers whose monitor and agent run can be compared`;
-    void Promise.all(asked).then(() => resolve(lack()));
+    const shortfall = () =>
+      `${server.server} may shortfall acknowledged writes: it has those of ${covered} other servers, not of ${witnesses}. Only servers whose monitor and agent run can be compared`;
+    void Promise.all(asked).then(() => resolve(shortfall()));
   });
 }
 
-const LOOK_MS = 5;
+const POLL_MS = 5;
 
 /** Waits until the server cannot acknowledge a write beyond its position. Null if it has none, or time is up. */
 async function finalPositionOf(
@@ -59,7 +59,7 @@ async function finalPositionOf(
     if (report === null || report.position === null) return null;
     const isStopped = other.server === master && (report.role === 'replica' || report.isFenced === true);
     if (wasFenced || isStopped || report.detachedInEpoch === epoch) return report.position;
-    await pause(timers, LOOK_MS);
+    await pause(timers, POLL_MS);
   }
   return null;
 }
@@ -81,7 +81,7 @@ async function cover(gathering: Gathering, { other, position, untilMs }: Witness
     if (report?.upstream?.master === master && isLeftBehind(position, own, highWaterMark)) return true;
     const standing = standingOf(own, position, highWaterMark);
     if (standing !== 'behind') return standing === 'covers';
-    if (isFollowing) await pause(timers, LOOK_MS);
+    if (isFollowing) await pause(timers, POLL_MS);
     else await server.follow(other.server, { keepsClients: true, isSuccessor: true, timeoutMs: leftMs() });
   }
   return false;

@@ -3,14 +3,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import * as z from 'zod/mini';
-import type { DrainDocument } from '../../api/host.js';
-import type { DrainClaim } from '../../api/supervisor.js';
-import { AppError } from '../../platform/errors.js';
-import { DurableFile } from '../../platform/files/durable-file.js';
-import { nodeFileSystem } from '../../platform/files/file-system.js';
-import { createMutex } from '../../platform/mutex.js';
-import { listSchema, serverSchema } from '../../platform/values/schemas.js';
-import { drainText } from '../../texts/maintenance-text.js';
+import type { DrainDocument } from '../api/host.js';
+import type { DrainClaim } from '../api/supervisor.js';
+import { AppError } from '../platform/errors.js';
+import { DurableFile } from '../platform/files/durable-file.js';
+import { nodeFileSystem } from '../platform/files/file-system.js';
+import { createMutex } from '../platform/mutex.js';
+import { listSchema, serverSchema } from '../platform/values/schemas.js';
+import { drainText } from '../texts/maintenance-text.js';
 
 const reorderSchema = z.object({
   group: z.string(),
