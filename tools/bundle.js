@@ -31,6 +31,16 @@ const leaveOutLargeCommands = (bundler) =>
     return { path: `../programs/${flat(module)}.js`, external: true };
   });
 
+// Compiling the Unicode patterns of fast-string-width slows down startup, and ASCII text does not need them. esbuild
+// initializes a module that is loaded with require() on first use.
+const deferStringWidth = (bundler) => {
+  bundler.onResolve({ filter: /^fast-string-width$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'lazy' }));
+  bundler.onLoad({ filter: /./, namespace: 'lazy' }, ({ path }) => ({
+    contents: `export default (text) => /^[ -~]*$/.test(text) ? text.length : require('${path}').default(text);`,
+    resolveDir: '.',
+  }));
+};
+
 await build({
   ...COMMON,
   entryPoints: ['dist/src/cli/main.js'],
@@ -42,7 +52,10 @@ await build({
   minifySyntax: true,
   lineLimit: 200,
   external: [ERRORS, './dist/src/api/signature.js', './dist/src/cli/commands/simulate/*'],
-  plugins: [{ name: 'large commands', setup: leaveOutLargeCommands }],
+  plugins: [
+    { name: 'large commands', setup: leaveOutLargeCommands },
+    { name: 'lazy string width', setup: deferStringWidth },
+  ],
 });
 
 const programs = ['main/quorated.js', 'main/quorate-postgres.js', 'main/quorate-allow.js', ...largeCommands];
