@@ -1,5 +1,5 @@
-# Three equal nodes that all work: a web interface, a core behind it, RabbitMQ and MongoDB.
-# The same file goes on every host. docs/guides/active-active.md
+# Three active-active nodes: a web interface, a core behind it, RabbitMQ and MongoDB.
+# Use the same file on every host. See docs/guides/active-active.md
 monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
   secret_file: /etc/quorate/secret

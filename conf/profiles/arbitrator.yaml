@@ -1,5 +1,5 @@
 # A master, a slave, and an arbitrator (10.0.0.7) that only votes. The slave takes over after a minute, and the master
-# comes back only by ts rejoin. The same file goes on every host. docs/guides/arbitrator.md
+# returns only after ts rejoin. Use the same file on every host. See docs/guides/arbitrator.md
 monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
   secret_file: /etc/quorate/secret
@@ -8,6 +8,6 @@ groups:
     engine: app
     servers: [10.0.0.5:443, 10.0.0.6:443]
     confirm_delay: 60s
-    lease: 60s # a master that is cut off goes on working while nobody could take its place
+    lease: 60s # a partitioned master keeps working while no takeover is possible
     rejoin: manual
     labels: { master: master, replica: slave, ok: ACTIVE, inactive: INACTIVE, failed: FAILED, takeover: TAKEOVER }

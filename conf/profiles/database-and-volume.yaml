@@ -1,5 +1,5 @@
 # Web servers behind a balancer, PostgreSQL, and a pair of shared volumes. Database and volume each have an address.
-# The same file goes on every host. docs/guides/postgresql.md, docs/guides/commands.md
+# Use the same file on every host. See docs/guides/postgresql.md, docs/guides/commands.md
 monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
   secret_file: /etc/quorate/secret

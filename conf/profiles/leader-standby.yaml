@@ -1,5 +1,5 @@
 # A monitoring system whose roles each have a leader and a standby. Start each program with ts run.
-# The same file goes on every host. docs/guides/applications.md
+# Use the same file on every host. See docs/guides/applications.md
 monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
   secret_file: /etc/quorate/secret

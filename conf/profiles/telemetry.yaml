@@ -1,5 +1,5 @@
-# Three telemetry servers with Redis: one master, and an address that follows it.
-# The same file goes on every host. docs/start/install.md
+# Three telemetry servers with Redis: one master, and a virtual address that follows it.
+# Use the same file on every host. See docs/start/install.md
 monitor:
   peers: [10.0.0.5, 10.0.0.6, 10.0.0.7]
   secret_file: /etc/quorate/secret
