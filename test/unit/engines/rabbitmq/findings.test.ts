@@ -30,7 +30,7 @@ describe('the findings in a cluster of RabbitMQ', () => {
   const rows: readonly [what: string, queue: Partial<Queue>, found: RegExp, isNeeded: boolean][] = [
     ['a quorum queue on three nodes', QUORUM, /^$/, false],
     ['a quorum queue with two of three', { ...QUORUM, online: ['a', 'b'] }, /stop if one more node fails/, true],
-    ['a quorum queue with one of three', { ...QUORUM, online: ['a'] }, /do not work/, true],
+    ['a quorum queue with one of three', { ...QUORUM, online: ['a'] }, /are unavailable/, true],
     ['a classic queue', {}, /stop if one more node fails/, true],
     ['a queue that need not survive', { name: 'scratch' }, /^$/, false],
     ['an exclusive queue', { exclusive: true }, /^$/, false],
