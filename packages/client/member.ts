@@ -19,7 +19,7 @@ export interface MemberOptions {
   /** Stop that work. In a switchover the next leader waits for this, at most until the lease expires. */
   readonly onStandby?: () => Promise<void> | void;
   /** Called after each response from the monitor, which may have extended the lease. */
-  readonly onAnswer?: () => void;
+  readonly onResponse?: () => void;
   /** Called when the monitor is unreachable. The member keeps retrying, and leads until its lease expires. */
   readonly onProblem?: (error: unknown) => void;
   /** Whether the program is serving in its current role. If not, its status is `not ready`. Default: true. */
@@ -116,7 +116,7 @@ export class Member {
         this.#options.onLeader?.(token);
       }
     }
-    this.#options.onAnswer?.();
+    this.#options.onResponse?.();
   }
 
   #stop(): Promise<void> {

@@ -67,7 +67,7 @@ export class Wrapper {
       isReady: options.health === undefined ? undefined : () => this.#isReady(),
       onLeader: (token) => this.#lead(token),
       onStandby: () => this.#standBy(),
-      onAnswer: () => this.#onAnswer(),
+      onResponse: () => this.#onResponse(),
       onProblem: (error) => {
         if (this.#problem === '') options.say((this.#problem = `waiting for the local monitor: ${String(error)}`));
       },
@@ -93,7 +93,7 @@ export class Wrapper {
     }
   }
 
-  #onAnswer(): void {
+  #onResponse(): void {
     const { kind } = this.#options.mode;
     this.#problem = '';
     if (this.#isStopping || this.#done.signal.aborted) return;
