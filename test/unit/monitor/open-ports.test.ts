@@ -100,8 +100,8 @@ describe('the ports of a monitor', () => {
         '127.0.83.3   ?             ?             ?',
       ]);
       expect(check.stdout)
-        .to.match(/^COULD NOT VERIFY  127\.0\.83\.3 +not checked: nothing listens there/m)
-        .and.to.match(/^PASS              127\.0\.83\.1, 127\.0\.83\.2  the same secret$/m);
+        .to.match(/^COULD NOT VERIFY  127\.0\.83\.3 +not checked: connection refused/m)
+        .and.to.match(/^PASS              127\.0\.83\.1, 127\.0\.83\.2  secrets match$/m);
 
       const report = await ts(['report', '--config', file]);
       expect(report.exitCode).to.equal(1);
