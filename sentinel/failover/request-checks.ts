@@ -155,7 +155,7 @@ export function expireRequests(state: State): void {
   for (const [id, request] of state.requests) {
     request.deadlineMs = Math.max(request.deadlineMs, request.sinceMs + requestTimeoutMs(state));
     if (request.to !== null && state.peers.get(request.to)?.isLinked !== true) {
-      answer(state, id, request.from, { kind: 'coordinatorLost', carrier: request.to });
+      answer(state, id, request.from, { kind: 'coordinatorLost', coordinator: request.to });
     } else if (state.now >= request.deadlineMs) {
       answer(state, id, request.from, whyLate(state, request));
     }
@@ -170,7 +170,7 @@ function whyLate(state: State, { to }: PendingRequest): Outcome {
   const { self } = state.config;
   const master = state.record.groupState?.master;
   const localMonitor = master === undefined ? null : localMonitorOf(state, master);
-  if (to !== null) return { kind: 'coordinatorTimeout', carrier: to };
+  if (to !== null) return { kind: 'coordinatorTimeout', coordinator: to };
   if (localMonitor === null || isPresent(state, localMonitor)) return { kind: 'late' };
   return { kind: 'localMonitorSilent', localMonitor, by: self };
 }

@@ -214,8 +214,8 @@ export type NotReady =
 export type Late =
   | { readonly kind: 'late' }
   /** `carrier`: the monitor that the request was handed to. */
-  | { readonly kind: 'coordinatorTimeout'; readonly carrier: MonitorId }
-  | { readonly kind: 'coordinatorLost'; readonly carrier: MonitorId }
+  | { readonly kind: 'coordinatorTimeout'; readonly coordinator: MonitorId }
+  | { readonly kind: 'coordinatorLost'; readonly coordinator: MonitorId }
   /** `by` cannot hear the monitor beside the master, so it was not elected. */
   | { readonly kind: 'localMonitorSilent'; readonly localMonitor: MonitorId; readonly by: MonitorId }
   /** The old master did not get its role back in time. */

@@ -73,8 +73,8 @@ export function reachDocument({ server, views }: ServerSnapshot, self: MonitorId
   return { server, ...(isSilent ? SILENT : { problem: null, hint: null }) };
 }
 
-const SILENT = { problem: 'does not answer', hint: 'let its port through every firewall, and see whether it hangs' };
-const REFUSED = { problem: 'nothing listens there', hint: 'start the server, and let it listen at this address' };
+const SILENT = { problem: 'not responding', hint: 'check that no firewall blocks its port and that it is not hung' };
+const REFUSED = { problem: 'connection refused', hint: 'start the server, and check that it listens on this address' };
 
 /** A problem of a monitor's host or configuration, and what to do. */
 const findingDocumentSchema = documentSchema(() => ({

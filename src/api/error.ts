@@ -22,17 +22,17 @@ export interface ErrorAnswer {
 export function errorAnswer(error: unknown): ErrorAnswer {
   if (error instanceof AppError) return answer(STATUS[error.code] ?? 500, error.code, error.message, error.hint);
   const status = clientStatus(error);
-  if (status === null) return answer(500, 'E_INTERNAL', 'this request failed inside the monitor', INTERNAL_HINT);
-  return answer(status, 'E_USAGE', CLIENT_MESSAGES[status] ?? 'the request cannot be read', CLIENT_HINT);
+  if (status === null) return answer(500, 'E_INTERNAL', 'internal error', INTERNAL_HINT);
+  return answer(status, 'E_USAGE', CLIENT_MESSAGES[status] ?? 'malformed request', CLIENT_HINT);
 }
 
-const INTERNAL_HINT = "The monitor's log has the cause.";
+const INTERNAL_HINT = "See the monitor's log for the cause.";
 const CLIENT_HINT = 'Send a JSON object of at most 64 KiB with Content-Type: application/json.';
 
 const CLIENT_MESSAGES: Readonly<Record<number, string>> = {
-  400: 'the request is not valid',
+  400: 'invalid request',
   413: 'the body is larger than 64 KiB',
-  415: 'the encoding of the body is not supported',
+  415: 'unsupported body encoding',
 };
 
 const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {

@@ -58,14 +58,14 @@ export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixM
   const { from, user, request, given, outcome, text = outcome, durationMs } = entry;
   const { group, epoch, version, self, master } = snapshot;
   const { host } = splitAddress(from);
-  const operator = user === undefined ? `somebody on ${host}` : `${user} on ${host}`;
+  const operator = user === undefined ? `an unknown user on ${host}` : `${user} on ${host}`;
   const result = outcome === 'done' ? outcome : `${outcome === 'failed' ? outcome : 'refused'}, ${text}`;
   return {
     id: [group, epoch, version, 'request', self, atUnixMs, from].join('/'),
     group,
     event: 'request',
     at: isoTime(atUnixMs),
-    text: printable(`${operator} asked for ${requestText(request, given, splitAddress(self).host)}: ${result}`),
+    text: printable(`${operator} requested ${requestText(request, given, splitAddress(self).host)}: ${result}`),
     reported_by: self,
     epoch,
     version,

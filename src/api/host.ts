@@ -48,7 +48,7 @@ export function localServers({ servers, self }: GroupSnapshot): readonly ServerS
 export function ledObstacle(snapshot: GroupSnapshot, minServers: number): string | null {
   const { monitors, majority, quorum, phase, nextVoters } = snapshot;
   if (!monitors.some(({ isSelf }) => isSelf)) return null;
-  if (phase !== 'stable' || nextVoters !== null) return 'its master or its members are being chosen';
+  if (phase !== 'stable' || nextVoters !== null) return 'a master or membership change is in progress';
   const voters = monitors.filter(
     (each) => !each.isSelf && each.isLive && each.muted === null && !isDrained(snapshot, each.monitor),
   );

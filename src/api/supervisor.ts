@@ -123,7 +123,7 @@ export function findSnapshot(supervisor: Supervisor, name: string): GroupSnapsho
 export function snapshotOf(supervisor: Supervisor, group: string): GroupSnapshot {
   const snapshot = supervisor.snapshot(group);
   if (snapshot !== undefined) return snapshot;
-  throw new AppError('E_NO_MASTER', 'this monitor is starting and knows nothing of its servers yet', {
-    hint: 'Ask again in a moment, or ask another monitor.',
+  throw new AppError('E_NO_MASTER', 'this monitor is still starting', {
+    hint: 'Try again shortly, or use another monitor.',
   });
 }

@@ -8,9 +8,9 @@ import { shownAddresses } from '../platform/endpoint/host-port.js';
 export function exclusionText(exclusion: Exclusion): string {
   switch (exclusion.unfit) {
     case 'link-down-too-long':
-      return `it lost the master ${durationText(exclusion.downMs)} ago, and ${durationText(exclusion.allowedMs)} are allowed`;
+      return `its replication link has been down for ${durationText(exclusion.downMs)}; the maximum is ${durationText(exclusion.allowedMs)}`;
     case 'too-far-behind':
-      return `it lacks ${sizeText(exclusion.missingBytes)} of the writes, and max_lag allows ${sizeText(exclusion.allowedBytes)}`;
+      return `it is missing ${sizeText(exclusion.missingBytes)} of writes, and max_lag allows ${sizeText(exclusion.allowedBytes)}`;
     default:
       return unfitText(exclusion.unfit);
   }
@@ -22,17 +22,17 @@ export function unfitText(unfit: Exclusion['unfit']): string {
 }
 
 const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
-  unreachable: 'it does not answer',
-  'no-monitor': 'only the monitor on its host could promote it, and that one is absent or cannot',
-  failed: 'it has failed as the master, and waits for ts rejoin',
+  unreachable: 'it is unreachable',
+  'no-monitor': 'its local monitor is down or unable to promote it',
+  failed: 'it failed as master and is waiting for ts rejoin',
   'never-promote': 'it is listed in never_promote',
   'priority-0': 'its priority is 0',
-  unpromotable: 'its promotion would fail; ts show server says why',
+  unpromotable: 'its promotion would fail; see ts show server',
   'never-synced': "it has no copy of the master's data",
   'unknown-age': 'it has data of unknown age',
-  'link-down-too-long': 'it lost the master too long ago',
-  'too-far-behind': 'it lacks more of the writes than max_lag allows',
-  unconfirmed: 'an acknowledged write may be only on servers that do not answer',
+  'link-down-too-long': 'its replication link has been down for too long',
+  'too-far-behind': 'its lag exceeds max_lag',
+  unconfirmed: 'acknowledged writes may exist only on unreachable servers',
 };
 
 /** Why each of the replicas cannot be promoted. `prospects` have the numbers; empty if they are not known. */
@@ -49,7 +49,7 @@ export function replicasText(replicas: readonly JudgedReplica[], prospects: read
 export function acceptLossText(prospects: readonly ServerProspect[]): string | null {
   const excluded = prospects.filter(isExcluded);
   if (excluded.some(({ unfit }) => unfit === 'link-down-too-long'))
-    return 'accept the loss of the writes since it lost the master with: ts failover --accept-loss 1';
+    return 'accept the loss of all writes since its link went down with: ts failover --accept-loss 1';
   const losses = excluded.flatMap((each) => (each.unfit === 'too-far-behind' ? each.missingBytes : []));
   const isUnconfirmed = excluded.some(({ unfit }) => unfit === 'unconfirmed');
   if (isUnconfirmed) return 'accept that acknowledged writes may be lost with: ts failover --accept-loss 1';
@@ -60,7 +60,7 @@ export function acceptLossText(prospects: readonly ServerProspect[]): string | n
 
 /** How to promote a server that the rules exclude. */
 export function forceText(server: ServerId): string {
-  return `see what a forced promotion may lose with: ts failover ${server} --force`;
+  return `preview a forced promotion with: ts failover ${server} --force`;
 }
 
 function isExcluded(prospect: ServerProspect): prospect is Extract<ServerProspect, { readonly kind: 'excluded' }> {

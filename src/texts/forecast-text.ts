@@ -22,29 +22,28 @@ export function prospectText(prospect: ServerProspect): string {
 
 function lastResortText({ trouble }: Extract<ServerProspect, { readonly kind: 'successor' }>): string {
   if (trouble === undefined) return '';
-  const what =
-    trouble.cause === 'unfence-failed' ? `could not be opened (${trouble.reason})` : 'failed again and again';
-  return `, as a last resort: as the master it ${what}`;
+  const what = trouble.cause === 'unfence-failed' ? `could not be unfenced (${trouble.reason})` : 'failed repeatedly';
+  return `, as a last resort: as master it ${what}`;
 }
 
 /** What happens if a host is lost. */
 export function lossText(loss: HostLoss): string {
   switch (loss.kind) {
     case 'masterStays':
-      return `${loss.master} stays the master${refusalText(loss)}`;
+      return `${loss.master} remains the master${refusalText(loss)}`;
     case 'masterReplaced':
       return `${loss.master} takes over${refusalText(loss)}`;
     case 'noSuccessor':
-      return `nobody can write: ${noReplicaText(loss)}`;
+      return `writes stop: ${noReplicaText(loss)}`;
     case 'paused':
-      return `nobody can write until somebody runs ts failover. ${pauseText(loss)}`;
+      return `writes stop until you run ts failover. ${pauseText(loss)}`;
     case 'backoff':
-      return `nobody can write until the backoff ends, or somebody runs ts failover. ${backoffText(loss)}`;
+      return `writes stop until the backoff expires or you run ts failover. ${backoffText(loss)}`;
     case 'quorumLost': {
       const counts = voterCountText(loss.counts);
       return loss.master === null
-        ? `nobody can write: ${counts}`
-        : `${loss.master} stays the master, and nothing could replace it: ${counts}`;
+        ? `writes stop: ${counts}`
+        : `${loss.master} remains the master, but failover is impossible: ${counts}`;
     }
   }
 }
@@ -73,8 +72,8 @@ function changeText(preview: Change, isLossless: boolean): string {
   switch (preview.kind) {
     case 'switchover':
       return (
-        `${preview.master} would become the master in the place of ${preview.former}. ` +
-        `No write would be taken until it has caught up${isLossless ? ', and none would be lost' : ''}. After ${durationText(preview.timeoutMs)} the move would be undone.`
+        `${preview.master} would become the master, replacing ${preview.former}. ` +
+        `Writes would pause until it has caught up${isLossless ? ', and none would be lost' : ''}. After ${durationText(preview.timeoutMs)} the switchover would be rolled back.`
       );
     case 'promotion':
       return `${preview.master} would be promoted${formerText(preview)}. ${dataLossText(preview)}`;
@@ -85,31 +84,31 @@ function changeText(preview: Change, isLossless: boolean): string {
     case 'reset':
       return resetText(preview);
     case 'newOrder':
-      return `The order would be ${preview.order.join(', ')}; ${preview.master} would stay the master.`;
+      return `The order would be ${preview.order.join(', ')}; ${preview.master} would remain the master.`;
   }
 }
 
 type Promotion = Extract<Preview, { readonly kind: 'promotion' }>;
 
 function formerText({ former }: Pick<Promotion, 'former'>): string {
-  return former === null ? '' : ` in the place of ${former}, which is down`;
+  return former === null ? '' : ` to replace ${former}, which is down`;
 }
 
 function dataLossText({ missingBytes }: Pick<Promotion, 'missingBytes'>): string {
   return missingBytes === 0
-    ? 'It has all writes that the monitors know of.'
-    : `It lacks ${sizeText(missingBytes)} of the writes: they would be lost.`;
+    ? 'It has all known writes.'
+    : `It is missing ${sizeText(missingBytes)} of writes, which would be lost.`;
 }
 
 function resetText({ lost, voters, master, promotion, waitMs }: Extract<Preview, { readonly kind: 'reset' }>): string {
   const role =
     promotion === null
-      ? `${master} would stay the master.`
+      ? `${master} would remain the master.`
       : `${master} would be promoted. ${forcedLossText(promotion)}`;
   return (
-    `The hosts of ${lost.join(', ')} would be removed, after ${durationText(waitMs)} of silence. Only ${voters.join(', ')} would vote. ${role} ` +
-    'Writes that the lost hosts took after the last contact would be lost. ' +
-    'Make sure that they are off, and stay off: if they are only cut off from here, there will be two masters.'
+    `The hosts of ${lost.join(', ')} would be removed after ${durationText(waitMs)} of silence. Only ${voters.join(', ')} would vote. ${role} ` +
+    'Any writes that those hosts accepted after the last contact would be lost. ' +
+    'Make sure that they are shut down and stay down: if they are only partitioned, there will be two masters.'
   );
 }
 
@@ -122,11 +121,11 @@ function forcedLossText({ data, missingBytes, isBarred, others }: Loss): string 
 const DATA = {
   none: 'It has no data: the group would continue empty.',
   unknown: 'It has data of unknown age: any number of acknowledged writes may be lost.',
-  stateless: 'Quorate knows of no data in this group.',
+  stateless: 'Quorate tracks no data for this group.',
 };
 
 const FATES: Readonly<Record<Fate, string>> = {
-  saved: 'would become its replica, after data that differ are saved (ts lost list)',
-  'saved-on-return': 'does not answer; if it returns, data that differ are saved first',
-  overwritten: 'would copy its data, and nothing would be saved: back it up first if you need what it has',
+  saved: 'would become its replica after any diverged writes are saved (ts lost list)',
+  'saved-on-return': 'is unreachable; any diverged writes are saved when it returns',
+  overwritten: 'would be overwritten without being saved: back it up first if you need its data',
 };

@@ -11,7 +11,7 @@ export function pauseText({ untilUnixMs, reason }: PauseNotice): string {
 
 /** Why the next automatic failover waits, and for how long; without a full stop. */
 export function backoffText({ successor, failovers, delayMs }: Backoff): string {
-  return `The last ${failovers} failovers did not help, and ${successor} has failed as the master, too. The next one waits until ${durationText(delayMs)} after the last`;
+  return `The last ${failovers} failovers did not help, and ${successor} has also failed as master. The next one is delayed until ${durationText(delayMs)} after the last`;
 }
 
 /** Who has drained a host, and why; follows "is". */

@@ -20,9 +20,9 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
     case 'notMember':
       return `This monitor is not a member of group ${note.group} yet. ${addText(note.monitor)}`;
     case 'paused':
-      return `${pauseText(note)}. ${note.isMasterDown ? PAUSED_MASTER_DOWN : 'To end the pause: ts resume.'}`;
+      return `${pauseText(note)}. ${note.isMasterDown ? PAUSED_MASTER_DOWN : 'To resume them: ts resume.'}`;
     case 'backoff':
-      return `${backoffText(note)}. Find the cause in the logs of the servers. To fail over now: ts failover.`;
+      return `${backoffText(note)}. Check the server logs for the cause. To fail over now: ts failover.`;
     case 'votersChange':
       return `The voters are being changed to ${note.voters.join(', ')}.`;
     case 'noQuorum':
@@ -31,13 +31,13 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
       return `The master ${note.master} refuses writes: ${writeStopText(note)}`;
     case 'groupStatesDiffer':
       return (
-        `Monitors ${note.monitors.join(' and ')} have different tables. One of them has an old state file or ` +
-        'that of another group, or its host was reset to a snapshot. Find the one that differs from all others, stop quorated there, remove its state file, and start it.'
+        `Monitors ${note.monitors.join(' and ')} have conflicting group states. One has an outdated state file or ` +
+        'that of another group, or its host was restored from a VM snapshot. On the one that differs from all others, stop quorated, remove its state file, and start it again.'
       );
     case 'unmanagedReplicas':
       return (
-        `The master ${note.master} has replicas that are no members, and do not count for min_healthy_replicas: ${note.replicas.join(', ')}. ` +
-        'Stop them, let them follow a replica instead, or add them with ts add host.'
+        `The master ${note.master} has unmanaged replicas, which do not count towards min_healthy_replicas: ${note.replicas.join(', ')}. ` +
+        'Stop them, attach them to a replica instead, or add them with ts add host.'
       );
     case 'concern':
       return note.problem.endsWith('.') ? note.problem : `${note.problem}.`;
@@ -52,9 +52,9 @@ export function noteText(note: Note, prospects: readonly ServerProspect[] = []):
     case 'hostDrained':
       return monitorText(note);
     case 'channelFailing':
-      return `Monitor ${note.monitor} cannot send events to ${note.channel}: ${note.reason}. ts show notifications says how many wait.`;
+      return `Monitor ${note.monitor} cannot send events to ${note.channel}: ${note.reason}. To see the backlog: ts show notifications.`;
     case 'virtualAddressProblem':
-      return `A virtual address is not as it should be on ${note.host}: ${note.reason}.`;
+      return `Virtual address error on ${note.host}: ${note.reason}.`;
     case 'virtualAddressWarning':
       return `On ${note.host} ${note.reason}.`;
     case 'virtualAddressIncident':
@@ -71,19 +71,17 @@ function addText(monitor: MonitorId): string {
 }
 
 function quorumAdvice(start: FirstStart | null): string {
-  if (start === null) return 'No failover is possible until more of them run and reach each other.';
+  if (start === null) return 'No failover is possible until enough monitors are running and connected.';
   const { othersNeeded, isAlone, monitor } = start;
   const others = `${othersNeeded} other${othersNeeded === 1 ? '' : 's'}`;
-  const text = `At its first start a monitor votes once it has heard ${others}: start those that are missing.`;
+  const text = `A new monitor votes only after contacting ${others}: start the missing monitors.`;
   // A new host is a member in its own configuration file, but no member talks to it until it has been added.
-  return isAlone
-    ? `${text} If they run as a group already, this monitor is not a member yet. ${addText(monitor)}`
-    : text;
+  return isAlone ? `${text} If they already form a group, this monitor is not a member yet. ${addText(monitor)}` : text;
 }
 
 function resetAdvice({ counts, firstStart }: NoteOf<'noQuorum'>): string {
   const isMajorityAbsent = counts.some(({ voters, needed, missing }) => voters - missing.length < needed);
-  return isMajorityAbsent && firstStart === null ? ' If they are lost for good: ts reset-cluster.' : '';
+  return isMajorityAbsent && firstStart === null ? ' If they are permanently lost: ts reset-cluster.' : '';
 }
 
 type MonitorNote = NoteOf<
@@ -100,23 +98,23 @@ function monitorText(note: MonitorNote): string {
   const { monitor } = note;
   switch (note.kind) {
     case 'monitorAbsent':
-      return `Monitor ${monitor} does not answer: start quorated on that host.`;
+      return `Monitor ${monitor} is unreachable: start quorated on that host.`;
     case 'hostDrained': {
       const { host } = splitAddress(monitor);
-      return `Host ${host} is drained for a restart. After that: ts undrain ${host}.`;
+      return `Host ${host} is drained for maintenance. When finished: ts undrain ${host}.`;
     }
     case 'monitorIgnored':
-      return `Monitor ${monitor} is ignored: it claims epoch ${note.epoch}, which cannot be. Stop quorated there, remove its state file, and start it.`;
+      return `Monitor ${monitor} is ignored: it reported the implausible epoch ${note.epoch}. Stop quorated there, remove its state file, and start it.`;
     case 'monitorMuted':
-      return `Monitor ${monitor} does not vote: ${muteText(note.cause)}.`;
+      return `Monitor ${monitor} cannot vote: ${muteText(note.cause)}.`;
     case 'monitorLate':
-      return `Monitor ${monitor} is overloaded, it acts ${note.lateMs} ms late: find out what uses the processors of that host.`;
+      return `Monitor ${monitor} is overloaded and running ${note.lateMs} ms late: check the CPU load on that host.`;
     case 'leaseTooLong': {
-      const lengths = `${Math.ceil(note.askedMs / 1000)} s, and this one promises ${Math.floor(note.maxMs / 1000)} s at most`;
-      return `Monitor ${monitor} asks for a lease of ${lengths}: set the same lease on all hosts.`;
+      const lengths = `${Math.ceil(note.askedMs / 1000)} s, but this monitor grants at most ${Math.floor(note.maxMs / 1000)} s`;
+      return `Monitor ${monitor} requests a lease of ${lengths}: set the same lease on all hosts.`;
     }
     case 'duplicateIdentity':
-      return `Two processes run as monitor ${monitor} (${note.names.join(' and ')}), perhaps by a copied configuration: stop one of them.`;
+      return `Two processes are running as monitor ${monitor} (${note.names.join(' and ')}), possibly because a configuration was copied: stop one of them.`;
   }
 }
 
@@ -138,48 +136,44 @@ function serverText(note: ServerNote): string {
   switch (note.kind) {
     case 'severalMasters':
       return (
-        `${note.masters.join(' and ')} ${note.masters.length === 2 ? 'both' : 'all'} say that they are master. Choose the one with the right data, and name it first in this command: ` +
+        `${note.masters.join(' and ')} ${note.masters.length === 2 ? 'both' : 'all'} claim to be master. Choose the one with the correct data and list it first in this command: ` +
         `${orderCommand(note.servers)}. The others become its replicas and lose their own data.`
       );
     case 'serversAwaited':
       return `Waiting for ${note.servers.join(', ')}.`;
     case 'noMaster':
-      return `No server says that it is master. Choose one, and name it first in this command: ${orderCommand(note.servers)}.`;
+      return `No server claims to be master. Choose one and list it first in this command: ${orderCommand(note.servers)}.`;
     case 'powerFenceAwaited':
       return (
-        `${note.target} is promoted when the host of ${note.master} is switched off (power_fence). If that takes long, ` +
-        `ts history --all has the reason. If you know that the host is off: ts failover ${note.target} --force`
+        `${note.target} will be promoted once the host of ${note.master} is powered off (power_fence). If this stalls, ` +
+        `see ts history --all. If you know that the host is off: ts failover ${note.target} --force`
       );
     case 'promotionUnderway':
-      return (
-        `${note.target ?? '?'} is being promoted in the place of ${note.master}, and is not master yet. ` +
-        'If it takes long, its own log has the reason.'
-      );
+      return `${note.target ?? '?'} is being promoted to replace ${note.master}. ` + 'If this stalls, check its log.';
     case 'lossUnconfirmed':
-      return `The master ${note.master} is down. It is replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay), or keeps crashing for that long. To replace it now: ts failover.`;
+      return `The master ${note.master} is down. It will be replaced if it stays down for ${durationText(note.delayMs)} (confirm_delay), or keeps crashing for that long. To replace it now: ts failover.`;
     case 'serverFailed':
-      return `${note.server} has failed, and ${note.master} works in its place (decided by ${note.by} at ${zonedTime(note.atUnixMs)}). Repair it, start it, and then run: ts rejoin.`;
+      return `${note.server} has failed, and ${note.master} has taken over (decided by ${note.by} at ${zonedTime(note.atUnixMs)}). Repair and start it, then run: ts rejoin.`;
     case 'onlyServerDown':
-      return `The server ${note.server} is down and there is no other: start it again.`;
+      return `The server ${note.server} is down and has no replicas: restart it.`;
     case 'syncLost':
       return (
         `The master ${note.master} has ${note.linked} of ${note.needed} synchronous replicas, and acknowledges writes without them. ` +
-        'A failover could lose these writes: bring the replicas back.'
+        'A failover could lose these writes: restore the replicas.'
       );
     case 'serverFaulty':
       return `${note.server}: ${note.detail} (seen by ${note.seenBy}).`;
     case 'divergedWritesNotSaved':
       return (
-        `${note.server} holds writes that the master does not have, and ${note.monitor} could not keep them: ${note.reason}. ` +
-        `It does not become a replica until that is solved, or until you give up the writes: ts lost discard ${note.server} --yes.`
+        `${note.server} has diverged writes that ${note.monitor} could not save: ${note.reason}. ` +
+        `It cannot rejoin until you fix this or discard the writes: ts lost discard ${note.server} --yes.`
       );
   }
 }
 
 function electedText(masters: readonly ServerId[]): string {
-  const found =
-    masters.length === 0 ? 'No server says that it is master' : `${masters.join(' and ')} say that they are master`;
-  return `${found}. The servers elect their master themselves: if this lasts, find the reason with their own tool.`;
+  const found = masters.length === 0 ? 'No server claims to be master' : `${masters.join(' and ')} claim to be master`;
+  return `${found}. The cluster elects its own master: if this persists, investigate with its own tools.`;
 }
 
 function successorText(note: NoteOf<'noSuccessor'>, prospects: readonly ServerProspect[]): string {
@@ -190,12 +184,12 @@ function successorText(note: NoteOf<'noSuccessor'>, prospects: readonly ServerPr
   if (isMasterRunning) {
     return `The master ${master} is running but cannot serve, and ${reasons}.${way === null ? '' : ` To continue, ${way}.`}`;
   }
-  return `The master ${master} is down and ${reasons}. Start the master again${way === null ? '' : `, or ${way}`}.`;
+  return `The master ${master} is down and ${reasons}. Restart the master${way === null ? '' : `, or ${way}`}.`;
 }
 
 /** What the operator of a removed host should know, without a full stop. */
 export function removalText({ group, monitor, server, atUnixMs }: Removal): string {
-  const kept = server === null ? '' : `, and ${server} is kept from taking writes`;
+  const kept = server === null ? '' : `, and ${server} is fenced`;
   const command =
     server === null ? `ts add arbiter ${splitAddress(monitor ?? '').host}` : `ts add host ${splitAddress(server).host}`;
   return (

@@ -50,98 +50,98 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
       `The order is ${order.join(', ')}${isNew ? '' : ' already'}; ${master} is the master.`,
   ],
   masterSettled: ['done', ({ master }) => `${master} is the master already.`],
-  pauseSet: ['done', ({ pause }) => (pause === null ? 'Automatic failovers are on.' : `${pauseText(pause)}.`)],
+  pauseSet: ['done', ({ pause }) => (pause === null ? 'Automatic failovers are enabled.' : `${pauseText(pause)}.`)],
   membersSet: ['done', membersText],
   memberSettled: [
     'done',
-    ({ change, member }) => `${splitAddress(member).host} ${change === 'add' ? 'is a member' : 'was removed'} already.`,
+    ({ change, member }) =>
+      `${splitAddress(member).host} ${change === 'add' ? 'is already a member' : 'was already removed'}.`,
   ],
 
   notMember: [
     'E_NOT_MEMBER',
-    ({ monitor, group, voters }) => `${monitor} is not a member of ${group}; ask one of ${voters.join(', ')}`,
+    ({ monitor, group, voters }) =>
+      `${monitor} is not a member of ${group}; send the request to one of ${voters.join(', ')}`,
   ],
   onlyWatched: [
     'E_ONLY_WATCHED',
-    ({ group }) =>
-      `the servers of ${group} elect their master themselves, and Quorate only watches them; use their own tool`,
+    ({ group }) => `the servers of ${group} elect their own master, and Quorate only watches them; use their own tools`,
   ],
-  noHostNamed: ['E_MISSING_SERVER', () => 'no host is named'],
-  duplicateServer: ['E_DUPLICATE_SERVER', ({ server }) => `${server} is named twice`],
+  noHostNamed: ['E_MISSING_SERVER', () => 'no host was specified'],
+  duplicateServer: ['E_DUPLICATE_SERVER', ({ server }) => `${server} is listed twice`],
   serverUnknown: [
     'E_UNKNOWN_SERVER',
-    ({ server, servers }) => `${server} is not a server of this group; it has ${servers.join(', ')}`,
+    ({ server, servers }) => `${server} is not a server of this group; its servers are ${servers.join(', ')}`,
   ],
   serversMissing: [
     'E_MISSING_SERVER',
     ({ servers }) =>
       servers.length === 0
         ? 'the order is empty'
-        : `the order must name every server of the group; missing: ${servers.join(', ')}`,
+        : `the order must list every server of the group; missing: ${servers.join(', ')}`,
   ],
   memberUnknown: [
     'E_UNKNOWN_SERVER',
     ({ member, members }) =>
-      `${splitAddress(member).host} is not a member of this group; it has ${[...new Set(members.map((id) => splitAddress(id).host))].join(', ')}`,
+      `${splitAddress(member).host} is not a member of this group; its members are ${[...new Set(members.map((id) => splitAddress(id).host))].join(', ')}`,
   ],
   duplicateHost: [
     'E_DUPLICATE_SERVER',
-    ({ other }) => `${splitAddress(other).host} is in this group with ${other} already; remove that first`,
+    ({ other }) => `${splitAddress(other).host} is already in this group as ${other}; remove that first`,
   ],
 
-  changeEnding: ['E_BUSY', () => 'a change is being finished at this moment; repeat the command'],
-  failoverUnderway: ['E_BUSY', () => 'a failover is under way; repeat the command when it has ended'],
-  otherRequest: ['E_BUSY', ({ change }) => `another request is being carried out: ${changeText(change)}`],
-  otherChangeFinished: ['E_BUSY', () => 'a change that was begun earlier was finished first; repeat the command'],
-  otherLeader: ['E_BUSY', () => 'another monitor leads the group now; look at the table and repeat the command'],
+  changeEnding: ['E_BUSY', () => 'another change is finishing; try again'],
+  failoverUnderway: ['E_BUSY', () => 'a failover is in progress; try again when it completes'],
+  otherRequest: ['E_BUSY', ({ change }) => `another request is in progress: ${changeText(change)}`],
+  otherChangeFinished: ['E_BUSY', () => 'an earlier change had to be completed first; try again'],
+  otherLeader: ['E_BUSY', () => 'another monitor is now the leader; check ts show server and try again'],
   resetWaits: [
     'E_BUSY',
-    ({ waitMs }) => `the lost hosts must stay silent for ${durationText(waitMs)}, until every lease has ended`,
+    ({ waitMs }) => `the lost hosts must stay silent for ${durationText(waitMs)}, until all leases have expired`,
   ],
   masterSuspect: [
     'E_BUSY',
-    ({ master }) => `${master} does not answer, but the quorum has not agreed yet; repeat the command`,
+    ({ master }) => `${master} is not responding, but no quorum has declared it down yet; try again`,
   ],
   masterDown: [
     'E_BUSY',
-    ({ master }) =>
-      `the master ${master} is down; wait for the failover, then repeat the command. To replace it now: ts failover`,
+    ({ master }) => `the master ${master} is down; try again after the failover. To replace it now: ts failover`,
   ],
   masterDownInPause: [
     'E_NO_MASTER',
     ({ master }) => `the master ${master} is down, and automatic failovers are paused; to replace it now: ts failover`,
   ],
-  tooManyRequests: ['E_BUSY', () => 'too many requests wait already'],
+  tooManyRequests: ['E_BUSY', () => 'too many requests are pending'],
 
   monitorMuted: ['E_NO_QUORUM', ({ monitor, cause }) => `${monitor} cannot vote: ${muteText(cause)}`],
   noQuorum: ['E_NO_QUORUM', ({ counts }) => voterCountText(counts)],
-  notElected: ['E_NO_QUORUM', ({ refusals }) => `the other monitors did not agree: ${refusedVotesText(refusals)}`],
-  membersNotAgreed: ['E_NO_QUORUM', () => 'too few monitors agreed in time; the members stay as they were'],
-  majorityLost: ['E_NO_QUORUM', () => 'the majority of the monitors was lost before the change was agreed'],
+  notElected: ['E_NO_QUORUM', ({ refusals }) => `the election failed: ${refusedVotesText(refusals)}`],
+  membersNotAgreed: ['E_NO_QUORUM', () => 'too few monitors agreed in time; the membership is unchanged'],
+  majorityLost: ['E_NO_QUORUM', () => 'the majority was lost before the change was committed'],
   votersAbsent: [
     'E_NO_QUORUM',
     ({ count: { voters, usable, needed, missing } }) =>
-      `of ${voters} voters only ${usable} would be present and able to vote, ${needed} are needed; ` +
+      `of ${voters} voters only ${usable} would be available, and ${needed} are needed; ` +
       `start first: ${missing.join(', ')}. Nothing was changed`,
   ],
 
-  noMaster: ['E_NO_MASTER', () => 'the group has no master yet; name one with `ts add server`'],
+  noMaster: ['E_NO_MASTER', () => 'the group has no master yet; choose one with `ts add server`'],
   onlyServer: ['E_NO_REPLICA', ({ server }) => `${server} is the only server of the group`],
   noReplica: ['E_NO_REPLICA', noReplicaText],
   masterUp: [
     'E_NOT_ELIGIBLE',
     ({ master, server }) =>
       `the master ${master} is up, and --force replaces only a lost master. To switch over without loss: ts switchover ${server}. ` +
-      `To give up the writes of ${master}, stop it first. Nothing was changed`,
+      `To abandon the writes on ${master}, stop it first. Nothing was changed`,
   ],
-  noReplicaLeft: ['E_NO_REPLICA', () => 'the master was lost in the middle and no replica can be promoted'],
+  noReplicaLeft: ['E_NO_REPLICA', () => 'the master failed during the change, and no replica can be promoted'],
   promotionFailed: [
     'E_NO_REPLICA',
     ({ server }) =>
-      `${server} could not be promoted, and no other replica qualifies; to name one: ts failover ADDRESS --force`,
+      `${server} could not be promoted, and no other replica is eligible; to choose one: ts failover ADDRESS --force`,
   ],
   powerFenceFailed: ['E_NOT_ELIGIBLE', powerFenceText],
-  serverSilent: ['E_NOT_ELIGIBLE', ({ server }) => `${server} does not answer; nothing was changed`],
+  serverSilent: ['E_NOT_ELIGIBLE', ({ server }) => `${server} is unreachable; nothing was changed`],
   serverUnfit: [
     'E_NOT_ELIGIBLE',
     ({ server, unfit }) => `${server} cannot be master: ${unfitText(unfit)}; nothing was changed`,
@@ -152,53 +152,52 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   hostAlive: [
     'E_NOT_ELIGIBLE',
     ({ member }) =>
-      `${member} still answers, so its host is not lost: start quorated there and repair the network, or shut that host down. Nothing was changed`,
+      `${member} is still responding, so its host is not lost: start quorated there and repair the network, or shut that host down. Nothing was changed`,
   ],
   noServerLeft: [
     'E_NO_REPLICA',
-    () => 'no server answers on the hosts that are left: start one, and repeat the command. Nothing was changed',
+    () => 'no server is reachable on the remaining hosts: start one and try again. Nothing was changed',
   ],
-  groupTooLarge: ['E_NOT_ELIGIBLE', ({ max }) => `a group has at most ${max} servers and voters`],
+  groupTooLarge: ['E_NOT_ELIGIBLE', ({ max }) => `a group can have at most ${max} servers and voters`],
   serverUnmonitored: [
     'E_NOT_ELIGIBLE',
-    ({ server }) =>
-      `${server} would have no monitor on its host, and no other monitor can act on it; nothing was changed`,
+    ({ server }) => `${server} would have no local monitor, and cannot be managed remotely; nothing was changed`,
   ],
   tooFewReplicas: [
     'E_NOT_ELIGIBLE',
     ({ min, left }) =>
       `min_healthy_replicas is ${min}, and ${left} would be left: the master would refuse writes; ` +
-      'add a host first, or lower it in quorate.yaml of every host and restart the monitors',
+      'add a host first, or lower it in quorate.yaml on every host and restart the monitors',
   ],
   tooFewAcknowledgers: [
     'E_NOT_ELIGIBLE',
     ({ acknowledgements, left }) =>
       `acknowledgements is ${acknowledgements}, and ${left} replicas would be left; nothing was changed; ` +
-      'use ts replace host, or lower it in quorate.yaml of every host and restart the monitors and agents',
+      'use ts replace host, or lower it in quorate.yaml on every host and restart the monitors and agents',
   ],
   noDataQuorum: [
     'E_NOT_ELIGIBLE',
     ({ server, acknowledgements, behind }) =>
       `${server} was not removed: ${acknowledgements} of the other replicas must have every acknowledged write, ` +
-      `and these are behind or do not answer: ${behind.join(', ')}; repeat the command when ts show server --wide shows that they have caught up`,
+      `and these are lagging or unreachable: ${behind.join(', ')}; try again when ts show server --wide shows that they have caught up`,
   ],
   stillAcknowledging: [
     'E_NOT_ELIGIBLE',
     ({ server, master }) =>
       `${server} was not removed: the master ${master} still counts it as a synchronous replica; ` +
-      "check that the monitor and the agent run on the master's host, and repeat the command",
+      "check that the monitor and the agent are running on the master's host, and try again",
   ],
   quorumTooHigh: [
     'E_NOT_ELIGIBLE',
     ({ quorum, left }) =>
-      `the quorum is ${quorum}, more than the ${left} voters left; ` +
-      'lower `quorum` in quorate.yaml of every host, or leave it out, and restart the monitors first',
+      `the quorum is ${quorum}, more than the ${left} remaining voters; ` +
+      'lower `quorum` in quorate.yaml on every host, or unset it, and restart the monitors first',
   ],
 
   newMonitorSilent: [
     'E_NOT_READY',
     ({ monitor, by }) =>
-      `the monitor ${monitor} does not link with ${by}: start quorated there, ` +
+      `the monitor ${monitor} is not connected to ${by}: start quorated there, ` +
       'with all members among its peers and the same secret; nothing was changed',
   ],
   newMonitorMuted: [
@@ -216,7 +215,7 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
   ],
   newServerSilent: [
     'E_NOT_READY',
-    ({ server }) => `the server ${server} does not answer: start it; nothing was changed`,
+    ({ server }) => `the server ${server} is unreachable: start it; nothing was changed`,
   ],
   newServerFollowed: [
     'E_NOT_READY',
@@ -224,25 +223,28 @@ const ANSWERS: { readonly [K in Outcome['kind']]: Row<K> } = {
       `the server ${server} is a master with replicas of its own (${replicas.join(', ')}): detach them first; nothing was changed`,
   ],
 
-  late: ['E_TIMEOUT', () => 'it was not finished in time; look at the table'],
+  late: ['E_TIMEOUT', () => 'the request timed out; check ts show server'],
   coordinatorTimeout: [
     'E_TIMEOUT',
-    ({ carrier }) => `${carrier}, which carries it out, did not finish it in time; look at the table`,
+    ({ coordinator }) => `the request timed out on its coordinator ${coordinator}; check ts show server`,
   ],
-  coordinatorLost: ['E_TIMEOUT', ({ carrier }) => `${carrier}, which carried it out, was lost; look at the table`],
+  coordinatorLost: [
+    'E_TIMEOUT',
+    ({ coordinator }) => `lost contact with the request's coordinator ${coordinator}; check ts show server`,
+  ],
   localMonitorSilent: [
     'E_TIMEOUT',
     ({ localMonitor, by }) =>
-      `${localMonitor}, the monitor beside the master, does not answer ${by}: start it or repair the network between the two, ` +
-      'or ask another monitor with --monitor; look at the table',
+      `${localMonitor}, the local monitor of the master, is not responding to ${by}: start it or repair the network between the two, ` +
+      'or use another monitor with --monitor; check ts show server',
   ],
-  rollbackTimeout: ['E_TIMEOUT', ({ master }) => `${master} did not get its role back in time; look at the table`],
-  paused: ['E_TIMEOUT', () => 'this monitor was paused meanwhile; look at the table and repeat the command'],
-  unanswered: ['E_TIMEOUT', () => 'no answer came in time; look at the table'],
+  rollbackTimeout: ['E_TIMEOUT', ({ master }) => `${master} was not restored as master in time; check ts show server`],
+  paused: ['E_TIMEOUT', () => 'this monitor was suspended during the request; check ts show server and try again'],
+  unanswered: ['E_TIMEOUT', () => 'timed out waiting for a response; check ts show server'],
 
   rolledBack: [
     'E_ROLLED_BACK',
-    ({ master, setback }) => `${setbackText(setback)}; ${master} stays the master, nothing was lost`,
+    ({ master, setback }) => `${setbackText(setback)}; ${master} remains the master, and no writes were lost`,
   ],
 };
 
@@ -261,15 +263,15 @@ function membersText({ servers, voters }: OutcomeOf<'membersSet'>): string {
 /** What an even number of voters means; null for an odd one. */
 export function evenText(voters: number): string | null {
   if (voters % 2 === 1) return null;
-  return `With ${voters} voters the group survives no more failures than with ${voters - 1}: add an arbiter, or remove a voter.`;
+  return `With ${voters} voters the group tolerates no more failures than with ${voters - 1}: add an arbiter, or remove a voter.`;
 }
 
-const FILES = 'Write the same into quorate.yaml on every host; `ts check config` names the lines.';
+const FILES = 'Update quorate.yaml on every host; `ts check config` lists the differences.';
 
 function changeText(change: Change): string {
   if (change.kind === 'order') return `the order ${change.order.join(', ')}`;
   if (change.kind === 'failover') return change.isPlanned === true ? 'a switchover' : 'a failover';
-  if (change.kind === 'reset') return 'a reset of the cluster';
+  if (change.kind === 'reset') return 'a cluster reset';
   if (change.kind === 'force') return `the forced promotion of ${change.server}`;
   if (change.kind === 'pause') return change.pause === null ? 'to end the pause' : 'a pause';
   return `to ${change.kind} ${splitAddress(change.server ?? change.monitor ?? '').host}`;
@@ -277,31 +279,29 @@ function changeText(change: Change): string {
 
 function writesText({ servers }: OutcomeOf<'writesWouldEnd'>): string {
   const who = servers.map(({ server, cause }) => `${server} (${cause.replace('-', ' ')})`).join(' and ');
-  const room = servers.some(({ cause }) => cause === 'cannot-save') ? ['make room on the disk, or see the log'] : [];
+  const room = servers.some(({ cause }) => cause === 'cannot-save') ? ['free disk space, or check the server log'] : [];
   const memory = servers.some(({ cause }) => cause === 'memory-full') ? ['raise the memory limit, or remove data'] : [];
   const isMisconfigured = servers.some(({ cause }) => cause === 'misconfigured');
-  const advice = [...room, ...memory, ...(isMisconfigured ? ['follow the note of ts show server'] : [])].join('; ');
+  const advice = [...room, ...memory, ...(isMisconfigured ? ['see the note in ts show server'] : [])].join('; ');
   return `${who} would ${isMisconfigured ? 'fail' : 'refuse writes'} as master: ${advice}. Nothing was changed`;
 }
 
 function masterText({ master, others }: OutcomeOf<'memberIsMaster'>): string {
   const advice =
-    others.length === 0
-      ? 'it is the only server'
-      : `make another one master first: ${orderCommand([...others, master])}`;
+    others.length === 0 ? 'it is the only server' : `switch over first: ${orderCommand([...others, master])}`;
   return `${splitAddress(master).host} is the master; ${advice}. Nothing was changed`;
 }
 
 function noReplicaText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects: readonly ServerProspect[]): string {
   const advice = acceptLossText(prospects) ?? (forcible === undefined ? null : forceText(forcible));
   const reasons = `no replica can be promoted: ${replicasText(replicas, prospects)}`;
-  return advice === null ? reasons : `${reasons}; to promote one all the same, ${advice}`;
+  return advice === null ? reasons : `${reasons}; to promote one anyway, ${advice}`;
 }
 
 /** Why a failover waits, and the way out. */
 export function powerFenceText({ server, target, setback }: Extract<Outcome, { kind: 'powerFenceFailed' }>): string {
   const way = `if you know that it is off: ts failover ${target} --force`;
-  return `the host of ${server} could not be switched off (${setbackText(setback)}); ${way}`;
+  return `the host of ${server} could not be powered off (${setbackText(setback)}); ${way}`;
 }
 
 /** Why a switchover was undone. */
@@ -310,19 +310,19 @@ export function setbackText(setback: Setback): string {
     case 'successorLate':
       return `the successor did not catch up within ${setback.timeoutMs} ms`;
     case 'masterLost':
-      return 'the master went down during the move';
+      return 'the master went down during the switchover';
     case 'addressStays':
-      return setback.reason ?? 'a virtual address could not be taken away from this host';
+      return setback.reason ?? 'a virtual address could not be released on this host';
     case 'actionFailed':
       return setback.reason;
     case 'localMonitorAbsent':
-      return `no monitor on the host of ${setback.server} can be asked`;
+      return `the local monitor of ${setback.server} is unavailable`;
     case 'localMonitorLate':
-      return `${setback.localMonitor} did not answer in time`;
+      return `${setback.localMonitor} did not respond in time`;
     case 'localMonitorRefused':
       return actRefusalText(setback.refusal);
     case 'leaderLost':
-      return 'its leader was lost in the middle';
+      return 'the leader failed during the switchover';
     case 'notPromoted':
       return `${setback.server} could not be promoted`;
   }
@@ -332,12 +332,12 @@ export function setbackText(setback: Setback): string {
 export function actRefusalText(refusal: ActRefusal): string {
   switch (refusal.kind) {
     case 'notLocalMonitor':
-      return `${refusal.monitor} is not the monitor on its host`;
+      return `${refusal.monitor} is not its local monitor`;
     case 'epochImpossible':
-      return `epoch ${refusal.epoch} cannot be`;
+      return `epoch ${refusal.epoch} is implausible`;
     case 'epochPromised':
       return `promised epoch ${refusal.epoch}`;
     case 'tooLate':
-      return 'the question came too late';
+      return 'the request arrived too late';
   }
 }

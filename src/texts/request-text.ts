@@ -29,22 +29,22 @@ type Body = z.output<typeof bodySchema>;
 type Write = (body: Body, request: string, localHost: string) => string | undefined;
 
 const DESCRIPTIONS: readonly (readonly [path: RegExp, write: Write])[] = [
-  [/\/order$/, ({ order }) => (order === undefined ? 'another order' : `the order ${order.join(', ')}`)],
+  [/\/order$/, ({ order }) => (order === undefined ? 'a new server order' : `the order ${order.join(', ')}`)],
   [/\/failover$|^SENTINEL FAILOVER$/, failoverText],
   [/\/pause$/, (body) => `a pause of automatic failovers for ${body.for ?? '?'} (${body.reason ?? '?'})`],
-  [/\/members\/reset$/, () => 'a reset of the cluster, without the lost hosts'],
+  [/\/members\/reset$/, () => 'a cluster reset, removing the lost hosts'],
   [/\/resume$/, () => 'the end of the pause'],
   [
     /\/members\/add$/,
     ({ host, arbiter }) => (arbiter === undefined ? host && `the new host ${host}` : `the new arbiter ${arbiter}`),
   ],
   [/\/members\/remove$/, ({ host }) => host && `the removal of ${host}`],
-  [/\/drop$/, (_body, request) => `the deletion of the saved history ${request.split('/').at(-2)}`],
-  [/\/discard$/, ({ server }) => server && `the loss of the writes that only ${server} has`],
+  [/\/drop$/, (_body, request) => `the deletion of the diverged writes ${request.split('/').at(-2)}`],
+  [/\/discard$/, ({ server }) => server && `discarding the diverged writes of ${server}`],
   [/\/drain$/, (_body, _request, localHost) => `the drain of ${localHost}`],
-  [/\/undrain$/, (_body, _request, localHost) => `the end of the drain of ${localHost}`],
+  [/\/undrain$/, (_body, _request, localHost) => `undraining ${localHost}`],
   [/\/rebalance$/, () => 'a rebalance'],
-  [/\/notifications\/test$/, () => 'a test of the notifications'],
+  [/\/notifications\/test$/, () => 'a notification test'],
 ];
 
 function failoverText({ accept_loss_bytes: bytes = 0, force, planned }: Body): string {
@@ -53,7 +53,7 @@ function failoverText({ accept_loss_bytes: bytes = 0, force, planned }: Body): s
 }
 
 function lossText(bytes: number): string {
-  return bytes === 0 ? '' : ` that may lose ${sizeText(bytes)} of the writes`;
+  return bytes === 0 ? '' : ` that may lose ${sizeText(bytes)} of writes`;
 }
 
 /** Empty for anything but a JSON object. A long body is not complete. */

@@ -13,7 +13,7 @@ export function statusText(status: Status): string {
     case 'writesRefused':
       return `refuses writes (${stopText(status.stop)})`;
     case 'savingDivergedWrites':
-      return status.percent === null ? 'keeping history' : `keeping history ${status.percent} %`;
+      return status.percent === null ? 'saving diverged writes' : `saving diverged writes ${status.percent} %`;
     case 'concern':
       return status.word;
     case 'copying':
@@ -42,11 +42,11 @@ const TEXTS: Readonly<Record<PlainStatus, string>> = {
   syncLost: 'sync lost',
   failed: 'failed',
   takeover: 'takeover',
-  followsAnother: 'follows another',
+  followsAnother: 'wrong master',
   syncing: 'syncing',
   unknownAge: 'data of unknown age',
   linkDown: 'link down',
-  divergedWritesNotSaved: 'history not kept',
+  divergedWritesNotSaved: 'diverged writes not saved',
 };
 
 /** The operator's own words for roles and statuses. */
@@ -66,15 +66,15 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
   const cause = causeText(stop.cause);
   switch (stop.cause) {
     case 'no-lease':
-      return `${cause}. If it lasts, ts show lease shows which ones do: repair the network to the others.`;
+      return `${cause}. If this persists, run ts show lease and check the network to the monitors that do not.`;
     case 'loading':
-      return `${cause}. It takes writes when that is done: see the log of the server.`;
+      return `${cause}. Writes resume when it finishes; the server log shows the progress.`;
     case 'no-permission':
-      return `${cause} (${stop.reason}). Grant it that right.`;
+      return `${cause} (${stop.reason}). Grant the missing permission.`;
     case 'unfence-failed':
-      return `${cause} (${stop.reason}). ${successorText(successor)} Fix that on its host; the monitor keeps trying.`;
+      return `${cause} (${stop.reason}). ${successorText(successor)} Fix the error on its host; the monitor will retry.`;
     case 'cannot-save':
-      return `${cause}. ${successorText(successor)} Make room on that disk, or see the log of the server.`;
+      return `${cause}. ${successorText(successor)} Free disk space, or check the server log.`;
     case 'memory-full':
       return `${cause}. ${successorText(successor)} Raise the limit, or remove data.`;
     case 'few-replicas':
@@ -85,9 +85,9 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
     case 'stalled':
     case 'no-connections':
     case 'misconfigured':
-      return `${cause}. See the log of the server.`;
+      return `${cause}. Check the server log.`;
     case 'fenced':
-      return `${cause}. docs/concepts/fencing.md says how to open it.`;
+      return `${cause}. To unfence it, see docs/concepts/fencing.md.`;
   }
 }
 
@@ -97,22 +97,22 @@ export function causeText(cause: WriteStop['cause'] | 'monitor-late'): string {
 }
 
 const CAUSES = {
-  'no-lease': 'too few monitors grant a lease to the monitor on its host',
+  'no-lease': 'too few monitors grant a lease to its local monitor',
   loading: 'it is still loading or replaying its data',
-  'no-permission': 'its monitor has no right to open it',
-  'unfence-failed': 'the monitor on its host cannot open it',
-  'cannot-save': 'it cannot write its data to its disk',
+  'no-permission': 'its local monitor is not permitted to unfence it',
+  'unfence-failed': 'its local monitor cannot unfence it',
+  'cannot-save': 'it cannot save its data to disk',
   'memory-full': 'it has reached its memory limit',
   'few-replicas': 'too few of its replicas are connected',
   locked: 'it is locked against writes',
-  stalled: 'it commits no writes',
+  stalled: 'its commits have stalled',
   'no-connections': 'it accepts no new connections',
-  misconfigured: 'its settings do not fit those of the other servers',
-  fenced: 'somebody fenced it by hand, and this group has no leases',
-  'monitor-late': 'the monitor on its host is overloaded',
+  misconfigured: 'its settings are incompatible with the other servers',
+  fenced: 'it was fenced manually, and this group has no leases',
+  'monitor-late': 'its local monitor is overloaded',
 } as const;
 
 /** A replica without that problem becomes the master automatically. */
 function successorText(successor: ServerId | null): string {
-  return successor === null ? 'No replica can take its place.' : `${successor} is about to take its place.`;
+  return successor === null ? 'No replica can take over.' : `${successor} is about to take over.`;
 }

@@ -8,9 +8,9 @@ export function muteText(cause: MuteCause): string {
     case 'diskFailed':
       return cause.reason;
     case 'diskStuck':
-      return 'its disk has not answered for more than ten seconds';
+      return 'its disk has been unresponsive for more than ten seconds';
     case 'noState':
-      return 'it has no memory of this group yet';
+      return 'it has no state for this group yet';
     case 'notMember':
       return 'it is not a member of this group';
   }
@@ -18,7 +18,7 @@ export function muteText(cause: MuteCause): string {
 
 /** Why a candidate was not elected, without a full stop. */
 export function refusedVotesText(refusals: readonly RefusedVote[]): string {
-  if (refusals.length === 0) return 'too few voters answered';
+  if (refusals.length === 0) return 'too few voters responded';
   return refusals.map(({ voter, refusal }) => `${voter} ${voteRefusalText(refusal)}`).join('; ');
 }
 
@@ -28,35 +28,35 @@ export function voteRefusalText(refusal: VoteRefusal): string {
     case 'muted':
       return `cannot vote: ${muteText(refusal.cause)}`;
     case 'notVoter':
-      return `does not know ${refusal.candidate} as a voter of this group`;
+      return `does not recognize ${refusal.candidate} as a voter of this group`;
     case 'epochPromised':
       return `promised epoch ${refusal.epoch} to ${refusal.to ?? 'its leader'}`;
     case 'masterUnfenced':
-      return `waits because ${refusal.master} may still take writes`;
+      return `is waiting because ${refusal.master} may still accept writes`;
     case 'leasePromised':
-      return `has promised ${refusal.localMonitor} a lease, which ends in ${refusal.leftMs} ms`;
+      return `has promised ${refusal.localMonitor} a lease that expires in ${refusal.leftMs} ms`;
     case 'leaseForgotten':
-      return `was restarted, and may have promised a lease that runs for ${refusal.leftMs} ms more`;
+      return `was restarted, and may have promised a lease that expires in ${refusal.leftMs} ms`;
     case 'masterUnfenceable':
-      return `waits because the lost master had no monitor that fences it, and may take writes for ${refusal.leftMs} ms more`;
+      return `is waiting because the master is unfenceable and may accept writes for another ${refusal.leftMs} ms`;
     case 'masterUp':
-      return `does not find ${refusal.master} down`;
+      return `does not consider ${refusal.master} down`;
     case 'masterDown':
-      return `finds ${refusal.master} down`;
+      return `considers ${refusal.master} down`;
     case 'failoversPaused':
-      return 'knows that automatic failovers are paused';
+      return 'reports that automatic failovers are paused';
     case 'busy':
-      return 'works on another change';
+      return 'is busy with another change';
   }
 }
 
 /** The counts of the voters in words, for the refusal of a request and for the note about a missing quorum. */
 export function voterCountText(counts: readonly VoterCount[]): string {
-  return counts.map(countText).join('; during the change of members also: ');
+  return counts.map(countText).join('; for the membership change also: ');
 }
 
 function countText({ voters, needed, usable, missing }: VoterCount): string {
   const able = usable < voters - missing.length ? ' and able to vote' : '';
   const who = missing.length === 0 ? '' : `; missing: ${missing.join(', ')}`;
-  return `${usable} of ${voters} monitors are present${able}, ${needed} are needed${who}`;
+  return `${usable} of ${voters} monitors are reachable${able}, ${needed} are needed${who}`;
 }

@@ -59,7 +59,7 @@ export async function openEventFile(options: EventFileOptions): Promise<EventFil
     } catch (err) {
       // What is missing in the file now is written with the next events.
       lines = Number.POSITIVE_INFINITY;
-      limitedLog.warnOnceAMinute('write', { file, err }, 'the history of events cannot be written');
+      limitedLog.warnOnceAMinute('write', { file, err }, 'cannot write the event history');
     }
   };
   return {
@@ -93,7 +93,7 @@ async function readEntries(fs: FileSystem, file: string, log: Pick<Log, 'warn'>)
   const rest = lines.pop();
   const entries = lines.map(parseEntry).filter((entry) => entry !== null);
   const isReadable = entries.length === lines.length;
-  if (!isReadable) await quarantine(fs, file, log, new Error(`${lines.length - entries.length} lines are damaged`));
+  if (!isReadable) await quarantine(fs, file, log, new Error(`${lines.length - entries.length} lines are corrupt`));
   return { entries, isIntact: isReadable && rest === '' };
 }
 
@@ -103,7 +103,7 @@ async function quarantine(fs: FileSystem, file: string, log: Pick<Log, 'warn'>, 
     () => kept,
     () => null,
   );
-  log.warn({ file, kept: moved, err }, 'the history of events cannot be read');
+  log.warn({ file, kept: moved, err }, 'cannot read the event history');
 }
 
 function parseEntry(line: string): Entry | null {

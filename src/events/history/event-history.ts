@@ -122,7 +122,7 @@ export class EventHistory {
   }
 
   #refuse(peer: MonitorId): void {
-    this.#limitedLog.warnOnceAMinute(peer, { peer }, 'events of a peer not understood');
+    this.#limitedLog.warnOnceAMinute(peer, { peer }, 'invalid events from a peer');
   }
 
   /** False if the event is known. */

@@ -16,9 +16,9 @@ export function missedFailover(events: readonly EventDocument[]): TimelineEntry 
   const around = since.filter((event) => event.at >= last.at || msBetween(event, last) < DUPLICATE_WINDOW_MS);
   const first = around.find(isLossOfMaster) ?? last;
   const { id, at, event } = first;
-  const what = wasOnlyFenced(around) ? 'took no writes' : 'was down';
+  const what = wasOnlyFenced(around) ? 'refused writes' : 'was down';
   const reason = reasonIn(around, pauseAt(events, first));
-  return { id, at, event, text: `${last.master} ${what}, and stayed the master`, details: [reason] };
+  return { id, at, event, text: `${last.master} ${what}, but remained the master`, details: [reason] };
 }
 
 function isLossOfMaster({ event, data, master }: EventDocument): boolean {
@@ -40,11 +40,11 @@ function reasonIn(events: readonly EventDocument[], pause: EventDocument | undef
   if (blocker !== undefined) return blocker.text;
   const isAgreed = events.some(({ event }) => event === 'master-down');
   if (isAgreed && pause !== undefined) return pause.text;
-  if (events.some(({ event }) => event === 'master-up')) return 'it was up again before a monitor was elected';
-  if (isAgreed) return 'no other server has taken its index yet';
-  if (wasOnlyFenced(events)) return 'the monitor on its host had no lease, because it heard too few other monitors';
+  if (events.some(({ event }) => event === 'master-up')) return 'it recovered before a leader was elected';
+  if (isAgreed) return 'no other server has taken over yet';
+  if (wasOnlyFenced(events)) return 'its local monitor had no lease, because too few monitors were reachable';
   const reporters = new Set(events.filter(isLossOfMaster).map((event) => event.reported_by));
-  return `only ${[...reporters].join(' and ')} found it down, fewer than the quorum`;
+  return `only ${[...reporters].join(' and ')} considered it down, fewer than the quorum`;
 }
 
 const BLOCKERS = ['no-successor', 'power-fence-failed', 'promotion-failed', 'election-lost'] as const;

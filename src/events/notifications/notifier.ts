@@ -70,7 +70,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
         send('all', group, { channel: channel.name, ...report });
         file.save(allDone);
         const fields = { group, channel: channel.name, reason: report.problem };
-        if (report.problem !== null) limitedLog.warnOnceAMinute(channel.name, fields, 'events cannot be sent');
+        if (report.problem !== null) limitedLog.warnOnceAMinute(channel.name, fields, 'cannot send notifications');
       },
     });
     return delivery;
@@ -84,7 +84,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
   const stopListening = history.listen(({ group }) => deliveries.get(group)?.forEach((delivery) => delivery.wake()));
   const testChannel = async (channel: Channel, sample: EventDocument): Promise<ChannelTest> => {
     const work = channel.send([messageOf(sample, () => [])]).then(() => null, problemText);
-    const onTimeout = (): string => `it takes longer than ${TEST_TIMEOUT_MS} ms`;
+    const onTimeout = (): string => `timed out after ${TEST_TIMEOUT_MS} ms`;
     return { channel: channel.name, problem: await within({ timers, timeoutMs: TEST_TIMEOUT_MS, work, onTimeout }) };
   };
   return {

@@ -58,7 +58,7 @@ export async function openProgressFile(options: ProgressFileOptions): Promise<Pr
     await writer
       .write(done)
       .catch((err: unknown) =>
-        limitedLog.warnOnceAMinute('write', { file, err }, 'the progress of notifications cannot be saved'),
+        limitedLog.warnOnceAMinute('write', { file, err }, 'cannot save the notification progress'),
       );
   };
   return {
@@ -79,7 +79,7 @@ async function readDone(fs: FileSystem, file: string, log: Pick<Log, 'warn'>): P
   try {
     return fileSchema.parse(JSON.parse(await fs.readText(file, READ_LIMIT_BYTES)));
   } catch (err) {
-    if (errorCode(err) !== 'ENOENT') log.warn({ file, err }, 'the progress of notifications cannot be read');
+    if (errorCode(err) !== 'ENOENT') log.warn({ file, err }, 'cannot read the notification progress');
     return {};
   }
 }

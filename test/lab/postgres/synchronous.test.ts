@@ -116,7 +116,7 @@ describe('PostgreSQL with acknowledgements: 1', () => {
     await lab.writers.stop();
     ahead.server.signal('SIGKILL');
     master.server.signal('SIGKILL');
-    await lab.shows(behind, /no replica can be promoted.*acknowledged write may be only on.*--accept-loss 1/);
+    await lab.shows(behind, /no replica can be promoted.*acknowledged writes may exist only on.*--accept-loss 1/);
     expect(await behind.server.sql('select pg_is_in_recovery() as is')).to.deep.equal([{ is: 't' }]);
     const { code, stdout, stderr } = await tsOn(behind, 'failover', '--accept-loss', '1');
     expect(code, stdout + stderr).to.equal(0);

@@ -73,7 +73,7 @@ describe('servers and monitors with secrets', () => {
     await site.monitor(3).stop(3000);
     await site.startMonitor(3, { ...well(), monitor: { secret_file: secretFile('wrong-secret-here') } });
     for (const n of [1, 2]) {
-      const missing = 'Monitor 127.0.64.3:26379 does not answer';
+      const missing = 'Monitor 127.0.64.3:26379 is unreachable';
       await site.waitFor('the lack of monitor 3', n, ({ notes }) => notes.some(({ text }) => text.startsWith(missing)));
     }
     await site.server(1).kill('SIGKILL');

@@ -65,7 +65,7 @@ describe('active-active web servers next to an application group', () => {
     expect((await probes('/readiness?group=ui'))[host - 1]).to.equal('503');
     await fleet.monitors.get(host)?.stop(3000);
     await fleet.monitors.get(host)?.restart();
-    await fleet.shows(host, 'jobs', /(?:\.\d \w+ [^\n]* ok .*\n){3}[^]*is drained for a restart/);
+    await fleet.shows(host, 'jobs', /(?:\.\d \w+ [^\n]* ok .*\n){3}[^]*is drained for maintenance/);
     const refused = await fleet.ts(other, 'drain', fleet.address(other));
     expect(refused.said).to.include('jobs depends on this host: 1 monitor would be left to vote, and the quorum is 2');
     expect(refused.code).to.equal(1);

@@ -36,7 +36,7 @@ describe('the profile of a master, a slave and an arbitrator', () => {
     const { master } = await start([1, 2, 3], 60_000);
     await fleet.shows(3, GROUP, /\.5 master \.5 \.6 ACTIVE.*\n\.6 slave \.5 - ACTIVE[^]*Members ready: 3\/3/);
     await master.stop(3000);
-    await fleet.shows(3, GROUP, /Members ready: 2\/3[^]*It is replaced if it stays down for/);
+    await fleet.shows(3, GROUP, /Members ready: 2\/3[^]*It will be replaced if it stays down for/);
     const token = lastToken();
     await master.restart();
     expect((await work.after(token)).host).to.equal(fleet.address(1));
@@ -69,7 +69,7 @@ describe('the profile of a master, a slave and an arbitrator', () => {
     await work.after(lastToken());
     await master.restart();
     await slave.stop(3000);
-    await fleet.shows(3, GROUP, /^no-master[^]*it has failed as the master, and waits for ts rejoin/);
+    await fleet.shows(3, GROUP, /^no-master[^]*it failed as master and is waiting for ts rejoin/);
     const token = lastToken();
     await fleet.order(3, 'rejoin');
     expect((await work.after(token)).host).to.equal(fleet.address(1));

@@ -99,7 +99,7 @@ for (const program of [undefined, ...(MONGOD_BIN === undefined ? [] : [MONGOD_BI
       it('refuses changes with two primaries, or without a successor that has caught up', async () => {
         const { states, lagSeconds } = set instanceof MongoStandIn ? set : new MongoStandIn([]);
         states[secondary() - 1] = 'PRIMARY';
-        await fleet.shows(1, GROUP, /claims master[^]*say that they are master/);
+        await fleet.shows(1, GROUP, /claims master[^]*claim to be master/);
         expect((await fleet.ts(1, 'switchover')).said).to.include('two members claim to be primary');
         states[secondary() - 1] = 'SECONDARY';
         lagSeconds.fill(40)[primary - 1] = 0;

@@ -62,11 +62,11 @@ describe('a monitor whose disk fails', () => {
       expect(site.log(3)).to.include('monitor-muted');
       for (const n of [1, 2, 3]) {
         await site.waitFor('the note about monitor 3', n, ({ notes }) =>
-          notes.some(({ text }) => text.startsWith('Monitor 127.0.62.3:26379 does not vote: ')),
+          notes.some(({ text }) => text.startsWith('Monitor 127.0.62.3:26379 cannot vote: ')),
         );
         const { code, stdout } = await site.ts(n, 'show', 'server');
         expect(code).to.equal(1);
-        expect(stdout).to.match(/Monitor 127\.0\.62\.3:26379 does not vote: cannot write .*(ENOSPC|EROFS)/);
+        expect(stdout).to.match(/Monitor 127\.0\.62\.3:26379 cannot vote: cannot write .*(ENOSPC|EROFS)/);
       }
       expect((await healthz(1)).status).to.equal(200);
 

@@ -60,7 +60,7 @@ describe('three hosts with real servers', () => {
     const shown = await bed.ts(3, 'show', 'server');
     expect(shown.code).to.equal(2);
     expect(shown.stdout).to.match(
-      /No quorum: 1 of 3 monitors are present, 2 are needed; missing: 127\.0\.50\.1:26379, 127\.0\.50\.2:26379\./,
+      /No quorum: 1 of 3 monitors are reachable, 2 are needed; missing: 127\.0\.50\.1:26379, 127\.0\.50\.2:26379\./,
     );
     expect(await bed.redis(2, 'ROLE')).to.deep.include('slave');
     expect(await bed.redis(3, 'ROLE')).to.deep.include('slave');

@@ -70,7 +70,7 @@ describe('the leader of a failover', () => {
     const refused = answers.filter(({ code }) => code !== 0);
     expect(refused).to.have.length(1);
     expect(refused[0]?.stderr).to.include('E_BUSY');
-    expect(refused[0]?.stderr).to.match(/another request is being carried out: the order 127\.0\.51\./);
+    expect(refused[0]?.stderr).to.match(/another request is in progress: the order 127\.0\.51\./);
     await bed.settle();
   });
 });

@@ -149,7 +149,8 @@ describe('a returning master with writes that no other server has', function () 
       await site.waitFor('why', 3, ({ servers, notes }) => {
         const returned = servers.find(({ host }) => host === site.address(1));
         return (
-          returned?.status.text === 'history not kept' && notes.some(({ text }) => text.includes('are free below'))
+          returned?.status.text === 'diverged writes not saved' &&
+          notes.some(({ text }) => text.includes('are free below'))
         );
       });
       expect(await site.server(1).cli('GET', 'lonely:1')).to.equal('1');
@@ -165,7 +166,7 @@ describe('a returning master with writes that no other server has', function () 
     it('becomes a replica when the operator gives up its writes, but only after a confirmation', async () => {
       const unconfirmed = await site.ts(1, 'lost', 'discard', site.address(1));
       expect(unconfirmed).to.include({ code: 64 });
-      expect(await site.status(1, 3)).to.equal('history not kept');
+      expect(await site.status(1, 3)).to.equal('diverged writes not saved');
       const forgotten = await site.ts(1, 'lost', 'discard', site.address(1), '--yes');
       expect(forgotten.code, forgotten.stderr).to.equal(0);
       await site.settle();

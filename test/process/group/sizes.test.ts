@@ -56,7 +56,7 @@ describe('groups with other sizes than three hosts', () => {
     await site.waitFor('the loss', 1, ({ servers }) => servers[0]?.status.text === 'down (refused)');
     const lost = await site.ts(1, 'show', 'server');
     expect(lost.code).to.equal(2);
-    expect(lost.stdout).to.include('is down and there is no other: start it again');
+    expect(lost.stdout).to.include('is down and has no replicas: restart it');
     expect((await site.ts(1, 'failover')).stderr).to.include('[E_NO_REPLICA]');
     await site.server(1).restart();
     const began = performance.now();

@@ -50,7 +50,7 @@ describe('a watched group', () => {
       'two masters',
       3,
       ({ notes, servers }) =>
-        notes.some(({ text }) => text.includes('say that they are master')) &&
+        notes.some(({ text }) => text.includes('claim to be master')) &&
         servers.some(({ host, status }) => host === site.address(1) && status.text === 'claims master'),
     );
     expect(await site.server(1).cli('CONFIG', 'GET', 'min-replicas-to-write')).to.match(/\n0$/m);

@@ -22,7 +22,7 @@ describe('the first start of a group', () => {
     const shown = await site.ts(3, 'show', 'server');
     expect(shown.code).to.equal(2);
     expect(shown.stdout).to.match(/127\.0\.60\.1 .* claims master .*\n127\.0\.60\.2 .* claims master/);
-    expect(shown.stdout).to.include('127.0.60.1:6379 and 127.0.60.2:6379 both say that they are master');
+    expect(shown.stdout).to.include('127.0.60.1:6379 and 127.0.60.2:6379 both claim to be master');
     expect(shown.stdout).to.include(': ts add server 127.0.60.1 127.0.60.2 127.0.60.3');
     expect((await site.document(1)).phase).to.equal('unsettled');
     expect(await site.server(2).cli('GET', 'k')).to.equal('two');
@@ -42,7 +42,7 @@ describe('the first start of a group', () => {
     await site.startServer(3, { follows: 1 });
     await site.startMonitors();
     const asked =
-      'No server says that it is master. Choose one, and name it first in this command: ts add server 127.0.60.1';
+      'No server claims to be master. Choose one and list it first in this command: ts add server 127.0.60.1';
     for (const n of [1, 2]) {
       await site.waitFor(
         'the question',
@@ -85,7 +85,7 @@ describe('the first start of a group', () => {
     await site.startMonitor(1);
     await site.startMonitor(2);
     const waitsFor =
-      'missing: 127.0.60.3:26379. At its first start a monitor votes once it has heard 2 others: start those that are missing.';
+      'missing: 127.0.60.3:26379. A new monitor votes only after contacting 2 others: start the missing monitors.';
     await site.waitFor('what is waited for', 1, ({ notes }) => notes.some(({ text }) => text.includes(waitsFor)));
     expect(await site.ts(1, 'show', 'server')).to.deep.include({ code: 2 });
     await site.startMonitor(3);

@@ -54,9 +54,9 @@ describe('what a monitor finds out', () => {
   for (const [what, view, problem] of [
     ['answers', {}, null],
     ['is fenced', { evidence: 'fenced' }, null],
-    ['refuses connections', { evidence: 'refused' }, 'nothing listens there'],
-    ['is silent', { evidence: 'silent' }, 'does not answer'],
-    ['has never answered', { answeredAgoMs: null }, 'does not answer'],
+    ['refuses connections', { evidence: 'refused' }, 'connection refused'],
+    ['is silent', { evidence: 'silent' }, 'not responding'],
+    ['has never answered', { answeredAgoMs: null }, 'not responding'],
     ['refuses the password', { fault: 'wrong-password', faultDetail: 'WRONGPASS' }, 'WRONGPASS'],
   ] as const) {
     it(`says whether it reaches a server that ${what}`, async () => {

@@ -114,7 +114,7 @@ describe('the document of a group', () => {
     expect(notes).to.deep.equal([
       {
         kind: 'monitor-muted',
-        text: 'Monitor 10.0.0.5:26379 does not vote: the disk is full.',
+        text: 'Monitor 10.0.0.5:26379 cannot vote: the disk is full.',
         monitor: '10.0.0.5:26379',
         cause: muted,
       },

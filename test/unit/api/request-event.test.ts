@@ -7,21 +7,21 @@ const GROUP = '/api/v1/groups/telemetry';
 const ROWS: readonly (readonly [request: string, given: object | string, text: string])[] = [
   [`PUT ${GROUP}/order`, { order: ['10.0.0.6', '10.0.0.5'] }, 'the order 10.0.0.6, 10.0.0.5'],
   [`POST ${GROUP}/failover`, {}, 'a failover'],
-  [`POST ${GROUP}/failover`, { accept_loss_bytes: 6_100_000 }, 'a failover that may lose 6.1 MB of the writes'],
+  [`POST ${GROUP}/failover`, { accept_loss_bytes: 6_100_000 }, 'a failover that may lose 6.1 MB of writes'],
   [`POST ${GROUP}/pause`, { for: '30m', reason: 'new disks' }, 'a pause of automatic failovers for 30m (new disks)'],
   [`POST ${GROUP}/resume`, {}, 'the end of the pause'],
   [`POST ${GROUP}/members/add`, { host: '10.0.0.8' }, 'the new host 10.0.0.8'],
   [`POST ${GROUP}/members/add`, { arbiter: '10.0.0.8' }, 'the new arbiter 10.0.0.8'],
   [`POST ${GROUP}/members/remove`, { host: '10.0.0.7' }, 'the removal of 10.0.0.7'],
-  [`POST ${GROUP}/lost/a1/drop`, {}, 'the deletion of the saved history a1'],
-  [`POST ${GROUP}/lost/discard`, { server: '10.0.0.7' }, 'the loss of the writes that only 10.0.0.7 has'],
-  [`POST ${GROUP}/notifications/test`, {}, 'a test of the notifications'],
+  [`POST ${GROUP}/lost/a1/drop`, {}, 'the deletion of the diverged writes a1'],
+  [`POST ${GROUP}/lost/discard`, { server: '10.0.0.7' }, 'discarding the diverged writes of 10.0.0.7'],
+  [`POST ${GROUP}/notifications/test`, {}, 'a notification test'],
   [`POST ${GROUP}/drain`, {}, 'the drain of 10.0.0.5'],
-  [`POST ${GROUP}/undrain`, {}, 'the end of the drain of 10.0.0.5'],
+  [`POST ${GROUP}/undrain`, {}, 'undraining 10.0.0.5'],
   [`POST ${GROUP}/rebalance`, {}, 'a rebalance'],
   ['SENTINEL FAILOVER', 'telemetry', 'a failover'],
   ['SENTINEL RESET', 'telemetry', 'SENTINEL RESET telemetry'],
-  [`PUT ${GROUP}/order`, '{"order":["10.0.0.6","10.0', 'another order'],
+  [`PUT ${GROUP}/order`, '{"order":["10.0.0.6","10.0', 'a new server order'],
 ];
 
 describe('the event of a request', () => {
@@ -32,7 +32,7 @@ describe('the event of a request', () => {
   for (const [request, given, text] of ROWS) {
     it(`says: ${text}`, () => {
       const sent = typeof given === 'string' ? given : JSON.stringify(given);
-      expect(textOf(request, sent, { outcome: 'done' })).to.equal(`anna on 10.0.0.9 asked for ${text}: done`);
+      expect(textOf(request, sent, { outcome: 'done' })).to.equal(`anna on 10.0.0.9 requested ${text}: done`);
     });
   }
 
@@ -44,7 +44,7 @@ describe('the event of a request', () => {
   it('says why a request was refused', () => {
     const refusal = { outcome: 'E_BUSY', text: 'a failover is under way' };
     expect(textOf(`POST ${GROUP}/resume`, '{}', refusal)).to.equal(
-      'anna on 10.0.0.9 asked for the end of the pause: refused, a failover is under way',
+      'anna on 10.0.0.9 requested the end of the pause: refused, a failover is under way',
     );
   });
 });

@@ -101,14 +101,14 @@ To remove 10.0.0.7 from the group: ts remove host 10.0.0.7`,
       const newcomer = await startHttpBed({ host: '127.0.0.2' });
       const order = ['10.0.0.5:6379', '10.0.0.6:6379', '10.0.0.8:6379'].map(serverId);
       newcomer.supervisor.snapshots = [sampleSnapshot({ order, master: null, sinceUnixMs: null, hasQuorum: false })];
-      newcomer.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: '0 of 4 monitors are present' };
+      newcomer.supervisor.answer = { isDone: false, code: 'E_NO_QUORUM', text: '0 of 4 monitors are reachable' };
       const outside = ['--monitor', `127.0.0.2:${newcomer.server.port}`];
       const [[given, , text]] = TABLE as [(typeof TABLE)[number]];
       const { stderr } = await ts(['add', 'server', ...given.split(' '), ...outside, ...at]);
       const alone = await ts(['add', 'server', ...given.split(' '), ...outside]);
       await newcomer.server.close();
       expect(stderr).to.equal(`ts: ${text}\n`);
-      expect(alone.stderr).to.equal('ts: 0 of 4 monitors are present [E_NO_QUORUM]\n');
+      expect(alone.stderr).to.equal('ts: 0 of 4 monitors are reachable [E_NO_QUORUM]\n');
     });
   });
 

@@ -7,8 +7,7 @@ import { waitFor } from '../../kit/wait-for.js';
 import { Lab, S } from '../../kit/worlds/lab.js';
 import { ts } from './ts-bed.js';
 
-const MOVE_TEXT =
-  /^10\.0\.0\.6:6379 would become the master in the place of 10\.0\.0\.5:6379\. No write would be taken /;
+const MOVE_TEXT = /^10\.0\.0\.6:6379 would become the master, replacing 10\.0\.0\.5:6379\. Writes would pause /;
 
 describe('ts switchover and ts failover', () => {
   let bed: HttpBed;

@@ -72,10 +72,10 @@ describe('the receivers of events', () => {
   });
 
   it('are named if they cannot be reached', async () => {
-    tests = [{ channel: 'webhook example.org', problem: 'the receiver answered 500' }];
+    tests = [{ channel: 'webhook example.org', problem: 'the receiver returned HTTP 500' }];
     expect(await run('check', 'notifications')).to.deep.include({
       exitCode: 1,
-      stdout: 'webhook example.org: 10.0.0.5:26379 cannot send: the receiver answered 500\n',
+      stdout: 'webhook example.org: 10.0.0.5:26379 cannot send: the receiver returned HTTP 500\n',
     });
     expect(JSON.parse((await run('check', 'notifications', '--json')).stdout)).to.deep.include({ tests });
     tests = [];

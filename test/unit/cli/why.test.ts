@@ -29,10 +29,10 @@ Server         If the Master Were Lost
 10.0.0.7:6379  is number 2 in line
 
 Lost Host    What Would Follow
------------  ------------------------------
+-----------  --------------------------------
 10.0.0.5     10.0.0.6:6379 takes over
-10.0.0.6     10.0.0.5:6379 stays the master
-10.0.0.7     10.0.0.5:6379 stays the master
+10.0.0.6     10.0.0.5:6379 remains the master
+10.0.0.7     10.0.0.5:6379 remains the master
 
 Failover    At Most    Last Time
 ----------  ---------  -----------
@@ -50,8 +50,8 @@ total       2.7 s      -
     const { state } = Lab.well({ record: recordOf({ highWaterMark: at(9000) }) });
     bed.supervisor.forecast = () => forecast(state);
     const { stdout } = await ts(asked);
-    expect(stdout).to.include('cannot take over: it lacks 8 KB of the writes, and max_lag allows 1 KB\n');
-    expect(stdout).to.match(/^10\.0\.0\.5 +nobody can write: 10\.0\.0\.6:6379 cannot take over: it lacks 8 KB/m);
+    expect(stdout).to.include('cannot take over: it is missing 8 KB of writes, and max_lag allows 1 KB\n');
+    expect(stdout).to.match(/^10\.0\.0\.5 +writes stop: 10\.0\.0\.6:6379 cannot take over: it is missing 8 KB/m);
     expect(stdout).not.to.include('At Most');
   });
 

@@ -17,7 +17,7 @@ describe('two processes that run as the same monitor', () => {
     expect(doubles.addTo(snapshot)).to.equal(snapshot);
     for (let times = 0; times < 3; times += 1) doubles.found(first.monitor, ['ts01', 'ts09']);
     doubles.found(monitorId('10.9.9.9:26379'), ['a', 'b']);
-    const note = `Two processes run as monitor ${first.monitor} (ts01 and ts09), perhaps by a copied configuration: stop one of them.`;
+    const note = `Two processes are running as monitor ${first.monitor} (ts01 and ts09), possibly because a configuration was copied: stop one of them.`;
     expect(doubles.addTo(snapshot).notes.map((note) => noteText(note))).to.deep.equal([
       ...snapshot.notes.map((note) => noteText(note)),
       note,

@@ -26,19 +26,19 @@ const note: Note = {
 describe('why no replica can be promoted', () => {
   it('is told with the sizes, and with the command that accepts the loss', () => {
     const reasons =
-      'no replica can be promoted: 10.0.0.6:6379 (it lacks 6.1 MB of the writes, and max_lag allows 0 B), 10.0.0.7:6379 (its priority is 0)';
+      'no replica can be promoted: 10.0.0.6:6379 (it is missing 6.1 MB of writes, and max_lag allows 0 B), 10.0.0.7:6379 (its priority is 0)';
     const accept = 'accept the loss of 6.1 MB with: ts failover --accept-loss 6100000';
     expect(noteText(note, prospects)).to.equal(
-      `The master 10.0.0.5:6379 is down and ${reasons}. Start the master again, or ${accept}.`,
+      `The master 10.0.0.5:6379 is down and ${reasons}. Restart the master, or ${accept}.`,
     );
     expect(answerOf({ kind: 'noReplica', replicas }, prospects).text).to.equal(
-      `${reasons}; to promote one all the same, ${accept}`,
+      `${reasons}; to promote one anyway, ${accept}`,
     );
   });
 
   it('is told in words, if the sizes are not known', () => {
     expect(answerOf({ kind: 'noReplica', replicas }).text).to.equal(
-      'no replica can be promoted: 10.0.0.6:6379 (it lacks more of the writes than max_lag allows), 10.0.0.7:6379 (its priority is 0)',
+      'no replica can be promoted: 10.0.0.6:6379 (its lag exceeds max_lag), 10.0.0.7:6379 (its priority is 0)',
     );
   });
 });

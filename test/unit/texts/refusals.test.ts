@@ -6,9 +6,9 @@ import { E, M, S } from '../../kit/worlds/lab.js';
 describe('the answer to a request', () => {
   const setbacks: readonly (readonly [Setback, string])[] = [
     [{ kind: 'successorLate', timeoutMs: 500 }, 'the successor did not catch up within 500 ms'],
-    [{ kind: 'masterLost' }, 'the master went down during the move'],
-    [{ kind: 'localMonitorAbsent', server: S(6) }, 'no monitor on the host of 10.0.0.6:6379 can be asked'],
-    [{ kind: 'localMonitorLate', localMonitor: M(6) }, '10.0.0.6:26379 did not answer in time'],
+    [{ kind: 'masterLost' }, 'the master went down during the switchover'],
+    [{ kind: 'localMonitorAbsent', server: S(6) }, 'the local monitor of 10.0.0.6:6379 is unavailable'],
+    [{ kind: 'localMonitorLate', localMonitor: M(6) }, '10.0.0.6:26379 did not respond in time'],
     [{ kind: 'localMonitorRefused', refusal: { kind: 'epochPromised', epoch: E(4) } }, 'promised epoch 4'],
   ];
   const rows: readonly (readonly [Outcome, string, string])[] = [
@@ -27,16 +27,16 @@ describe('the answer to a request', () => {
       'done',
       'The order is 10.0.0.5:6379, 10.0.0.6:6379 already; 10.0.0.5:6379 is the master.',
     ],
-    [{ kind: 'memberSettled', change: 'remove', member: S(7) }, 'done', '10.0.0.7 was removed already.'],
+    [{ kind: 'memberSettled', change: 'remove', member: S(7) }, 'done', '10.0.0.7 was already removed.'],
     [
       { kind: 'otherRequest', change: { kind: 'add', monitor: M(8), server: null, before: null } },
       'E_BUSY',
-      'another request is being carried out: to add 10.0.0.8',
+      'another request is in progress: to add 10.0.0.8',
     ],
     ...setbacks.map(([setback, text]): readonly [Outcome, string, string] => [
       { kind: 'rolledBack', master: S(5), setback },
       'E_ROLLED_BACK',
-      `${text}; 10.0.0.5:6379 stays the master, nothing was lost`,
+      `${text}; 10.0.0.5:6379 remains the master, and no writes were lost`,
     ]),
     [
       { kind: 'memberIsMaster', master: S(5), others: [] },

@@ -26,7 +26,7 @@ export function createAmqp(options: AmqpOptions): Transport {
     collectMs: 0,
     maxBatchSize: MAX_BATCH_SIZE,
     send: (events) => {
-      const onTimeout = (): Promise<never> => Promise.reject(new Error(`the broker took longer than ${TIMEOUT_MS} ms`));
+      const onTimeout = (): Promise<never> => Promise.reject(new Error(`the broker timed out after ${TIMEOUT_MS} ms`));
       return within({ timers, timeoutMs: TIMEOUT_MS, work: publish(events, options), onTimeout });
     },
   };

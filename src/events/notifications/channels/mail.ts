@@ -56,5 +56,5 @@ function textOf(events: Batch): string {
   const lines = events.slice(-MAX_LINES).map(({ at, text }) => `${at}  ${text}`);
   const left = events.length - lines.length;
   const more = left > 0 ? [`${left} earlier events are not listed here.`] : [];
-  return [...more, ...lines, '', 'What happened before: ts history', ''].join('\n');
+  return [...more, ...lines, '', 'For earlier events, run: ts history', ''].join('\n');
 }

@@ -30,7 +30,7 @@ export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Trans
       // A redirected POST would arrive as a GET, without the event.
       const response = await fetch(url, { method: 'POST', headers, body, redirect: 'manual', signal });
       await response.body?.cancel();
-      if (!response.ok) throw new Error(`the receiver answered ${response.status}`);
+      if (!response.ok) throw new Error(`the receiver returned HTTP ${response.status}`);
     },
   };
 }

@@ -50,7 +50,7 @@ describe('the file of events', () => {
     writeFileSync(path(), damaged);
     expect(await keep([entry(5, 3)])).to.deep.equal([entry(5, 2), entry(5, 3)]);
     expect(readFileSync(`${path()}.damaged`, 'utf8')).to.equal(damaged);
-    expect(logged).to.deep.equal(['the history of events cannot be read']);
+    expect(logged).to.deep.equal(['cannot read the event history']);
   });
 
   it('is written anew when it has twice as many lines as events that are wanted', async () => {
@@ -67,7 +67,7 @@ describe('the file of events', () => {
     file.append([entry(5, 1)], () => [entry(5, 1)]);
     await file.close();
     expect(existsSync(path())).to.equal(false);
-    expect(logged).to.deep.equal(['the history of events cannot be written']);
+    expect(logged).to.deep.equal(['cannot write the event history']);
     rmSync(join(directory, 'data'));
     file.append([entry(5, 2)], () => [entry(5, 1), entry(5, 2)]);
     await file.close();

@@ -91,7 +91,7 @@ describe('the history of events', () => {
     of(5).receive(M(6), 'another group', { kind: 'entries', entries: [entry(6, 3)] });
     timers.advance(10_000);
     expect(idsOn(5)).to.deep.equal([entry(6, 2).event.id]);
-    expect(logged).to.deep.equal(['events of a peer not understood']);
+    expect(logged).to.deep.equal(['invalid events from a peer']);
     expect(sent.length).to.be.below(20);
   });
 });

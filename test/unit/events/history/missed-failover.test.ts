@@ -23,12 +23,15 @@ const asked = (atMs: number, end: string, given: object = {}): EventDocument => 
 const lost = (atMs: number) => [told(6, atMs, 'server-down'), told(6, atMs + 1, 'master-down')];
 
 const ROWS: readonly (readonly [reason: string, events: readonly EventDocument[]])[] = [
-  ['only 10.0.0.6:26379 found it down, fewer than the quorum', [told(6, 1, 'server-down'), told(6, 900, 'server-up')]],
   [
-    'it was up again before a monitor was elected',
+    'only 10.0.0.6:26379 considered it down, fewer than the quorum',
+    [told(6, 1, 'server-down'), told(6, 900, 'server-up')],
+  ],
+  [
+    'it recovered before a leader was elected',
     [told(6, 1, 'server-down'), told(7, 2, 'server-down'), told(7, 3, 'master-down'), told(7, 40, 'master-up')],
   ],
-  ['no other server has taken its place yet', [told(6, 1, 'server-down'), told(6, 2, 'master-down')]],
+  ['no other server has taken over yet', [told(6, 1, 'server-down'), told(6, 2, 'master-down')]],
   [
     'no replica can be promoted',
     [
@@ -48,7 +51,7 @@ describe('a failover that did not happen', () => {
   for (const [reason, events] of ROWS) {
     it(`is explained: ${reason}`, () => {
       const found = missedFailover(events);
-      expect(found?.text).to.equal('10.0.0.5:6379 was down, and stayed the master');
+      expect(found?.text).to.equal('10.0.0.5:6379 was down, but remained the master');
       expect([found?.at, found?.details]).to.deep.equal([events[0]?.at, [reason]]);
     });
   }
@@ -58,7 +61,7 @@ describe('a failover that did not happen', () => {
     const reasonOf = (events: readonly EventDocument[]) => missedFailover(events)?.details[0];
     expect(reasonOf([pause, ...lost(60_000)])).to.equal('somebody asked for pause');
     expect(reasonOf([pause, ...lost(60_000), told(6, 60_500, 'master-up')])).to.equal('somebody asked for pause');
-    const later = 'no other server has taken its place yet';
+    const later = 'no other server has taken over yet';
     expect(reasonOf([pause, ...lost(31 * 60_000)])).to.equal(later);
     expect(reasonOf([pause, asked(30_000, 'resume'), ...lost(60_000)])).to.equal(later);
   });
@@ -66,15 +69,15 @@ describe('a failover that did not happen', () => {
   it('is explained by the missing lease, if only the monitor of the master kept it from taking writes', () => {
     const found = missedFailover([closed(5, 1)]);
     expect([found?.text, found?.details]).to.deep.equal([
-      '10.0.0.5:6379 took no writes, and stayed the master',
-      ['the monitor on its host had no lease, because it heard too few other monitors'],
+      '10.0.0.5:6379 refused writes, but remained the master',
+      ['its local monitor had no lease, because too few monitors were reachable'],
     ]);
   });
 
   it('is the latest one, without the reasons of earlier ones', () => {
     const early = [told(6, 1, 'server-down'), told(6, 3, 'no-successor', 'no replica can be promoted')];
     const found = missedFailover([...early, told(7, 60_000, 'server-down')]);
-    expect(found?.details).to.deep.equal(['only 10.0.0.7:26379 found it down, fewer than the quorum']);
+    expect(found?.details).to.deep.equal(['only 10.0.0.7:26379 considered it down, fewer than the quorum']);
   });
 
   it('is not known where the master was never down, or was replaced', () => {

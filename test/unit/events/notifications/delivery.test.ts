@@ -71,7 +71,9 @@ describe('events that are sent', () => {
     }
     await pass(15_000);
     expect(arrived).to.deep.equal(ids.map((id) => ({ by: 6, id })));
-    expect(logged).to.deep.equal([{ group: 'g', channel: 'test', reason: 'no route', text: 'events cannot be sent' }]);
+    expect(logged).to.deep.equal([
+      { group: 'g', channel: 'test', reason: 'no route', text: 'cannot send notifications' },
+    ]);
     // The first monitor is tried again, so that the others do not have to know when the way is free.
     walledOff.clear();
     await pass(300_000);

@@ -48,9 +48,6 @@ describe('the file with what was sent', () => {
     await file.close();
     rmSync(join(directory, 'data'));
     expect((await open()).done).to.deep.equal({});
-    expect(logged).to.deep.equal([
-      'the progress of notifications cannot be read',
-      'the progress of notifications cannot be saved',
-    ]);
+    expect(logged).to.deep.equal(['cannot read the notification progress', 'cannot save the notification progress']);
   });
 });

@@ -104,7 +104,7 @@ describe('the HTTP server', () => {
       const { status, json } = await ask(bed, path);
       expect(status).to.equal(503);
       expect(json).to.have.nested.property('error.code', 'E_NO_MASTER');
-      expect(json).to.have.nested.property('error.hint', 'Ask again in a moment, or ask another monitor.');
+      expect(json).to.have.nested.property('error.hint', 'Try again shortly, or use another monitor.');
     });
   }
 

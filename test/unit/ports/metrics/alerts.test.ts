@@ -80,7 +80,7 @@ const FAULTS: readonly (readonly [string, readonly (Word | null)[], Readonly<Rec
   ['all monitors are cut off', [cutOff, cutOff, cutOff], { 10: [], 15: ['QuorateNoQuorum', 'QuorateNoWrites'] }],
   ['one monitor is cut off', [without6, cutOff, without6], { 295: [], 300: ['QuorateMonitorMissing'] }],
   [
-    'the master is down and stays the master',
+    'the master is down and remains the master',
     [masterDown, masterDown, masterDown],
     { 15: ['QuorateNoWrites'], 30: ['QuorateNoWrites', 'QuorateNotReplaced'] },
   ],

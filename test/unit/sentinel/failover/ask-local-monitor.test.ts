@@ -87,14 +87,14 @@ describe('a leader where servers can be changed only on their own hosts', () => 
     const lab = Lab.well({ self: 5, settings: OWN_HOST }).feed({ kind: 'unlinked', peer: M(6), isClosed: true });
     lab.ask({ kind: 'order', order: [S(6), S(5), S(7)] });
     expect(lab.answer()).to.deep.include({ isDone: false, code: 'E_NOT_ELIGIBLE' });
-    expect(lab.answer()?.text).to.include('only the monitor on its host could promote it');
+    expect(lab.answer()?.text).to.include('its local monitor is down or unable to promote it');
   });
 
   it('adds no server without a monitor on its host', () => {
     const lab = Lab.well({ self: 5, settings: OWN_HOST });
     lab.ask({ kind: 'add', monitor: null, server: S(8), before: null });
     lab.see(8, reportOf('replica'));
-    expect(lab.passWell(100).answer()?.text).to.include('10.0.0.8:6379 would have no monitor on its host');
+    expect(lab.passWell(100).answer()?.text).to.include('10.0.0.8:6379 would have no local monitor');
   });
 });
 
@@ -117,7 +117,7 @@ describe('a local monitor that a leader asks for an action', () => {
 
   it('keeps to its refusal when a repetition comes in time: the leader may have gone on', () => {
     const lab = localMonitor();
-    expect(refusal(ask(lab, tooLate(lab)))).to.include('came too late');
+    expect(refusal(ask(lab, tooLate(lab)))).to.include('arrived too late');
     expect(ask(lab.passWell(100)).wanted('performFor')).to.deep.equal([]);
   });
 
@@ -128,10 +128,14 @@ describe('a local monitor that a leader asks for an action', () => {
   });
 
   const refused: readonly (readonly [string, (lab: Lab) => Partial<Act>, string])[] = [
-    ['server of another host', () => ({ action: { ...PROMOTE, server: S(7) } }), 'is not the monitor on its host'],
-    ['leader of an impossible epoch', () => ({ epoch: E(900_000_000) }), 'cannot be'],
-    ['leader that has heard it only before its restart', () => ({ heard: { seq: 4711, agoMs: 0 } }), 'came too late'],
-    ['leader that has given up', tooLate, 'came too late'],
+    ['server of another host', () => ({ action: { ...PROMOTE, server: S(7) } }), 'is not its local monitor'],
+    ['leader of an impossible epoch', () => ({ epoch: E(900_000_000) }), 'is implausible'],
+    [
+      'leader that has heard it only before its restart',
+      () => ({ heard: { seq: 4711, agoMs: 0 } }),
+      'arrived too late',
+    ],
+    ['leader that has given up', tooLate, 'arrived too late'],
   ];
   for (const [what, change, reason] of refused) {
     it(`does nothing for a ${what}`, () => {
@@ -151,7 +155,7 @@ describe('a local monitor that a leader asks for an action', () => {
     const lab = localMonitor();
     const heard = latest(lab);
     lab.feed({ kind: 'connectionLost', server: S(7) }, 5000);
-    expect(refusal(ask(lab, { heard, withinMs: 60_000 }))).to.include('came too late');
+    expect(refusal(ask(lab, { heard, withinMs: 60_000 }))).to.include('arrived too late');
   });
 });
 

@@ -14,9 +14,7 @@ describe('the removal of a host from a synchronous group', () => {
     const { groupState } = world.state(5).record;
     world.server(6).lagBytes = FAR_BEHIND;
     world.run(200);
-    expect(remove(world, 7))
-      .to.include('10.0.0.7:6379 was not removed')
-      .and.to.include('do not answer: 10.0.0.6:6379;');
+    expect(remove(world, 7)).to.include('10.0.0.7:6379 was not removed').and.to.include('unreachable: 10.0.0.6:6379;');
     expect(world.state(5).record.groupState).to.equal(groupState);
     world.agenda.later(500, () => void (world.server(6).lagBytes = 0));
     expect(remove(world, 7)).to.include('2 servers');

@@ -106,7 +106,7 @@ describe('a successor that cannot be opened', () => {
     const world = begin();
     spoil(world, 6);
     crash(world, 5, { downMs: 100, upMs: 600 });
-    for (const n of [5, 6, 7]) expect(notesOn(world, n)).to.include('cannot open it (ENOSPC)');
+    for (const n of [5, 6, 7]) expect(notesOn(world, n)).to.include('cannot unfence it (ENOSPC)');
     world.runUntil('another master', () => writableServers(world).length > 0, 1000);
     world.runUntil('everything is well', () => isWell(world));
     world.run(2000);

@@ -18,7 +18,7 @@ function newcomer(lab: Lab, { muted = null as MuteCause | null, version = 1, rep
 
 describe('a request to change members', () => {
   const early: readonly [string, Change, string][] = [
-    ['a host that is a member already', add(6), 'done'],
+    ['a host that is already a member', add(6), 'done'],
     ['the removal of a stranger', remove(9), 'E_UNKNOWN_SERVER'],
     ['the removal of the master', remove(5), 'E_IS_MASTER'],
     ['a second monitor on a host', { kind: 'add', monitor: M(6), server: null, before: null }, 'done'],
@@ -72,7 +72,7 @@ describe('a request to change members', () => {
 
   it('is refused when the newcomer never links', () => {
     const lab = localMonitor().ask(add(8)).passWell(5300);
-    expect(lab.answer()?.text).to.include('does not link with').and.to.include('start quorated there');
+    expect(lab.answer()?.text).to.include('is not connected to').and.to.include('start quorated there');
   });
 
   it('is refused when fewer voters would be left than the quorum', () => {

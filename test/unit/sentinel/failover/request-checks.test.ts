@@ -19,7 +19,7 @@ function stuck(): Lab {
 
 describe('an operator’s request', () => {
   const rows: readonly [string, () => Lab, Change, string, string][] = [
-    ['a server twice', well, order(6, 6, 7), 'E_DUPLICATE_SERVER', '10.0.0.6:6379 is named twice'],
+    ['a server twice', well, order(6, 6, 7), 'E_DUPLICATE_SERVER', '10.0.0.6:6379 is listed twice'],
     ['a server of no group', well, order(6, 5, 9), 'E_UNKNOWN_SERVER', '10.0.0.9:6379 is not a server of this group'],
     ['a server left out', well, order(6, 5), 'E_MISSING_SERVER', 'missing: 10.0.0.7:6379'],
     ['no order at all', well, order(), 'E_MISSING_SERVER', 'missing: 10.0.0.5:6379, 10.0.0.6:6379'],
@@ -28,14 +28,14 @@ describe('an operator’s request', () => {
       () => new Lab({ self: 5 }).seeAll(),
       order(6, 5, 7),
       'E_NO_QUORUM',
-      '1 of 3 monitors are present, 2 are needed',
+      '1 of 3 monitors are reachable, 2 are needed',
     ],
     [
       'a successor that does not answer',
       () => well().see(6, REFUSED),
       order(6, 5, 7),
       'E_NOT_ELIGIBLE',
-      'cannot be master: it does not answer',
+      'cannot be master: it is unreachable',
     ],
     [
       'a successor that may not be master',
@@ -49,39 +49,39 @@ describe('an operator’s request', () => {
       () => well().see(6, reportOf('replica', { refusal: 'cannot-save' })),
       order(6, 5, 7),
       'E_NOT_ELIGIBLE',
-      '10.0.0.6:6379 (cannot save) would refuse writes as master: make room on the disk, or see the log. Nothing was',
+      '10.0.0.6:6379 (cannot save) would refuse writes as master: free disk space, or check the server log. Nothing was',
     ],
     [
       'a failover while no replica can save',
       () => well().see(6, CANNOT_SAVE).see(7, CANNOT_SAVE),
       move,
       'E_NOT_ELIGIBLE',
-      '10.0.0.6:6379 (cannot save) and 10.0.0.7:6379 (cannot save) would refuse writes as master: make room',
+      '10.0.0.6:6379 (cannot save) and 10.0.0.7:6379 (cannot save) would refuse writes as master: free disk space',
     ],
     [
       'another order while the master does not answer',
       () => well().see(5, { kind: 'silent' }),
       order(5, 7, 6),
       'E_NOT_ELIGIBLE',
-      'does not answer',
+      'is unreachable',
     ],
     [
       'another master while the master is down',
       () => well().see(5, REFUSED),
       order(6, 5, 7),
       'E_BUSY',
-      'wait for the failover',
+      'try again after the failover',
     ],
     [
       'a failover before the quorum agreed',
       () => well().see(5, REFUSED),
       move,
       'E_BUSY',
-      'the quorum has not agreed yet',
+      'no quorum has declared it down yet',
     ],
     ['a failover without a replica', () => noReplica(), move, 'E_NO_REPLICA', '10.0.0.6:6379 (its priority is 0)'],
     ['a failover without a group state', () => noGroupState(), move, 'E_NO_MASTER', 'has no master yet'],
-    ['a failover that is stuck', () => stuck(), move, 'E_NO_REPLICA', 'it lacks more of the writes'],
+    ['a failover that is stuck', () => stuck(), move, 'E_NO_REPLICA', 'its lag exceeds'],
     [
       'another change under way',
       () => well().ask(order(6, 5, 7), 'first'),
@@ -94,7 +94,7 @@ describe('an operator’s request', () => {
       () => resuming(),
       order(7, 5, 6),
       'E_BUSY',
-      'a change is being finished',
+      'another change is finishing',
     ],
   ];
   for (const [what, build, change, code, text] of rows) {
@@ -155,8 +155,10 @@ describe('an operator’s request', () => {
       if (lab.leadership === 'campaigning') lab.hear(7, { ...refusalOf(lab), freeInMs: 500 });
     }
     expect(lab.answer()).to.include({ code: 'E_TIMEOUT' });
-    expect(lab.answer()?.text).to.include('10.0.0.5:26379, the monitor beside the master, does not answer 10.0.0.6:');
-    expect(lab.answer()?.text).to.include('repair the network between the two, or ask another monitor');
+    expect(lab.answer()?.text).to.include(
+      '10.0.0.5:26379, the local monitor of the master, is not responding to 10.0.0.6:',
+    );
+    expect(lab.answer()?.text).to.include('repair the network between the two, or use another monitor');
   });
 
   it('that still waits is refused as soon as the local monitor of a new master has the lease', () => {

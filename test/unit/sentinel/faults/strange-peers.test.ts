@@ -75,7 +75,7 @@ describe('a monitor whose peers were restored from a backup, copied or misconfig
   it('says which peer it ignores because of an impossible epoch', () => {
     const lab = Lab.well({ self: 6 });
     for (let n = 0; n < 10; n++) lab.meet({}, { promised: E(9e14) }).pass(500);
-    expect(lab.notes().join()).to.include(`${M(7)} is ignored: it claims epoch 900000000000000`);
+    expect(lab.notes().join()).to.include(`${M(7)} is ignored: it reported the implausible epoch 900000000000000`);
   });
 
   it('asks for no lease when it cannot log in to its server, and the others treat that master as unfenceable', () => {

@@ -152,7 +152,7 @@ describe('keeping the history of a returning server', () => {
     const lab = comeback(returned(at(1017)))
       .feed(ended(FULL))
       .passWell(9000);
-    expect(lab.status(6)).to.equal('history not kept');
+    expect(lab.status(6)).to.equal('diverged writes not saved');
     expect(lab.notes().join()).to.contain('the disk is full').and.contain('ts lost discard');
     expect(lab.wanted('follow')).to.deep.equal([]);
     lab.passWell(1100);
@@ -188,10 +188,10 @@ describe('keeping the history of a returning server', () => {
 
   it('the status shows the progress, and the peers hear of it', () => {
     const lab = comeback(returned(at(1017)));
-    expect(lab.status(6)).to.equal('keeping history');
+    expect(lab.status(6)).to.equal('saving diverged writes');
     lab.take();
     lab.feed({ kind: 'saveProgress', server: S(6), percent: 43 });
-    expect(lab.status(6)).to.equal('keeping history 43 %');
+    expect(lab.status(6)).to.equal('saving diverged writes 43 %');
     const [beat] = lab.sent('heartbeat');
     expect(beat?.views[1]?.divergence).to.deep.equal({ kind: 'underway', percent: 43 });
   });

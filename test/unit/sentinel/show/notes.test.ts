@@ -21,24 +21,28 @@ describe('the notes below the group state', () => {
     [
       'no quorum, and the missing monitors',
       () => new Lab().seeAll(),
-      ['No quorum: 1 of 3 monitors are present, 2 are needed; missing: 10.0.0.5:26379, 10.0.0.7:26379.'],
+      ['No quorum: 1 of 3 monitors are reachable, 2 are needed; missing: 10.0.0.5:26379, 10.0.0.7:26379.'],
     ],
     [
       'a monitor that is absent',
       () => Lab.well().feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
-      ['Monitor 10.0.0.7:26379 does not answer'],
+      ['Monitor 10.0.0.7:26379 is unreachable'],
     ],
     ['no lease', () => refusing(null), ['refuses writes: too few monitors grant a lease']],
-    ['no right to open the master', () => refusing('NOPERM'), ['its monitor has no right to open it (NOPERM)']],
+    [
+      'no right to open the master',
+      () => refusing('NOPERM'),
+      ['its local monitor is not permitted to unfence it (NOPERM)'],
+    ],
     [
       'a master that cannot save, and the server that will replace it soon',
       () => told({ refusal: 'cannot-save' }),
-      ['cannot write its data to its disk. 10.0.0.6:6379 is about to take its place.'],
+      ['cannot save its data to disk. 10.0.0.6:6379 is about to take over.'],
     ],
     [
       'a master that cannot save, and no replica that can replace it',
       () => repliedBy(told({ refusal: 'cannot-save' }), reportOf('replica', { refusal: 'cannot-save' })),
-      ['cannot write its data to its disk. No replica can take its place.'],
+      ['cannot save its data to disk. No replica can take over.'],
     ],
     ['a full memory', () => told({ refusal: 'memory-full' }), ['has reached its memory limit']],
     [
@@ -56,7 +60,7 @@ describe('the notes below the group state', () => {
       () => told({ role: 'master', refusal: 'cannot-save', isDown: true, evidence: 'refused' }),
       [],
     ],
-    ['a master that was fenced by hand', () => told({ evidence: 'fenced' }), ['somebody fenced it by hand']],
+    ['a master that was fenced by hand', () => told({ evidence: 'fenced' }), ['it was fenced manually']],
     [
       'only that this host is not a member, if that is so',
       () => Lab.well({ self: 9 }).feed({ kind: 'unlinked', peer: M(7), isClosed: true }),
@@ -66,36 +70,36 @@ describe('the notes below the group state', () => {
       'that a new host is not a member yet, and nothing about two masters',
       newcomer,
       [
-        'If they run as a group already, this monitor is not a member yet. On a member: ts add host 10.0.0.8.',
-        'Monitor 10.0.0.8:26379 does not vote: it has no memory of this group yet.',
+        'If they already form a group, this monitor is not a member yet. On a member: ts add host 10.0.0.8.',
+        'Monitor 10.0.0.8:26379 cannot vote: it has no state for this group yet.',
       ],
     ],
     [
       'a monitor that cannot write',
       () => Lab.well().meet({ muted: { kind: 'diskFailed', reason: 'ENOSPC' } }, {}),
-      ['Monitor 10.0.0.5:26379 does not vote: ENOSPC.'],
+      ['Monitor 10.0.0.5:26379 cannot vote: ENOSPC.'],
     ],
     [
       'a local monitor that asks for a longer lease than it gets',
       () => Lab.well().meet({ lease: { lengthMs: 3_600_000 } }, {}),
-      ['Monitor 10.0.0.5:26379 asks for a lease of 3600 s, and this one promises 60 s at most'],
+      ['Monitor 10.0.0.5:26379 requests a lease of 3600 s, but this monitor grants at most 60 s'],
     ],
     [
       'two monitors that cannot write, and therefore no quorum',
       () =>
         Lab.well().meet({ muted: { kind: 'diskFailed', reason: 'A' } }, { muted: { kind: 'diskFailed', reason: 'B' } }),
-      ['1 of 3 monitors are present and able to vote, 2 are needed.', 'does not vote: A.', 'does not vote: B.'],
+      ['1 of 3 monitors are reachable and able to vote, 2 are needed.', 'cannot vote: A.', 'does not vote: B.'],
     ],
     [
       'two masters before the first group state',
       () => start().see(5, reportOf('master')).see(6, reportOf('master')),
-      ['10.0.0.5:6379 and 10.0.0.6:6379 both say that they are master.'],
+      ['10.0.0.5:6379 and 10.0.0.6:6379 both claim to be master.'],
     ],
     [
       'no master before the first group state',
       () => start().see(5, reportOf('replica')).seeReplicas(),
       [
-        'No server says that it is master. Choose one, and name it first in this command: ts add server 10.0.0.5 10.0.0.6 10.0.0.7.',
+        'No server claims to be master. Choose one and list it first in this command: ts add server 10.0.0.5 10.0.0.6 10.0.0.7.',
       ],
     ],
     ['a missing master before the first group state', () => start().seeReplicas(), ['Waiting for 10.0.0.5:6379.']],
@@ -109,13 +113,13 @@ describe('the notes below the group state', () => {
       'a lost master without a successor',
       despairing,
       [
-        'The master 10.0.0.5:6379 is down and no replica can be promoted: 10.0.0.6:6379 (it lacks more of the writes than max_lag allows), 10.0.0.7:6379 (it lacks more of the writes than max_lag allows).',
+        'The master 10.0.0.5:6379 is down and no replica can be promoted: 10.0.0.6:6379 (its lag exceeds max_lag), 10.0.0.7:6379 (its lag exceeds max_lag).',
       ],
     ],
     [
       'a successor that is not master yet',
       () => promoting(),
-      ['10.0.0.6:6379 is being promoted in the place of 10.0.0.5:6379, and is not master yet.'],
+      ['10.0.0.6:6379 is being promoted to replace 10.0.0.5:6379.'],
     ],
     [
       'a server that cannot be supervised',
@@ -135,7 +139,7 @@ describe('the notes below the group state', () => {
     const record = recordOf({ groupState: groupStateOf({ order: [S(5)], voters: [M(5)] }) });
     const lab = new Lab({ self: 5, record, settings: { servers: [S(5)], voters: [M(5)], quorum: 1 } });
     lab.see(5, reportOf('master')).see(5, { kind: 'refused' });
-    expect(lab.notes()).to.deep.equal(['The server 10.0.0.5:6379 is down and there is no other: start it again.']);
+    expect(lab.notes()).to.deep.equal(['The server 10.0.0.5:6379 is down and has no replicas: restart it.']);
   });
 });
 

@@ -48,7 +48,7 @@ describe('the master of a group that is only watched', () => {
       known(6, 4),
     ],
     [
-      'is the one elected last when two servers say that they are master',
+      'is the one elected last when two servers claim to be master',
       [sees('MMr', known(6, 4)), sees('MMr', known(6, 4))],
       known(6, 4),
       known(6, 4),

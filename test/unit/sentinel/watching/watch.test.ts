@@ -26,7 +26,7 @@ describe('a group that is only watched', () => {
     site.run(1500);
     expect(states()).to.deep.equal(['no-master', 'no-master', 'no-master']);
     expect(site.rows(6)[0]).to.equal('10.0.0.5 master down (refused)');
-    expect(notes(6)[0]).to.include('No server says that it is master.');
+    expect(notes(6)[0]).to.include('No server claims to be master.');
     site.servers.set(S(6), 'master').set(S(7), { follows: S(6) });
     site.run(1500);
     for (const n of [5, 6, 7]) {
@@ -53,15 +53,15 @@ describe('a group that is only watched', () => {
     site.servers.set(S(5), 'master');
     site.run(2000);
     expect(site.rows(7)).to.deep.equal(['10.0.0.5 replica claims master', '10.0.0.6 master ok', '10.0.0.7 replica ok']);
-    expect(notes(7)[0]).to.include('10.0.0.5:6379 and 10.0.0.6:6379 say that they are master.');
+    expect(notes(7)[0]).to.include('10.0.0.5:6379 and 10.0.0.6:6379 claim to be master.');
   });
 
   it('counts no monitor that was not heard recently', () => {
     site.paused.add(M(6)).add(M(7));
     site.run(4000);
     expect(notes(5)).to.deep.equal([
-      'Monitor 10.0.0.6:26379 does not answer: start quorated on that host.',
-      'Monitor 10.0.0.7:26379 does not answer: start quorated on that host.',
+      'Monitor 10.0.0.6:26379 is unreachable: start quorated on that host.',
+      'Monitor 10.0.0.7:26379 is unreachable: start quorated on that host.',
     ]);
     site.servers
       .set(S(5), 'refused')

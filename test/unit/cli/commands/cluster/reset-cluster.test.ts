@@ -32,7 +32,7 @@ describe('ts reset-cluster', () => {
   it('removes each host whose monitor and server do not respond, after a confirmation', async () => {
     bed.supervisor.snapshots = [snapshotWithout(['10.0.0.6', '10.0.0.7'], ['10.0.0.7'])];
     bed.supervisor.answer = { isDone: true, text: '10.0.0.7 is removed' };
-    const effect = 'With 2 voters the group survives no more failures than with 1: add an arbiter, or remove a voter.';
+    const effect = 'With 2 voters the group tolerates no more failures than with 1: add an arbiter, or remove a voter.';
     expect(await reset()).to.include({
       exitCode: 64,
       stderr: `ts: these hosts would be removed from telemetry: 10.0.0.7 [E_USAGE]

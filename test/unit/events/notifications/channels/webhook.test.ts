@@ -55,7 +55,7 @@ describe('a webhook', () => {
   });
 
   it('has not taken the event if it answers anything else than 2xx', async () => {
-    for (status of [302, 307, 400, 500]) expect(await send()).to.equal(`the receiver answered ${status}`);
+    for (status of [302, 307, 400, 500]) expect(await send()).to.equal(`the receiver returned HTTP ${status}`);
     expect(received).to.have.length(4);
   });
 
