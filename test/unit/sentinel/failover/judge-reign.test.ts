@@ -112,7 +112,7 @@ describe('a successor that cannot be opened', () => {
     world.run(2000);
     for (const n of [5, 6, 7]) {
       expect(forecast(world.state(n)).servers.map(prospectText)[1]).to.match(
-        /number 2 in line.*not be opened \(ENOSPC/,
+        /number 2 in line.*not be unfenced \(ENOSPC/,
       );
     }
     killMaster(world);

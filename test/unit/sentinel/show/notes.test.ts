@@ -88,7 +88,7 @@ describe('the notes below the group state', () => {
       'two monitors that cannot write, and therefore no quorum',
       () =>
         Lab.well().meet({ muted: { kind: 'diskFailed', reason: 'A' } }, { muted: { kind: 'diskFailed', reason: 'B' } }),
-      ['1 of 3 monitors are reachable and able to vote, 2 are needed.', 'cannot vote: A.', 'does not vote: B.'],
+      ['1 of 3 monitors are reachable and able to vote, 2 are needed.', 'cannot vote: A.', 'cannot vote: B.'],
     ],
     [
       'two masters before the first group state',
