@@ -3,15 +3,15 @@
 import * as z from 'zod/mini';
 import { documentSchema, number, string, type Infer } from './schema.js';
 
-/** The response to a change that was carried out. */
+/** The response to a successful change. */
 export const doneDocumentSchema = documentSchema(() => ({
   done: z.literal(true),
-  /** What was done, in words. */
+  /** A human-readable result. */
   text: string,
 }));
 export type DoneDocument = Infer<typeof doneDocumentSchema>;
 
-/** A number that is used once: with it a client signs one change. */
+/** A nonce is valid for one signed request. */
 export const nonceDocumentSchema = documentSchema(() => ({
   nonce: string,
   expires_in_seconds: number,

@@ -18,36 +18,35 @@ export const checkDocumentSchema = documentSchema(() => ({
   group: string,
   monitor: string,
   version: string,
-  /** The monitor's clock when the request arrived, and when the answer left. */
+  /** When the request arrived and when the response was sent, by the monitor's clock. */
   asked_at: string,
   answered_at: string,
   has_secret: boolean,
-  /** To each other monitor of the group. */
+  /** One for each peer in the group. */
   links: z.array(linkDocumentSchema),
   servers: z.array(reachDocumentSchema),
   settings: z.record(string, z.unknown()),
-  /** Null when the host did not answer in time. */
+  /** Null if the host checks timed out. */
   findings: orNull(z.array(findingDocumentSchema)),
 }));
 export type CheckDocument = Infer<typeof checkDocumentSchema>;
 
-/** The link to one other monitor. */
 const linkDocumentSchema = documentSchema(() => ({
   monitor: string,
-  /** Of two monitors only one opens the connection. It knows best why that fails. */
+  /** Only one monitor of each pair dials, and only that one sees why connecting fails. */
   is_initiator: boolean,
-  /** For how long they are linked; null when they are not. */
+  /** Null while disconnected. */
   linked_seconds: numberOrNull,
-  /** Why they are not linked, and what to do; null while they are. */
+  /** Null while connected. */
   problem: stringOrNull,
   hint: stringOrNull,
 }));
 export type LinkDocument = Infer<typeof linkDocumentSchema>;
 
-/** Whether this monitor reaches one server. */
+/** Whether a server is reachable from this monitor. */
 const reachDocumentSchema = documentSchema(() => ({
   server: string,
-  /** Why it does not, and what to do; null when it does. */
+  /** Null if the server is reachable. */
   problem: stringOrNull,
   hint: stringOrNull,
 }));
@@ -63,7 +62,7 @@ export function linkDocument(monitor: MonitorId, { isCaller, linkedForMs, failur
   };
 }
 
-/** Whether the monitor `self` reaches the server, by its own view. */
+/** Uses only the view of the monitor `self`. */
 export function reachDocument({ server, views }: ServerSnapshot, self: MonitorId): ReachDocument {
   const view = views.find(({ monitor }) => monitor === self)?.view;
   const fault = view?.faultDetail ?? view?.fault ?? null;
@@ -76,12 +75,12 @@ export function reachDocument({ server, views }: ServerSnapshot, self: MonitorId
 const SILENT = { problem: 'not responding', hint: 'check that no firewall blocks its port and that it is not hung' };
 const REFUSED = { problem: 'connection refused', hint: 'start the server, and check that it listens on this address' };
 
-/** A problem of a monitor's host or configuration, and what to do. */
+/** A problem with a monitor's host or configuration. */
 const findingDocumentSchema = documentSchema(() => ({
   text: string,
-  /** Empty when the text says it already. */
+  /** Empty if `text` already includes the advice. */
   hint: string,
-  /** Whether something does not work because of it; otherwise it is only a probable mistake. */
+  /** True for an error, false for a warning. */
   is_blocking: boolean,
 }));
 export type FindingDocument = Infer<typeof findingDocumentSchema>;
@@ -89,14 +88,14 @@ export type FindingDocument = Infer<typeof findingDocumentSchema>;
 export interface HostFindingsOptions {
   readonly config: MonitorConfig;
   readonly host: HostView;
-  /** The present members of the groups. */
+  /** The current membership of each group. */
   readonly records: Records;
-  /** The certificate in use as PEM text; null without TLS. */
+  /** The active certificate as PEM; null without TLS. */
   readonly certificate: string | null;
   readonly nowUnixMs: number;
 }
 
-/** What `ts check config` would find on this host, for the configuration with which the monitor runs. */
+/** Runs the checks of `ts check config` against the running configuration. */
 export async function hostFindings(options: HostFindingsOptions): Promise<readonly FindingDocument[]> {
   const { config, host, records, certificate, nowUnixMs } = options;
   const drift = driftIssues(config, records).map((issue) => ({ ...issue, isObstacle: false }));

@@ -13,9 +13,8 @@ import { documentSchema, string, type Infer } from './schema.js';
 import { sharedSettings, shownConfig } from './settings.js';
 import type { Supervisor } from './supervisor.js';
 
-/** What a monitor knows of itself, its host and its ways to the others. */
 export interface Diagnosis {
-  /** For `ts check cluster`, which compares the answers of all monitors. */
+  /** For `ts check cluster`, which compares the responses of all monitors. */
   check(snapshot: GroupSnapshot): Promise<CheckDocument>;
   /** For `ts report`. */
   describe(): DiagnosisDocument;
@@ -28,7 +27,7 @@ export const diagnosisDocumentSchema = documentSchema(() => ({
   started_at: string,
   /** Without secrets. */
   configuration: z.record(string, z.unknown()),
-  /** The last lines of the log, oldest first; each is JSON. */
+  /** The most recent JSON log lines, oldest first. */
   log: z.array(string),
 }));
 export type DiagnosisDocument = Infer<typeof diagnosisDocumentSchema>;
@@ -39,17 +38,17 @@ export interface DiagnosisOptions {
   readonly links: Pick<PeerLinks, 'stateOf'>;
   readonly host: HostView;
   readonly secrets: () => readonly string[];
-  /** The certificate in use as PEM text; null without TLS. */
+  /** The active certificate as PEM; null without TLS. */
   readonly certificate: () => string | null;
   readonly lastLines: () => readonly string[];
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
 }
 
-/** A server that hangs delays the answer. People who check a cluster wait this long for a host, in ms. */
+/** Bounds the host checks, which a hung server can block. */
 const HOST_TIMEOUT_MS = 6000;
 
-/** Looks at nothing before the first question. */
+/** The host is inspected only on request. */
 export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
   const { config, supervisor, links, secrets, certificate, timers, nowUnixMs } = options;
   const inspect = () =>
@@ -94,7 +93,7 @@ export function createDiagnosis(options: DiagnosisOptions): Diagnosis {
   };
 }
 
-/** Without groups that have no group state yet, or whose members change at this moment. */
+/** Omits groups that have no group state yet, or have a membership change in progress. */
 function recordsOf(supervisor: Supervisor) {
   const snapshots = supervisor.groupNames().flatMap((name) => supervisor.snapshot(name) ?? []);
   const settled = snapshots.filter(({ version, nextVoters }) => version > 0 && nextVoters === null);

@@ -4,21 +4,17 @@ import * as z from 'zod/mini';
 import { AppError, type ErrorCode } from '../platform/errors.js';
 import { documentSchema, string, type Infer } from './schema.js';
 
-/** The body of every answer that is not a success. */
 export const errorDocumentSchema = documentSchema(() => ({
   error: z.object({ code: string, message: string, hint: string }),
 }));
 export type ErrorDocument = Infer<typeof errorDocumentSchema>;
 
-/** A failure as an HTTP answer. */
 export interface ErrorAnswer {
   readonly status: number;
   readonly document: ErrorDocument;
 }
 
-/**
- * Turns any error of a handler into an answer. Only errors that are meant for clients are shown; others become a 500.
- */
+/** Maps a handler's error to a response. Unexpected errors become a 500 without details. */
 export function errorAnswer(error: unknown): ErrorAnswer {
   if (error instanceof AppError) return answer(STATUS[error.code] ?? 500, error.code, error.message, error.hint);
   const status = clientStatus(error);
@@ -61,7 +57,7 @@ const STATUS: Readonly<Partial<Record<ErrorCode, number>>> = {
   E_TIMEOUT: 504,
 };
 
-/** The parsers of express mark mistakes of the client with a status of 4xx. */
+/** Express's body parsers mark client errors with a 4xx status. */
 function clientStatus(error: unknown): number | null {
   if (!(error instanceof Error) || !('status' in error)) return null;
   const { status } = error;

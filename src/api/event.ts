@@ -12,22 +12,21 @@ import type { ReportedEvent } from './event-id.js';
 import { publicFields } from './fact.js';
 import { documentSchema, number, string, stringOrNull, type Infer } from './schema.js';
 
-/** An event as every program outside a monitor gets it (docs/reference/events.md). */
+/** Documented in docs/reference/events.md. */
 export const eventDocumentSchema = documentSchema(() => ({
-  /** The same on all monitors, for events that the group state records. */
+  /** For changes of the group state, identical on all monitors. */
   id: string,
   group: string,
   event: string,
   at: string,
-  /** One sentence for people; its words may change. */
+  /** A human-readable sentence. The wording may change. */
   text: string,
-  /** The monitor that reports the event. */
   reported_by: string,
   /** Version of the group state at that moment; 0 if there is none yet. */
   epoch: number,
   version: number,
   master: stringOrNull,
-  /** The fields of this kind of event. */
+  /** Fields specific to this kind of event. */
   data: z.record(string, z.unknown()),
 }));
 export type EventDocument = Infer<typeof eventDocumentSchema>;
@@ -53,7 +52,7 @@ export function eventDocument(
   };
 }
 
-/** The event that an operator asked for something; `snapshot` is the group when the request had ended. */
+/** The event for an operator's request. `snapshot` was taken after the request completed. */
 export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixMs: number): EventDocument {
   const { from, user, request, given, outcome, text = outcome, durationMs } = entry;
   const { group, epoch, version, self, master } = snapshot;
@@ -74,7 +73,7 @@ export function requestEvent(entry: AuditEntry, snapshot: GroupSnapshot, atUnixM
   };
 }
 
-/** An event that says nothing, to try how events are sent. */
+/** The event that `ts check notifications` sends. */
 export function sampleEvent({ group, epoch, version, self, master }: GroupSnapshot, atUnixMs: number): EventDocument {
   return {
     id: [group, epoch, version, 'test', self, atUnixMs].join('/'),

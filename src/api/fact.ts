@@ -7,7 +7,7 @@ import type { Infer } from './schema.js';
 export const factDocumentSchema = factSchemaWith({});
 export type FactDocument = Infer<typeof factDocumentSchema>;
 
-/** A fact that has these fields whatever its kind. */
+/** A fact with additional fields that are common to all its kinds. */
 export function factSchemaWith<Shape extends z.core.$ZodShape>(shape: Shape) {
   return z.lazy(() => z.looseObject({ kind: z.string(), text: z.string(), ...shape }));
 }
@@ -16,7 +16,7 @@ export function factDocument(fact: { readonly kind: string }, text: string): Fac
   return { kind: split(fact.kind, '-'), text, ...publicFields(fact) };
 }
 
-/** The core writes `monitorAbsent`, the interface `monitor-absent` (a kind) or `monitor_absent` (a field). */
+/** Converts the core's camel case recursively: field names to snake case, and kinds to kebab case. */
 export function publicFields(fields: object): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]: [string, unknown]) => [
@@ -31,7 +31,6 @@ function publicValue(value: unknown): unknown {
   return typeof value === 'object' && value !== null ? publicFields(value) : value;
 }
 
-/** `monitorAbsent` with a dash is `monitor-absent`. */
 function split(name: string, mark: '-' | '_'): string {
   return name.replace(/[A-Z]/g, (letter) => mark + letter.toLowerCase());
 }

@@ -15,8 +15,8 @@ import { serverDocument, serverDocumentSchema } from './server.js';
 import type { Supervisor } from './supervisor.js';
 
 /**
- * A group as the HTTP interface shows it (docs/reference/http.md). The fields that the table shows are the same on
- * every monitor with the same knowledge; `asked` is about the responding monitor.
+ * Documented in docs/reference/http.md. The fields shown in the table are identical on all monitors that have the same
+ * information; `asked` describes the responding monitor.
  */
 export const groupDocumentSchema = documentSchema(() => ({
   group: string,
@@ -25,7 +25,7 @@ export const groupDocumentSchema = documentSchema(() => ({
   phase: string,
   epoch: number,
   version: number,
-  /** Short name for people: only the host, where that is unique. */
+  /** The port is omitted if the host is unambiguous. */
   master: stringOrNull,
   target: stringOrNull,
   order: z.array(string),
@@ -34,23 +34,23 @@ export const groupDocumentSchema = documentSchema(() => ({
   quorum: number,
   majority: number,
   has_quorum: boolean,
-  /** What the operator should know, and what to do; empty when all is well. */
+  /** Empty if the group is healthy. */
   notes: z.array(factDocumentSchema),
-  /** One sentence on how many members work; absent where the table says enough. */
+  /** How many members are serving, as a sentence. Absent if the table is sufficient. */
   summary: z.optional(string),
-  /** By address. */
+  /** Sorted by address. */
   servers: z.array(serverDocumentSchema),
   monitors: z.array(monitorDocumentSchema),
-  /** The voters after the change of members that is under way; null when there is none. */
+  /** The voters after the pending membership change; null if there is none. */
   next_voters: orNull(z.array(string)),
-  /** Hosts that were removed, the latest last. */
+  /** Removed hosts, oldest first. */
   former: z.array(formerDocumentSchema),
   lease: leaseDocumentSchema,
   asked: askedDocumentSchema,
 }));
 export type GroupDocument = Infer<typeof groupDocumentSchema>;
 
-/** The monitor that gave the answer, and what it is doing itself. */
+/** The responding monitor and its leadership state. */
 const askedDocumentSchema = documentSchema(() => ({
   monitor: string,
   leadership: string,
@@ -63,7 +63,7 @@ export interface GroupDocumentSource {
   readonly labels?: Labels | undefined;
   /** Whether the summary counts the members that are ready. */
   readonly countsMembers?: boolean;
-  /** Whether each server would be promoted. Only the note that none can be needs it. */
+  /** Each server's eligibility for promotion. Needed only for the `noSuccessor` note. */
   readonly prospects?: readonly ServerProspect[];
   readonly nowUnixMs: number;
 }
@@ -118,16 +118,16 @@ function summaryOf({ snapshot, countsMembers }: GroupDocumentSource): string | n
   return `Members ready: ${monitors.filter(({ monitor, isLive }) => isLive && isReady(monitor)).length}/${monitors.length}.`;
 }
 
-/** Clocks of two hosts differ a little: a time in the future counts as now. */
+/** Clamped at zero to allow for clock skew. */
 function secondsSince(unixMs: number | null, nowUnixMs: number): number | null {
   return unixMs === null ? null : Math.max(0, Math.floor((nowUnixMs - unixMs) / 1000));
 }
 
-/** One monitor of a group, as the responding monitor knows it. */
+/** A monitor, as seen by the responding monitor. */
 const monitorDocumentSchema = documentSchema(() => ({
   monitor: string,
   is_live: boolean,
-  /** Null for the answering monitor itself, and for one that never spoke. */
+  /** Null for the responding monitor, and for one that has never connected. */
   heard_seconds: numberOrNull,
   promised_epoch: numberOrNull,
   voted_for: stringOrNull,
@@ -147,15 +147,12 @@ function monitorDocument(monitor: MonitorSnapshot): MonitorDocument {
   };
 }
 
-/**
- * The host that may let the master take writes, and the monitors that promise not to replace it. Times are as last
- * heard.
- */
+/** The lease holder and the promises that back its lease. Times are as last reported. */
 const leaseDocumentSchema = documentSchema(() => ({
   /** False when the master has no local monitor, or when leases are off. */
   is_on: boolean,
   local_monitor: stringOrNull,
-  /** For how much longer the local monitor may let the master take writes; null while it holds no lease. */
+  /** The remaining lease time; null if no lease is held. */
   held_ms: numberOrNull,
   /** How many promises the lease needs, including the local monitor's own. */
   needed: number,
@@ -193,13 +190,11 @@ function formerDocuments({ former }: GroupSnapshot): readonly FormerDocument[] {
   }));
 }
 
-/** All groups of a monitor, in short. */
 export const groupsDocumentSchema = documentSchema(() => ({
   groups: z.array(groupSummarySchema),
 }));
 export type GroupsDocument = Infer<typeof groupsDocumentSchema>;
 
-/** One line of that list. */
 const groupSummarySchema = documentSchema(() => ({
   group: string,
   engine: string,

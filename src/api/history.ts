@@ -4,13 +4,13 @@ import * as z from 'zod/mini';
 import { eventDocumentSchema } from './event.js';
 import { documentSchema, string, type Infer } from './schema.js';
 
-/** An event as a history for people shows it, together with the events that explain it. */
+/** An event, together with the events that explain it. */
 export const timelineEntrySchema = documentSchema(() => ({
   id: string,
   at: string,
   event: string,
   text: string,
-  /** Why it happened, how long it took, and what was lost; a sentence each. */
+  /** One sentence each for the cause, the duration and any data loss. */
   details: z.array(string),
 }));
 export type TimelineEntry = Infer<typeof timelineEntrySchema>;

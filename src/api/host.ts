@@ -5,46 +5,43 @@ import { hostOf, type GroupSnapshot, type ServerSnapshot } from '../../sentinel/
 import { isDrained, isServing } from './group-status.js';
 import { boolean, documentSchema, orNull, string, stringOrNull, type Infer } from './schema.js';
 
-/** What a restart of this host would do. */
 export const hostDocumentSchema = documentSchema(() => ({
   monitor: string,
   is_drained: boolean,
   drain: orNull(drainDocumentSchema),
-  /** The host leads nothing, and every group can do without it. */
+  /** True if the host leads nothing and every group tolerates its loss. */
   is_safe: boolean,
   groups: z.array(hostGroupDocumentSchema),
 }));
 export type HostDocument = Infer<typeof hostDocumentSchema>;
 
-/** Who has drained a host. */
 const drainDocumentSchema = documentSchema(() => ({
-  /** Tells this drain from earlier and later ones of the same owner. */
+  /** Distinguishes successive drains by the same owner. */
   id: string,
   owner: string,
-  /** In the words of the owner; may be empty. */
+  /** Free text; may be empty. */
   reason: string,
   /** ISO 8601. */
   since: string,
 }));
 export type DrainDocument = Infer<typeof drainDocumentSchema>;
 
-/** What a restart would do to one group. */
+/** The effect of a restart on one group. */
 const hostGroupDocumentSchema = documentSchema(() => ({
   group: string,
   engine: string,
-  /** Whether something must be moved first. */
+  /** Whether the host must be drained first. */
   leads: boolean,
-  /** What the group would lose, even after that; null for nothing. */
+  /** Why a restart would be unsafe even after a drain; null if it would be safe. */
   obstacle: stringOrNull,
 }));
 export type HostGroupDocument = Infer<typeof hostGroupDocumentSchema>;
 
-/** The server of the group on this host, if there is one. */
 export function localServers({ servers, self }: GroupSnapshot): readonly ServerSnapshot[] {
   return servers.filter(({ server }) => hostOf(server) === hostOf(self));
 }
 
-/** Why a group that the monitors lead cannot do without this host; null if it can. `minServers`: the servers that it needs. */
+/** Why a led group that needs `minServers` servers cannot tolerate the loss of this host; null if it can. */
 export function ledObstacle(snapshot: GroupSnapshot, minServers: number): string | null {
   const { monitors, majority, quorum, phase, nextVoters } = snapshot;
   if (!monitors.some(({ isSelf }) => isSelf)) return null;
@@ -57,7 +54,7 @@ export function ledObstacle(snapshot: GroupSnapshot, minServers: number): string
   return serversObstacle(snapshot, minServers);
 }
 
-/** Why too few servers would be left; null if enough are, or if this host has none. */
+/** Null if enough servers would remain, or if this host has none. */
 export function serversObstacle(snapshot: GroupSnapshot, minServers: number): string | null {
   const local = localServers(snapshot);
   const drained = snapshot.monitors

@@ -9,8 +9,7 @@ import type { ServerDocument } from './server.js';
 import type { VirtualAddressesDocument } from './virtual-addresses.js';
 
 /**
- * A group with its table, as the live page shows it among all others. It has only fields that stay the same while
- * nothing happens, so that it is sent only when something has.
+ * A group in the live page's overview. It omits ages and offsets, so it needs resending only when something happens.
  */
 export interface GroupOverview
   extends Pick<
@@ -44,24 +43,24 @@ export function groupOverview(document: GroupDocument): GroupOverview {
   };
 }
 
-/** Everything about one group that the live page shows. Each part is sent when it has changed. */
+/** The live page's detail view. Each field is sent when it changes. */
 export interface GroupDetails {
   readonly group: GroupDocument;
-  /** The steps of the latest change of the master, or of the one that is under way, oldest first. */
+  /** The steps of the current or most recent master change, oldest first. */
   readonly change: readonly EventDocument[];
-  /** What has happened lately, oldest first. */
+  /** Recent entries, oldest first. */
   readonly history: readonly TimelineEntry[];
   readonly lag: LagDocument;
   readonly addresses: VirtualAddressesDocument;
 }
 
-/** How far the replicas were behind their master in the last hour. */
+/** Replication lag over the last hour. */
 export interface LagDocument {
-  /** Time between two samples. */
+  /** The sampling interval. */
   readonly every_seconds: number;
   readonly servers: readonly {
     readonly server: string;
-    /** Oldest first; the last one is from now. Null where unknown, and on a master. */
+    /** Oldest first, ending with the current value. Null if unknown, and for a master. */
     readonly lag_bytes: readonly (number | null)[];
   }[];
 }

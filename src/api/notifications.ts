@@ -3,24 +3,22 @@
 import * as z from 'zod/mini';
 import { documentSchema, number, string, stringOrNull, type Infer } from './schema.js';
 
-/** The state of a channel on which the events of a group are sent. */
 const channelDocumentSchema = documentSchema(() => ({
   channel: string,
-  /** How many events wait. */
+  /** The number of pending events. */
   waiting: number,
-  /** The monitor that sends; null if every monitor does it for itself. */
+  /** The sending monitor; null if every monitor sends locally. */
   sender: stringOrNull,
-  /** When a monitor last sent something; null: not since its start. */
+  /** Null if nothing has been sent since the monitors started. */
   last_sent_at: stringOrNull,
-  /** Which monitor could not send, and why; null if there is no such monitor. */
+  /** The failing monitor and its error, if any. */
   problem: stringOrNull,
 }));
 export type ChannelDocument = Infer<typeof channelDocumentSchema>;
 
-/** How a sample went through a channel. */
 const channelTestSchema = documentSchema(() => ({
   channel: string,
-  /** Why it was not sent; null if it was. */
+  /** Null on success. */
   problem: stringOrNull,
 }));
 export type ChannelTest = Infer<typeof channelTestSchema>;
@@ -37,7 +35,7 @@ export type NotificationsDocument = Infer<typeof notificationsDocumentSchema>;
 /** The response to POST /api/v1/groups/:name/notifications/test. */
 export const notificationTestDocumentSchema = documentSchema(() => ({
   group: string,
-  /** The monitor that has sent the samples. */
+  /** The monitor that sent the test events. */
   monitor: string,
   tests: z.array(channelTestSchema),
 }));

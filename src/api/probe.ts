@@ -6,16 +6,15 @@ import { statusText } from '../texts/status-text.js';
 import { muteText } from '../texts/voting-text.js';
 import { groupStatus, isDrained, type GroupStatus } from './group-status.js';
 
-/** What a monitor tells a load balancer about the server on its own host. */
+/** The body of a response to a load balancer's health check. */
 export interface ProbeDocument {
   readonly group: string;
-  /** The state of the group. */
   readonly state: GroupStatus;
-  /** Null where the host has no server of the group, or several. */
+  /** Null unless the host has exactly one server of the group. */
   readonly server: string | null;
   readonly role: 'master' | 'replica' | null;
   readonly lag_bytes: number | null;
-  /** The status of the server, as the table shows it. */
+  /** The server's status, as shown in the table. */
   readonly text: string;
 }
 
@@ -30,16 +29,15 @@ export function probeDocument(snapshot: GroupSnapshot, local: LocalServer | null
   };
 }
 
-/** The answer of `/healthz`. */
+/** The response to `/healthz`. */
 export interface HealthDocument {
   readonly status: 'ok' | 'failing';
-  /** One sentence for each group in which this monitor cannot vote; empty when all is well. */
+  /** One sentence for each group in which this monitor cannot vote. */
   readonly reasons: readonly string[];
 }
 
 /**
- * Whether this monitor does its part. Any answer shows that the event loop runs, because both share one thread. So only
- * the right to vote is checked.
+ * Checks only that the monitor can vote. HTTP shares its thread, so any response proves that the event loop is running.
  */
 export function healthDocument(snapshots: readonly GroupSnapshot[]): HealthDocument {
   const reasons = snapshots.flatMap(({ group, monitors }) => {
@@ -49,25 +47,25 @@ export function healthDocument(snapshots: readonly GroupSnapshot[]): HealthDocum
   return { status: reasons.length === 0 ? 'ok' : 'failing', reasons };
 }
 
-/** The server on the host of the monitor that is asked. Load balancers ask each monitor about its own server. */
+/** The server on the responding monitor's host. */
 export interface LocalServer {
   readonly snapshot: GroupSnapshot;
   readonly server: ServerSnapshot;
-  /** What the monitor itself sees of the server. */
+  /** This monitor's view of the server. */
   readonly view: View;
 }
 
-/** Null where the host has no server of the group, or several: then nobody knows which one is meant. */
+/** Null unless the host has exactly one server of the group. */
 export function findLocalServer(snapshot: GroupSnapshot): LocalServer | null {
   const [server, ...more] = snapshot.servers.filter((each) => hostOf(each.server) === hostOf(snapshot.self));
   const view = server?.views.find(({ monitor }) => monitor === snapshot.self)?.view;
   return server === undefined || view === undefined || more.length > 0 ? null : { snapshot, server, view };
 }
 
-/** With these faults a server answers the monitor, but serves no client. */
+/** Faults with which a server responds to probes but serves no clients. */
 const OUT_OF_SERVICE: ReadonlySet<Fault> = new Set<Fault>(['unhealthy', 'paused', 'maintenance', 'no-route']);
 
-/** Whether the server answers. A server that is silent for a moment still counts, until the monitor finds it down. */
+/** A briefly silent server still counts as running, until this monitor considers it down. */
 export function isRunning({ view }: LocalServer): boolean {
   if (view.fault !== null && OUT_OF_SERVICE.has(view.fault)) return false;
   if (view.concerns?.some(({ word }) => word === NOT_READY.word) === true) return false;
@@ -76,28 +74,25 @@ export function isRunning({ view }: LocalServer): boolean {
 }
 
 /**
- * Whether the server is the master and takes writes. Where there are leases, no two monitors say so at the same time:
- * only the local monitor that holds the lease does, and it stops before another one can get it.
+ * With leases, this is true on at most one monitor at a time: it requires the lease, which expires before another
+ * monitor can acquire it.
  */
 export function acceptsWrites(local: LocalServer): boolean {
   const { lease, self, writeStop } = local.snapshot;
   const isAllowed = !lease.isOn || (lease.localMonitor === self && lease.heldMs !== null);
-  // Where all members work, a balancer can take a drained host out before it is restarted.
+  // In an active-active group, this lets a load balancer remove a drained host before it restarts.
   if (local.snapshot.workers?.isActiveActive === true) return isMaster(local) && !isDrained(local.snapshot, self);
   return isMaster(local) && writeStop === null && isAllowed;
 }
 
-/** Whether the server is the master of the group. It may refuse writes, but its data are the latest. */
+/** Also true for a master that refuses writes: it still has the latest data. */
 export function isMaster(local: LocalServer): boolean {
   const { snapshot, server, view } = local;
   const hasMaster = !['no-quorum', 'no-master'].includes(groupStatus(snapshot));
   return hasMaster && server.role === 'master' && view.role === 'master' && isRunning(local);
 }
 
-/**
- * Whether the server is a replica that gets all writes of the master.
- * It may lack `maxLagBytes` of them; null means no limit.
- */
+/** Whether the server is streaming from the master and at most `maxLagBytes` behind; null means any lag. */
 export function isLinkedReplica(local: LocalServer, maxLagBytes: number | null): boolean {
   const { snapshot, server, view } = local;
   const isReplica = server.role === 'replica' && view.role === 'replica' && isRunning(local);

@@ -9,18 +9,18 @@ import { labelFor, statusText, type Labels } from '../texts/status-text.js';
 import { factDocument, factDocumentSchema, type FactDocument } from './fact.js';
 import { boolean, documentSchema, number, numberOrNull, orNull, string, stringOrNull, type Infer } from './schema.js';
 
-/** One server of a group; the fields down to `last_changed_seconds` make its row in the table. */
+/** The fields up to `last_changed_seconds` form the server's row in the table. */
 export const serverDocumentSchema = documentSchema(() => ({
   server: string,
   role: orNull(z.enum(['master', 'replica'])),
-  /** The word for the role, where the group has its own. */
+  /** Present if the group has a custom label for the role. */
   role_label: z.optional(string),
   master: stringOrNull,
   /** On the master: every other server, in the configured order. Empty on the others. */
   replicas: z.array(string),
   status: factDocumentSchema,
   is_ok: boolean,
-  /** Age of the group's last change of master or order: the same for all its servers, unless all of them work. */
+  /** Time since the master or the order last changed. It differs between servers only in an active-active group. */
   last_changed_seconds: numberOrNull,
   host: string,
   port: number,
@@ -33,15 +33,15 @@ export const serverDocumentSchema = documentSchema(() => ({
   epoch: number,
   is_odown: boolean,
   instance: stringOrNull,
-  /** What else its engine reports; absent where that is nothing. */
+  /** Engine-specific values, if any. */
   details: z.optional(z.record(string, z.union([string, number]))),
-  /** Time since the server last answered the monitor that is asked. */
+  /** Time since the server last replied to the responding monitor. */
   answered_seconds: numberOrNull,
   evidence: z.array(evidenceDocumentSchema),
 }));
 export type ServerDocument = Infer<typeof serverDocumentSchema>;
 
-/** What the document of a server is made of; `shown` names servers as people know them. */
+/** `shown` shortens an address for display. */
 export interface ServerDocumentSource {
   readonly server: ServerSnapshot;
   readonly snapshot: GroupSnapshot;
@@ -93,10 +93,10 @@ function linkOf({ role, isLinked }: ServerSnapshot): 'up' | 'down' | null {
   return isLinked ? 'up' : 'down';
 }
 
-/** What one monitor sees of one server. */
+/** One monitor's view of one server. */
 const evidenceDocumentSchema = documentSchema(() => ({
   monitor: string,
-  /** `ok`, or the evidence or the fault that speaks against the server. */
+  /** The fault, the evidence of a failure, or `ok`. */
   sees: string,
   detail: stringOrNull,
   is_down: boolean,

@@ -8,7 +8,7 @@ import { toSeconds } from '../platform/values/times.js';
 /** Settings by their names in quorate.yaml. Durations are in seconds, sizes in bytes. */
 export type Settings = Readonly<Record<string, unknown>>;
 
-/** The settings of a group that should be the same on every monitor. None of them can be a secret. */
+/** The group settings that should match on all monitors. They contain no secrets. */
 export function sharedSettings(group: GroupConfig): Settings {
   return {
     engine: group.engine,
@@ -45,12 +45,15 @@ export function sharedSettings(group: GroupConfig): Settings {
 
 type Leaf = readonly [path: string, value: unknown];
 
-/** The engine's own keys, as it reads them: durations in ms. Other texts are paths and commands, which may hold a secret. */
+/**
+ * Engine-specific keys as parsed, with durations in ms. Strings outside `sharedTexts` are omitted: paths and commands
+ * may contain secrets.
+ */
 function engineSettings({ engine, engineKeys }: GroupConfig): readonly Leaf[] {
   const { keys, sharedTexts = [] } = engineOf(engine);
   return (
     Object.entries(keys)
-      // A mapping that is left out means the same as an empty one.
+      // An omitted mapping is equivalent to an empty one.
       .flatMap(([key, schema]) => leavesOf(key, engineKeys[key] ?? schema.safeParse({}).data))
       .filter(([path, value]) => ['number', 'boolean'].includes(typeof value) || sharedTexts.includes(path))
   );
@@ -63,8 +66,8 @@ function leavesOf(path: string, value: unknown): readonly Leaf[] {
 }
 
 /**
- * The configuration with which a monitor runs, for those who are asked for help. It names every value that is shown, so
- * that a new key stays hidden until somebody decides that it holds no secret. URLs and commands may hold one.
+ * The running configuration, for support bundles. This is an allowlist, so a new key cannot leak a secret by default.
+ * URLs and commands are omitted because they may contain secrets.
  */
 export function shownConfig(config: MonitorConfig): Settings {
   const { lostAndFound, tls } = config;

@@ -1,14 +1,16 @@
+// Signs and verifies change requests with the cluster secrets.
+
 import { createHash, createHmac } from 'node:crypto';
 import { constantTimeEqual } from '../platform/secrets.js';
 import { authorization, signedText, type SignedRequest } from './signed-request.js';
 
-/** The content of the header `Authorization`; the other signed parts are in the request itself. */
+/** The parsed `Authorization` header. The other signed values come from the request itself. */
 export type Claim = Pick<SignedRequest, 'nonce' | 'user' | 'digest'> & {
-  /** One for each secret that the sender knows. */
+  /** One for each of the sender's secrets. */
   readonly signatures: readonly string[];
 };
 
-/** The value of the header `Authorization` for this request. */
+/** Returns the value of the `Authorization` header. */
 export function signRequest(request: SignedRequest, secrets: readonly string[]): string {
   return authorization(
     request,
@@ -16,7 +18,7 @@ export function signRequest(request: SignedRequest, secrets: readonly string[]):
   );
 }
 
-/** Null for a header of another form. */
+/** Null if the header is malformed. */
 export function readClaim(header: string): Claim | null {
   const [, nonce, user, digest, signatures] = HEADER.exec(header) ?? [];
   if (nonce === undefined || user === undefined || digest === undefined || signatures === undefined) return null;
@@ -26,13 +28,12 @@ export function readClaim(header: string): Claim | null {
 const HEADER =
   /^Quorate nonce="([\w.]{1,128})", user="([!#-~]{1,128})", digest="([0-9a-f]{64})", signature="([0-9a-f ]{64,2048})"$/;
 
-/** Whether one of the signatures was made with one of the secrets. Compares in constant time. */
+/** Whether any signature matches any secret. Compares in constant time. */
 export function isSigned(request: SignedRequest, { signatures }: Claim, secrets: readonly string[]): boolean {
   const expected = secrets.map((secret) => signatureOf(request, secret));
   return expected.some((local) => signatures.some((given) => constantTimeEqual(given, local)));
 }
 
-/** SHA-256 of a body, in hex. */
 export function digestOf(body: string | Buffer): string {
   return createHash('sha256').update(body).digest('hex');
 }

@@ -1,27 +1,28 @@
-/** The parts of a request for a change that its sender signs. */
+// The format of a signed request. It has no Node imports, so that the live page can use it too.
+
 export interface SignedRequest {
   readonly method: string;
-  /** As it stands in the request. */
+  /** Exactly as sent. */
   readonly path: string;
-  /** Address and port that the request goes to: no other monitor accepts it, even if somebody forwards it. */
+  /** The recipient's address and port, so that the request cannot be replayed to another monitor. */
   readonly monitor: string;
   /** Issued by that monitor, for one request. */
   readonly nonce: string;
-  /** Name of the user who asks, for the log; without blanks and quotes. */
+  /** For the audit log. Contains no spaces or quotes. */
   readonly user: string;
   /** SHA-256 of the body, in hex. */
   readonly digest: string;
 }
 
-/** Has the name of the user where the monitors have no secret, so that nothing is signed. */
+/** Carries the user name if the monitors have no secret and requests are unsigned. */
 export const USER_HEADER = 'Quorate-User';
 
-/** What is signed with HMAC-SHA256: seven lines, without a line break after the last. */
+/** The input to HMAC-SHA256: seven lines, without a trailing newline. */
 export function signedText({ method, path, monitor, nonce, user, digest }: SignedRequest): string {
   return ['quorate request', method, path, monitor, nonce, user, digest].join('\n');
 }
 
-/** The value of the header `Authorization`. `signatures`: in hex, one for each secret that the sender knows. */
+/** Formats the `Authorization` header. `signatures` are in hex, one for each of the sender's secrets. */
 export function authorization({ nonce, user, digest }: SignedRequest, signatures: readonly string[]): string {
   return `Quorate nonce="${nonce}", user="${user}", digest="${digest}", signature="${signatures.join(' ')}"`;
 }

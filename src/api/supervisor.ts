@@ -22,70 +22,68 @@ import type { EventDocument } from './event.js';
 import type { HostDocument } from './host.js';
 import type { ChannelDocument, ChannelTest } from './notifications.js';
 
-/** What the ports of a monitor (RESP, HTTP, metrics) may read and request. The daemon implements it. */
+/** Implemented by the daemon, and used by RESP, HTTP and the metrics. */
 export interface Supervisor {
   /** Where peers and clients reach this monitor: `host:resp_port`. */
   readonly monitor: MonitorId;
-  /** The configured name, for people. */
+  /** The configured display name. */
   readonly name: string;
-  /** 40 hex digits, kept for ever in the state file: the identity in the Sentinel protocol. */
+  /** The identity in the Sentinel protocol: 40 hex digits, stored permanently in the state file. */
   readonly runId: string;
   readonly version: string;
   readonly startedUnixMs: number;
-  /** Names of the groups in the order of the configuration. */
+  /** In configuration order. */
   groupNames(): readonly string[];
   /** Undefined for an unknown group. The snapshot may be `maxAgeMs` old if the group has had no event since. */
   snapshot(group: string, maxAgeMs?: number): GroupSnapshot | undefined;
   settings(group: string): GroupSettings | undefined;
-  /** What would happen in the group now; null where the servers elect their master themselves. */
+  /** What would happen after a failure now; null for a watched group. */
   forecast(group: string): Forecast | null;
-  /** What a request would do now; changes nothing. */
+  /** A dry run of a request. */
   preview(group: string, change: PreviewedChange): Preview;
-  /** What replication would not bring to a new master. It asks the servers, and may take some seconds. */
+  /** What would not be replicated to a new master. Queries the servers, which may take several seconds. */
   cautions(group: string, change: MasterChange): Promise<readonly Caution[]>;
-  /** The identity of another monitor in the Sentinel protocol; null until it was heard. */
+  /** A peer's identity in the Sentinel protocol; null before the first contact. */
   runIdOf(monitor: MonitorId): string | null;
-  /** Carries out an operator's request; ends within its own timeout, never rejects. */
+  /** Executes an operator's request. Enforces its own timeout and never rejects. */
   request(group: string, change: Change): Promise<Answer>;
   readonly host: HostControl;
-  /** Calls back for every event of every group, in order. Returns a function that stops listening. */
+  /** Subscribes to the events of all groups, in order. Returns the unsubscribe function. */
   listen(listener: (group: string, event: ReportedEvent) => void): () => void;
-  /** What happened to the group, as all its monitors report it, oldest first. */
+  /** The events reported by all of the group's monitors, oldest first. */
   events(group: string): readonly EventDocument[];
-  /** The state of each channel on which the events of the group are sent. */
   notifications(group: string): readonly ChannelDocument[];
-  /** Sends a sample on each channel. */
+  /** Sends `sample` on every channel. */
   testNotifications(sample: EventDocument): Promise<readonly ChannelTest[]>;
-  /** Adds an operator's request that has ended to the history of its group. */
+  /** Adds a completed request to its group's history. */
   recordRequest(entry: AuditEntry): void;
-  /** Calls back for every attempt to fence a server, with its result. Returns a function that stops listening. */
+  /** Returns the unsubscribe function. */
   listenToFenceAttempts(listener: (group: string, report: FenceAttempt) => void): () => void;
-  /** For tests of failovers: the process ends with code 99 at these points; an empty list switches this off. */
+  /** For failover tests: the process exits with code 99 at these points. An empty list disables this. */
   simulateFailure(points: readonly CrashPoint[]): void;
-  /** The diverged writes on this monitor; null for an unknown group, and where none are kept. */
+  /** The diverged writes saved on this monitor; null if the group is unknown or does not save them. */
   lost(group: string): Pick<LostAndFound, 'list' | 'drop'> | null;
-  /** Lets a server follow although this monitor could not keep its history; false when there is no such server. */
+  /** Lets a server rejoin although its diverged writes could not be saved. False if no such server is waiting. */
   discardDivergedWrites(group: string, server: ServerId): boolean;
-  /** State of a group's virtual addresses on this host; undefined for a group that does not run. */
+  /** The state of the virtual addresses on this host; undefined if the group is not running. */
   addresses(group: string): Promise<readonly VirtualAddressReport[] | undefined>;
-  /** Counts that only the shell knows. */
   statistics(group: string): GroupStatistics | undefined;
 }
 
 /** Prepares this host for a restart. No method rejects, except `mark` if the disk fails. */
 export interface HostControl {
-  /** What a restart would do to each group now. */
+  /** The effect that a restart would have on each group. */
   check(): HostDocument;
-  /** Tells all groups that this host is drained, or is not any more. Resolves when that is on disk. */
+  /** Sets or clears the drain mark in all groups. Resolves once it is persisted. */
   mark(isDrained: boolean, claim: DrainClaim): Promise<void>;
   /** Moves what this host leads in the group to other hosts. */
   drain(group: string, claim: DrainClaim): Promise<Answer>;
   undrain(group: string, claim: DrainClaim): Promise<Answer>;
-  /** Lets a cluster spread its leaders over its nodes. */
+  /** Asks a watched cluster to spread its leaders across its nodes. */
   rebalance(group: string): Promise<Answer>;
 }
 
-/** Who asks. While another owner has drained the host, a request without force rejects with AppError E_NOT_OWNER. */
+/** If another owner has drained the host, an unforced request rejects with AppError E_NOT_OWNER. */
 export interface DrainClaim {
   readonly owner: string;
   readonly reason: string;
@@ -94,7 +92,7 @@ export interface DrainClaim {
 
 export type CrashPoint = 'crash-after-election' | 'crash-after-promotion';
 
-/** Configured numbers of a group that the Sentinel protocol shows. */
+/** The group settings that the ports expose. */
 export interface GroupSettings {
   readonly engine: string;
   /** Null: a majority of the voters. */
@@ -105,13 +103,13 @@ export interface GroupSettings {
   readonly rejoin?: 'automatic' | 'manual';
 }
 
-/** What the shell counts of one group. */
+/** Measurements taken outside the core. */
 export interface GroupStatistics {
-  /** Duration of the latest probe of each server in ms, by `host:port`; null while none was answered. */
+  /** The duration of each server's latest probe, by `host:port`; null before the first reply. */
   readonly probeMs: ReadonlyMap<string, number | null>;
 }
 
-/** The snapshot of a group that a client names. Throws AppError E_UNKNOWN_GROUP, or E_NO_MASTER while the monitor starts. */
+/** For a client-supplied name. Throws AppError E_UNKNOWN_GROUP, or E_NO_MASTER during startup. */
 export function findSnapshot(supervisor: Supervisor, name: string): GroupSnapshot {
   if (supervisor.groupNames().includes(name)) return snapshotOf(supervisor, name);
   throw new AppError('E_UNKNOWN_GROUP', `there is no group "${name.slice(0, 256)}"`, {
@@ -119,7 +117,7 @@ export function findSnapshot(supervisor: Supervisor, name: string): GroupSnapsho
   });
 }
 
-/** A configured group has no snapshot only while the monitor starts. */
+/** For a configured group, whose snapshot is missing only during startup. */
 export function snapshotOf(supervisor: Supervisor, group: string): GroupSnapshot {
   const snapshot = supervisor.snapshot(group);
   if (snapshot !== undefined) return snapshot;

@@ -5,13 +5,12 @@ import type { GroupSnapshot } from '../../sentinel/index.js';
 import type { VirtualAddressReport } from '../host/virtual-address/mover.js';
 import { boolean, documentSchema, numberOrNull, string, stringOrNull, type Infer } from './schema.js';
 
-/** The virtual addresses of a group as they stand on the host of the answering monitor. */
 export const virtualAddressesDocumentSchema = documentSchema(() => ({
   group: string,
   monitor: string,
-  /** The monitor whose host should have the addresses; null before the first group state. */
+  /** The monitor whose host should hold the addresses; null until there is a group state. */
   local_monitor: stringOrNull,
-  /** In the order of the configuration. */
+  /** In configuration order. */
   addresses: z.array(virtualAddressDocumentSchema),
 }));
 export type VirtualAddressesDocument = Infer<typeof virtualAddressesDocumentSchema>;

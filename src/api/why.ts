@@ -7,26 +7,25 @@ import { factDocument, factSchemaWith } from './fact.js';
 import { timelineEntrySchema } from './history.js';
 import { documentSchema, numberOrNull, string, type Infer } from './schema.js';
 
-/** What happened last to the master of a group, and what would happen next. */
 export const whyDocumentSchema = documentSchema(() => ({
   group: string,
   /** The responding monitor. */
   monitor: string,
   /** `servers`: Quorate only watches the group, so the lists below are empty. */
   elected_by: z.enum(['monitors', 'servers']),
-  /** The last change of the master, and the last time since then that the master was down and kept its role. */
+  /** The last master change, and the last outage since then that did not lead to a failover. */
   history: z.array(timelineEntrySchema),
   /** Whether each server would be promoted now. */
   servers: z.array(factSchemaWith({ server: string })),
-  /** What happens if a host is lost now. Empty while the master is down or is being changed. */
+  /** The effect of losing each host. Empty while the master is down or changing. */
   hosts: z.array(factSchemaWith({ host: string })),
-  /** Empty if no server would take the master's place. */
+  /** Empty if no server could take over. */
   budget: z.array(budgetDocumentSchema),
 }));
 export type WhyDocument = Infer<typeof whyDocumentSchema>;
 
 export interface WhySource extends Pick<WhyDocument, 'group' | 'monitor' | 'history'> {
-  /** Null where the servers elect their master themselves. */
+  /** Null for a watched group. */
   readonly forecast: Forecast | null;
   /** How long the last failover took; null if none is known. */
   readonly last: FailoverTimes | null;
@@ -43,17 +42,17 @@ export function whyDocument({ forecast, last, ...known }: WhySource): WhyDocumen
   };
 }
 
-/** One part of a failover. */
+/** One phase of a failover. */
 const budgetDocumentSchema = documentSchema(() => ({
   part: z.enum(['notice', 'fence', 'vote', 'promote', 'address']),
-  /** How long it may take now; null where the group has no such part. */
+  /** The current upper bound; null if the phase does not apply to this group. */
   max_ms: numberOrNull,
-  /** How long it took the last time; null if that is not known. */
+  /** Its duration in the last failover; null if unknown. */
   last_ms: numberOrNull,
 }));
 export type BudgetDocument = Infer<typeof budgetDocumentSchema>;
 
-/** How long the parts of a past failover took, in ms; null where the events do not show it. */
+/** The duration of each phase of a past failover; null if the events do not show it. */
 export type FailoverTimes = { readonly [Part in keyof FailoverBudget]: number | null };
 
 function budgetDocuments(max: FailoverBudget, last: FailoverTimes | null): readonly BudgetDocument[] {

@@ -16,7 +16,7 @@ export function exclusionText(exclusion: Exclusion): string {
   }
 }
 
-/** The same without numbers. */
+/** Like `exclusionText`, but without the figures. */
 export function unfitText(unfit: Exclusion['unfit']): string {
   return UNFIT[unfit];
 }
@@ -35,7 +35,7 @@ const UNFIT: Readonly<Record<Exclusion['unfit'], string>> = {
   unconfirmed: 'acknowledged writes may exist only on unreachable servers',
 };
 
-/** Why each of the replicas cannot be promoted. `prospects` have the numbers; empty if they are not known. */
+/** Why each replica cannot be promoted. `prospects` supplies the figures, and may be empty. */
 export function replicasText(replicas: readonly JudgedReplica[], prospects: readonly ServerProspect[]): string {
   const reasonOf = ({ server, unfit }: JudgedReplica): string => {
     if (unfit === null) return 'it can be promoted';
@@ -45,7 +45,7 @@ export function replicasText(replicas: readonly JudgedReplica[], prospects: read
   return replicas.map((replica) => `${replica.server} (${reasonOf(replica)})`).join(', ');
 }
 
-/** How to promote the replica that lacks the fewest writes all the same; null if no replica merely lacks writes. */
+/** The command that accepts the smallest loss; null if accepting a loss would not help. */
 export function acceptLossText(prospects: readonly ServerProspect[]): string | null {
   const excluded = prospects.filter(isExcluded);
   if (excluded.some(({ unfit }) => unfit === 'link-down-too-long'))
@@ -58,7 +58,6 @@ export function acceptLossText(prospects: readonly ServerProspect[]): string | n
   return `accept the loss of ${sizeText(least)} with: ts failover --accept-loss ${least}`;
 }
 
-/** How to promote a server that the rules exclude. */
 export function forceText(server: ServerId): string {
   return `preview a forced promotion with: ts failover ${server} --force`;
 }

@@ -26,7 +26,6 @@ function lastResortText({ trouble }: Extract<ServerProspect, { readonly kind: 's
   return `, as a last resort: as master it ${what}`;
 }
 
-/** What happens if a host is lost. */
 export function lossText(loss: HostLoss): string {
   switch (loss.kind) {
     case 'masterStays':
@@ -59,7 +58,7 @@ function noReplicaText({ replicas }: Extract<HostLoss, { readonly kind: 'noSucce
 
 type Change = Exclude<Preview, { readonly kind: 'answered' }>;
 
-/** What a request would do, and what it would cost. `cautions`: what the engine knows besides. */
+/** The effect and cost of a request. `cautions` are additional warnings from the engine. */
 export function previewText(
   preview: Change,
   cautions: readonly { readonly text: string; readonly isLoss: boolean }[] = [],

@@ -4,7 +4,7 @@ import type { Backoff, PauseNotice } from '../../sentinel/index.js';
 import { durationText } from '../platform/values/measure-text.js';
 import { zonedTime } from '../platform/values/times.js';
 
-/** What an operator has switched off, until when, and why; without a full stop. */
+/** A sentence without a full stop. */
 export function pauseText({ untilUnixMs, reason }: PauseNotice): string {
   return `Automatic failovers are paused until ${zonedTime(untilUnixMs)}: ${reason}`;
 }
@@ -14,7 +14,7 @@ export function backoffText({ successor, failovers, delayMs }: Backoff): string 
   return `The last ${failovers} failovers did not help, and ${successor} has also failed as master. The next one is delayed until ${durationText(delayMs)} after the last`;
 }
 
-/** Who has drained a host, and why; follows "is". */
+/** Completes "HOST is ...". */
 export function drainText({ id, owner, reason, since }: Record<'id' | 'owner' | 'reason' | 'since', string>): string {
   return `drained by ${owner} since ${since} (drain ${id}${reason === '' ? '' : `: ${reason}`})`;
 }

@@ -1,3 +1,5 @@
+// The wording of the notes below the table. Each states a problem and what to do about it.
+
 import type { FirstStart, MonitorId, Note, Removal, ServerId, ServerProspect } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import { backoffText, pauseText } from './maintenance-text.js';
@@ -9,10 +11,7 @@ import { durationText } from '../platform/values/measure-text.js';
 
 type NoteOf<K extends Note['kind']> = Extract<Note, { readonly kind: K }>;
 
-/**
- * The note as people read it: what is wrong, and what to do about it. `prospects`: what this monitor knows of the
- * servers; empty if it is unknown.
- */
+/** `prospects` supplies the figures for excluded replicas, and may be empty. */
 export function noteText(note: Note, prospects: readonly ServerProspect[] = []): string {
   switch (note.kind) {
     case 'removed':
@@ -187,7 +186,7 @@ function successorText(note: NoteOf<'noSuccessor'>, prospects: readonly ServerPr
   return `The master ${master} is down and ${reasons}. Restart the master${way === null ? '' : `, or ${way}`}.`;
 }
 
-/** What the operator of a removed host should know, without a full stop. */
+/** The notice shown on a removed host, without a full stop. */
 export function removalText({ group, monitor, server, atUnixMs }: Removal): string {
   const kept = server === null ? '' : `, and ${server} is fenced`;
   const command =

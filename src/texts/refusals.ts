@@ -1,3 +1,5 @@
+// The message and error code for each outcome of an operator's request.
+
 import type { ActRefusal, Change, Outcome, ServerProspect, Setback } from '../../sentinel/index.js';
 import { splitAddress } from '../platform/endpoint/host-port.js';
 import type { ErrorCode } from '../platform/errors.js';
@@ -6,7 +8,7 @@ import { acceptLossText, forceText, replicasText, unfitText, orderCommand } from
 import { pauseText } from './maintenance-text.js';
 import { muteText, refusedVotesText, voterCountText } from './voting-text.js';
 
-/** The answer to an operator's request, as people and programs read it. Codes are listed in docs/reference/errors.md. */
+/** The codes are listed in docs/reference/errors.md. */
 export type Answer =
   | { readonly isDone: true; readonly text: string }
   | { readonly isDone: false; readonly code: RefusalCode; readonly text: string };
@@ -31,7 +33,7 @@ export type RefusalCode = Extract<
   | 'E_TIMEOUT'
 >;
 
-/** The text for the outcome of a request. `prospects`: what this monitor knows of the servers; empty if it is unknown. */
+/** `prospects` supplies the figures for excluded replicas, and may be empty. */
 export function answerOf(outcome: Outcome, prospects: readonly ServerProspect[] = []): Answer {
   const [code, write] = ANSWERS[outcome.kind];
   const text = (write as WriteText<Outcome>)(outcome, prospects);
@@ -260,7 +262,7 @@ function membersText({ servers, voters }: OutcomeOf<'membersSet'>): string {
   return `The group has ${count} (${servers.join(', ')}) and ${voters.length} voters now.${warning === null ? '' : ` ${warning}`} ${FILES}`;
 }
 
-/** What an even number of voters means; null for an odd one. */
+/** The warning about an even number of voters; null for an odd number. */
 export function evenText(voters: number): string | null {
   if (voters % 2 === 1) return null;
   return `With ${voters} voters the group tolerates no more failures than with ${voters - 1}: add an arbiter, or remove a voter.`;
@@ -298,13 +300,12 @@ function noReplicaText({ replicas, forcible }: OutcomeOf<'noReplica'>, prospects
   return advice === null ? reasons : `${reasons}; to promote one anyway, ${advice}`;
 }
 
-/** Why a failover waits, and the way out. */
 export function powerFenceText({ server, target, setback }: Extract<Outcome, { kind: 'powerFenceFailed' }>): string {
   const way = `if you know that it is off: ts failover ${target} --force`;
   return `the host of ${server} could not be powered off (${setbackText(setback)}); ${way}`;
 }
 
-/** Why a switchover was undone. */
+/** Why a switchover was rolled back. */
 export function setbackText(setback: Setback): string {
   switch (setback.kind) {
     case 'successorLate':
@@ -328,7 +329,7 @@ export function setbackText(setback: Setback): string {
   }
 }
 
-/** Why a monitor did not act for a leader. */
+/** Why a monitor rejected a leader's action. */
 export function actRefusalText(refusal: ActRefusal): string {
   switch (refusal.kind) {
     case 'notLocalMonitor':

@@ -1,10 +1,12 @@
+// Describes an operator's request for the history and notifications.
+
 import * as z from 'zod/mini';
 import { parseJson } from '../platform/json.js';
 import { sizeText } from '../platform/values/measure-text.js';
 
 /**
- * What an operator has asked for, as the object of a sentence. `request`: a command, or method and path; `given`: its
- * arguments, or its body; `askedHost`: that of the monitor that got it. Rare requests stay as they were sent.
+ * Completes "USER requested ...". `request` is a command or a method and path, and `given` its arguments or body.
+ * Unrecognized requests are shown verbatim.
  */
 export function requestText(request: string, given: string, localHost: string): string {
   const body = readBody(given);
@@ -56,7 +58,7 @@ function lossText(bytes: number): string {
   return bytes === 0 ? '' : ` that may lose ${sizeText(bytes)} of writes`;
 }
 
-/** Empty for anything but a JSON object. A long body is not complete. */
+/** Empty unless `given` is a valid JSON object. Long bodies arrive truncated. */
 function readBody(given: string): Body {
   return bodySchema.safeParse(parseJson(given)).data ?? {};
 }

@@ -2,7 +2,7 @@
 
 import type { PlainStatus, Status, WriteStop, ServerId } from '../../sentinel/index.js';
 
-/** The status of a server as the table shows it. docs/reference/status.md explains each one. */
+/** Every status is documented in docs/reference/status.md. */
 export function statusText(status: Status): string {
   switch (status.kind) {
     case 'down':
@@ -23,7 +23,7 @@ export function statusText(status: Status): string {
   }
 }
 
-/** Why the master refuses writes, in few words. */
+/** The cause in `refuses writes (...)`. */
 export function stopText(stop: WriteStop): string {
   if (stop.cause !== 'few-replicas') return stop.cause.replace('-', ' ');
   return `${stop.linked} of ${stop.needed} ${stop.isSync === true ? 'sync ' : ''}replicas`;
@@ -49,19 +49,19 @@ const TEXTS: Readonly<Record<PlainStatus, string>> = {
   divergedWritesNotSaved: 'diverged writes not saved',
 };
 
-/** The operator's own words for roles and statuses. */
+/** Custom labels for roles and statuses. */
 export type Labels = {
   readonly [Word in 'master' | 'replica' | 'ok' | 'inactive' | 'failed' | 'takeover']?: string | undefined;
 };
 
-/** Which of these words stands for a status; null if the status has none. */
+/** Null if the status cannot be relabeled. */
 export function labelFor({ kind }: Status): keyof Labels | null {
   if (kind === 'ok' || kind === 'failed' || kind === 'takeover') return kind;
   const isInactive = kind === 'noQuorum' || kind === 'waiting' || kind === 'unknown';
   return isInactive ? 'inactive' : null;
 }
 
-/** Why the master refuses writes, and what to do about it: the end of a sentence, and perhaps more sentences. */
+/** Completes "The master refuses writes: ..." with the cause and advice. */
 export function writeStopText({ stop, successor }: { stop: WriteStop; successor: ServerId | null }): string {
   const cause = causeText(stop.cause);
   switch (stop.cause) {
@@ -91,7 +91,7 @@ export function writeStopText({ stop, successor }: { stop: WriteStop; successor:
   }
 }
 
-/** What is wrong with a master that answers, as the end of a sentence. */
+/** Why a reachable master cannot serve, as a clause. */
 export function causeText(cause: WriteStop['cause'] | 'monitor-late'): string {
   return CAUSES[cause];
 }

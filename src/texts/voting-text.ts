@@ -22,7 +22,7 @@ export function refusedVotesText(refusals: readonly RefusedVote[]): string {
   return refusals.map(({ voter, refusal }) => `${voter} ${voteRefusalText(refusal)}`).join('; ');
 }
 
-/** Why a voter does not vote for a candidate; the voter is the subject of the sentence. */
+/** Why a voter rejected a candidate; the voter is the subject of the sentence. */
 export function voteRefusalText(refusal: VoteRefusal): string {
   switch (refusal.kind) {
     case 'muted':
@@ -50,7 +50,6 @@ export function voteRefusalText(refusal: VoteRefusal): string {
   }
 }
 
-/** The counts of the voters in words, for the refusal of a request and for the note about a missing quorum. */
 export function voterCountText(counts: readonly VoterCount[]): string {
   return counts.map(countText).join('; for the membership change also: ');
 }

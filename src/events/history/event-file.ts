@@ -1,3 +1,5 @@
+// Persists the events of all groups as JSON lines, oldest first.
+
 import { appendFile } from 'node:fs/promises';
 import { errorCode } from '../../platform/errors.js';
 import { DurableFile } from '../../platform/files/durable-file.js';
@@ -9,16 +11,15 @@ import { RateLimitedLog } from '../../platform/rate-limited-log.js';
 import type { Timers } from '../../platform/timers.js';
 import { entrySchema, type Entry } from './event-list.js';
 
-/** The events of all groups on disk: one line of JSON each, oldest first. */
 export interface EventFile {
   /** As read when the file was opened. */
   readonly entries: readonly Entry[];
   /**
-   * Adds lines soon. Without the disk the events stay in memory, and on the other hosts. `all` returns every entry that
-   * is still wanted: the file is written anew from them when it has twice as many lines.
+   * Appends in the background. If that fails, the events remain in memory and on the peers. `all` returns the retained
+   * entries; the file is compacted to them once it has twice as many lines.
    */
   append(entries: readonly Entry[], all: () => readonly Entry[]): void;
-  /** Waits for the last lines. */
+  /** Waits for pending writes. */
   close(): Promise<void>;
 }
 
@@ -29,14 +30,13 @@ export interface EventFileOptions {
   readonly fs?: FileSystem;
 }
 
-/** Largest file that is read, in bytes. */
 const READ_LIMIT_BYTES = 256 * 1024 * 1024;
-/** The file is not written anew before it has so many lines. */
+/** A smaller file is never compacted. */
 const MIN_LINES = 2000;
 
 /**
- * Reads the file. Nothing here is needed to vote, so no failure stops the start. If a line cannot be read, the file is
- * kept under another name, and a new one begins with the other lines.
+ * Voting does not depend on this file, so no error prevents startup. A corrupt file is renamed, and its valid lines are
+ * carried over to a new one.
  */
 export async function openEventFile(options: EventFileOptions): Promise<EventFile> {
   const { file, log, timers, fs = nodeFileSystem } = options;
@@ -57,7 +57,7 @@ export async function openEventFile(options: EventFileOptions): Promise<EventFil
         lines += added.length;
       }
     } catch (err) {
-      // What is missing in the file now is written with the next events.
+      // Force a full rewrite with the next events.
       lines = Number.POSITIVE_INFINITY;
       limitedLog.warnOnceAMinute('write', { file, err }, 'cannot write the event history');
     }
@@ -75,7 +75,7 @@ function textOf(entries: readonly Entry[]): string {
 
 interface ReadFile {
   readonly entries: readonly Entry[];
-  /** False if the file must be written anew before lines can be added. */
+  /** False if the file must be rewritten before appending. */
   readonly isIntact: boolean;
 }
 
@@ -88,7 +88,7 @@ async function readEntries(fs: FileSystem, file: string, log: Pick<Log, 'warn'>)
     if (!isMissing) await quarantine(fs, file, log, err);
     return { entries: [], isIntact: false };
   }
-  // A crash can cut the last line off in the middle.
+  // A crash can truncate the last line.
   const lines = text.split('\n');
   const rest = lines.pop();
   const entries = lines.map(parseEntry).filter((entry) => entry !== null);

@@ -1,3 +1,6 @@
+// The replicated event history. Each monitor stores the events of all monitors, and fetches those that it missed from
+// its peers.
+
 import * as z from 'zod/mini';
 import type { MonitorId } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/event.js';
@@ -15,18 +18,17 @@ export interface EventHistoryOptions {
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
   readonly log: Pick<Log, 'warn'>;
-  /** Sends to one monitor, or to all that are linked. */
+  /** `all` means all connected peers. */
   readonly send: (to: MonitorId | 'all', group: string, body: Message) => void;
 }
 
-/** What two histories tell each other. */
 export type Message =
   /**
-   * What the sender knows. A monitor that knows more answers with the next entries. One that knows less sends this
-   * message back.
+   * The sender's progress. A peer that is ahead replies with the next entries; one that is behind replies with its own
+   * progress.
    */
   | { readonly kind: 'known'; readonly known: Known }
-  /** In the order of their numbers. */
+  /** Ordered by number. */
   | { readonly kind: 'entries'; readonly entries: readonly unknown[] };
 
 const messageSchema: z.ZodMiniType<Message> = z.discriminatedUnion('kind', [
@@ -35,23 +37,18 @@ const messageSchema: z.ZodMiniType<Message> = z.discriminatedUnion('kind', [
 ]);
 
 /**
- * Disk and other monitors get new events only after this time, in ms. Then a failover is over, which must not wait for
- * its own history.
+ * New events are persisted and announced after this delay, so that they do not slow down the failover that caused them.
  */
 const DELAY_MS = 250;
-/** Characters of the entries in one message. More would delay the heartbeats on a slow line. */
+/** Larger messages would delay heartbeats on a slow link. */
 const BATCH_CHARACTERS = 16_384;
 
-/**
- * What happened to the groups of this monitor, as all their monitors report it. Each monitor keeps all events, and gets
- * those that it missed from the others.
- */
 export class EventHistory {
   readonly #options: EventHistoryOptions;
   readonly #lists: ReadonlyMap<string, EventList>;
   readonly #listeners = new Set<(event: EventDocument) => void>();
   readonly #limitedLog;
-  /** Entries that are not on disk yet, and of which the others have not heard. */
+  /** Not yet persisted or announced. */
   #unflushed: Entry[] = [];
   #cancelFlush: Cancel = () => undefined;
 
@@ -62,32 +59,31 @@ export class EventHistory {
     for (const entry of options.file.entries) this.#lists.get(entry.event.group)?.add(entry);
   }
 
-  /** Adds an event of this monitor. */
+  /** Adds a local event. */
   add(event: EventDocument): void {
     const { monitor, nowUnixMs } = this.#options;
     const last = this.#lists.get(event.group)?.known()[monitor] ?? 0;
     this.#take({ number: Math.max(last + 1, nowUnixMs()), event });
   }
 
-  /** The events of a group, oldest first. */
+  /** Deduplicated, oldest first. */
   events(group: string): readonly EventDocument[] {
     return this.#lists.get(group)?.events() ?? [];
   }
 
-  /** The same as they came: a change of the table is there once for each monitor. In the order of their numbers. */
+  /** Ordered by number and not deduplicated: a change of the group state appears once per monitor. */
   entries(group: string): readonly Entry[] {
     return this.#lists.get(group)?.entries() ?? [];
   }
 
-  /** To be called when there is a new link to this monitor: asks it for the events that are missing here. */
+  /** Requests the missing events from a newly connected peer. */
   greet(peer: MonitorId): void {
     for (const group of this.#lists.keys()) this.#sendKnown(peer, group);
   }
 
-  /** Takes a message of the history of another monitor. */
   receive(from: MonitorId, group: string, body: unknown): void {
     const list = this.#lists.get(group);
-    // The other monitor may have more groups.
+    // The peer may have groups that this monitor does not.
     if (list === undefined) return;
     const message = messageSchema.safeParse(body);
     if (!message.success) return this.#refuse(from);
@@ -98,7 +94,7 @@ export class EventHistory {
     if (isBehind(list.known(), known)) this.#sendKnown(from, group);
   }
 
-  /** Calls back for every new event, also for those of other monitors. Returns a function that stops listening. */
+  /** Subscribes to new events, local and remote. Returns the unsubscribe function. */
   listen(listener: (event: EventDocument) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -125,7 +121,7 @@ export class EventHistory {
     this.#limitedLog.warnOnceAMinute(peer, { peer }, 'invalid events from a peer');
   }
 
-  /** False if the event is known. */
+  /** False for a duplicate. */
   #take(entry: Entry): boolean {
     if (this.#lists.get(entry.event.group)?.add(entry) !== true) return false;
     if (this.#unflushed.length === 0) this.#cancelFlush = this.#options.timers.after(DELAY_MS, () => this.#flush());
@@ -148,7 +144,7 @@ export class EventHistory {
   }
 }
 
-/** The first entries that the other monitor does not know, as many as one message may have. */
+/** The oldest entries that the peer is missing, up to the size of one message. */
 function nextBatch(list: EventList, known: Known): readonly Entry[] {
   const missing = list.entries().filter(({ number, event }) => number > (known[event.reported_by] ?? 0));
   let characters = 0;
@@ -159,7 +155,6 @@ function nextBatch(list: EventList, known: Known): readonly Entry[] {
   return end === -1 ? missing : missing.slice(0, end);
 }
 
-/** Whether `others` has later events of any monitor. */
 function isBehind(own: Known, others: Known): boolean {
   return Object.entries(others).some(([monitor, number]) => number > (own[monitor] ?? 0));
 }

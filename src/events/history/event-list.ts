@@ -5,14 +5,13 @@ import type { EventDocument } from '../../api/event.js';
 import { isVerbose } from './relevance.js';
 import { countSchema, monitorSchema, nameSchema, serverSchema, textSchema } from '../../platform/values/schemas.js';
 
-/** An event in the history of a group. */
 export interface Entry {
-  /** Grows with each event of the monitor that reports it. */
+  /** A sequence number that increases per reporting monitor. */
   readonly number: number;
   readonly event: EventDocument;
 }
 
-/** Longest fields of one kind of event, as JSON. */
+/** The maximum length of an event's `data` as JSON. */
 const MAX_DATA_CHARACTERS = 16_384;
 
 const isData = (value: unknown): boolean =>
@@ -34,33 +33,30 @@ const eventSchema: z.ZodMiniType<EventDocument> = z.object({
   data: z.custom<EventDocument['data']>(isData, 'expected the fields of an event'),
 });
 
-/** The form in which entries are on disk and go to other monitors. */
 export const entrySchema: z.ZodMiniType<Entry> = z.object({ number: countSchema, event: eventSchema });
 
-/** The number of the latest known event of each monitor. */
+/** The highest known entry number of each monitor. */
 export type Known = Readonly<Record<string, number>>;
 
-/** The latest events of one group, reported by all its monitors. */
 export interface EventList {
-  /** False if the event is known. The events of one monitor must come in their order. */
+  /** False for a duplicate. Each monitor's events must be added in order. */
   add(entry: Entry): boolean;
-  /** All events, oldest first. Several monitors may report the same change of the group state: it is listed once. */
+  /** Oldest first. A change of the group state is listed once, however many monitors reported it. */
   events(): readonly EventDocument[];
-  /** All entries in the order of their numbers. */
+  /** Ordered by number. */
   entries(): readonly Entry[];
   known(): Known;
 }
 
-/** Most events of one group. */
 const MAX_EVENTS = 4000;
-/** More monitors than this never report events of one group, not even one after the other. */
+/** An upper bound on the monitors that a group has over its lifetime. */
 const MAX_MONITORS = 256;
 
 /** When the list is full, verbose events are evicted first. */
 export function createEventList(max = MAX_EVENTS): EventList {
   const entries: Entry[] = [];
   const latest = new Map<string, number>();
-  /** Kept until there is a new event, because the live page asks again and again. */
+  /** Cached until the next event, because the live page polls it. */
   let listed: readonly EventDocument[] | null = null;
   let details = 0;
   const evict = (): void => {

@@ -1,9 +1,11 @@
+// Derives the phase durations of the last failover from the history, for `ts why`.
+
 import * as z from 'zod/mini';
 import type { EventDocument } from '../../api/event.js';
 import type { FailoverTimes } from '../../api/why.js';
 import { isRequestFor } from './timeline.js';
 
-/** The last failover after a loss of the master; null if none is known. The events are given oldest first. */
+/** Ignores switchovers; null if there was no failover. Expects the oldest event first. */
 export function lastFailover(events: readonly EventDocument[]): FailoverTimes | null {
   const index = events.findLastIndex((event) => phasesOf(event) !== null);
   const ended = events[index];
@@ -13,7 +15,7 @@ export function lastFailover(events: readonly EventDocument[]): FailoverTimes | 
     phases.reduce((total, { phase, duration_ms: ms }) => total + (isPart(phase) ? ms : 0), 0);
   const startedAtMs = Date.parse(ended.at) - sum(() => true);
   const last = events.slice(0, index).findLast((event) => LOSS.some((name) => isFrom(ended, event, name)));
-  // An operator may have waited for a long time before the request.
+  // The time before an operator's request is not fencing time.
   const isRequested = events.slice(index).some((event) => isRequestFor(ended, event));
   const down = last?.event === 'master-down' ? last : undefined;
   const silentMs = down?.data['silent_ms'];
@@ -27,10 +29,10 @@ export function lastFailover(events: readonly EventDocument[]): FailoverTimes | 
   };
 }
 
-/** The last of these says whether the leader itself found the master down. */
+/** The most recent of these shows whether the leader itself saw the master go down. */
 const LOSS = ['master-down', 'master-up', 'failover-ended'] as const;
 
-/** The states of a leader before the promotion (docs/internals/failover.md). */
+/** The leader's phases before the promotion (docs/internals/failover.md). */
 const VOTE: ReadonlySet<string> = new Set(['election', 'recording']);
 
 const summarySchema = z.object({
@@ -43,19 +45,19 @@ const summarySchema = z.object({
 
 type Phases = z.output<typeof summarySchema>['failover']['phases'];
 
-/** The parts of a complete failover; null for every other event. */
+/** Null unless the event ends a successful failover. */
 function phasesOf({ event, data }: EventDocument): Phases | null {
   if (event !== 'failover-ended') return null;
   const reading = summarySchema.safeParse(data);
   return reading.success ? reading.data.failover.phases : null;
 }
 
-/** The clocks of two hosts differ, so only events of one monitor are compared by their time. */
+/** Because of clock skew, timestamps are compared only between events of the same monitor. */
 function isFrom(other: EventDocument, { event, reported_by: by }: EventDocument, name: string): boolean {
   return event === name && by === other.reported_by;
 }
 
-/** The monitor beside the new master opens the server, and then takes the addresses. */
+/** The time from unfencing the new master to acquiring the addresses, both done by its local monitor. */
 function addressMs(events: readonly EventDocument[], { epoch, version, master }: EventDocument): number | null {
   const later = events.filter((event) => event.epoch === epoch && event.version === version);
   const unfenced = later.find(({ event, data }) => event === 'server-unfenced' && data['server'] === master);

@@ -9,17 +9,17 @@ import { eventNames } from '../../texts/events.js';
 const STARTS = new Set(eventNames(({ progress }) => progress === 'start'));
 const STEPS = new Set(eventNames(({ progress }) => progress === 'step'));
 
-/** After these, another change begins with the choice or the promotion of a server: the leader needs no new election. */
+/** After one of these, a selection or promotion starts a new change: a sitting leader needs no election. */
 const ENDS: ReadonlySet<string> = new Set(['master-changed', 'server-unfenced', 'failover-ended']);
 const CHOICES: ReadonlySet<string> = new Set(['successor-selected', 'promotion-started']);
 
-/** A pause or a change of members needs an election, too, and has none of these. */
+/** Pauses and membership changes also need an election, but emit none of these. */
 const MASTER_CHANGES: ReadonlySet<string> = new Set([...STEPS].filter((event) => event !== 'leader-elected'));
 
-/** Steps of one change follow each other within this time, in ms. */
+/** The maximum gap between two steps of one change. */
 const MAX_PAUSE_MS = 30_000;
 
-/** The steps of the latest failover or switchover, oldest first; empty before the first one. Pure. */
+/** Oldest step first; empty if the master has never changed. */
 export function latestChange(events: readonly EventDocument[]): readonly EventDocument[] {
   const old = redundantEvents(events);
   const isStep = (each: EventDocument): boolean => (STARTS.has(each.event) || STEPS.has(each.event)) && !old.has(each);
@@ -39,7 +39,7 @@ function belongsTo(step: EventDocument, earlier: EventDocument | undefined): boo
   return Date.parse(step.at) - Date.parse(earlier.at) <= MAX_PAUSE_MS;
 }
 
-/** Also an election after the loss of the master, of which nothing more is known yet. */
+/** Includes a failover that has only reached its election. */
 function changesMaster(steps: readonly EventDocument[]): boolean {
   const names = new Set(steps.map(({ event }) => event));
   return (

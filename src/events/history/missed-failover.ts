@@ -1,13 +1,12 @@
+// Explains why an outage of the master did not lead to a failover, for `ts why`.
+
 import type { Evidence } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/event.js';
 import type { TimelineEntry } from '../../api/history.js';
 import { duration } from '../../platform/values/quantity.js';
 import { DUPLICATE_WINDOW_MS, isOlder, msBetween } from './timeline.js';
 
-/**
- * The last time that the present master was down and kept its role, with the reason; null if that is not known. The
- * events are given oldest first.
- */
+/** The current master's most recent outage; null if there was none. Expects the oldest event first. */
 export function missedFailover(events: readonly EventDocument[]): TimelineEntry | null {
   const change = events.findLast(({ event }) => event === 'master-changed');
   const since = change === undefined ? events : events.filter((event) => !isOlder(event, change));
@@ -25,14 +24,14 @@ function isLossOfMaster({ event, data, master }: EventDocument): boolean {
   return event === 'server-down' && master !== null && data['server'] === master;
 }
 
-/** Whether the master ran all the time, and only its own monitor kept it from taking writes. */
+/** Whether the master was running throughout, and unavailable only because it was fenced. */
 function wasOnlyFenced(events: readonly EventDocument[]): boolean {
   return events.filter(isLossOfMaster).every(({ data }) => FENCED.has(String(data['evidence'])));
 }
 
 const FENCED: ReadonlySet<string> = new Set<Evidence>(['fenced', 'unfence-failed']);
 
-/** Why nobody took the place of the master. The strongest reason comes first. */
+/** Checks the most conclusive reasons first. */
 function reasonIn(events: readonly EventDocument[], pause: EventDocument | undefined): string {
   const blocker = BLOCKERS.map((name) => events.findLast(({ event }) => event === name)).find(
     (event) => event !== undefined,
@@ -49,7 +48,7 @@ function reasonIn(events: readonly EventDocument[], pause: EventDocument | undef
 
 const BLOCKERS = ['no-successor', 'power-fence-failed', 'promotion-failed', 'election-lost'] as const;
 
-/** The request for the pause in which the master was lost. */
+/** The request for the pause that was in effect when the master failed. */
 function pauseAt(events: readonly EventDocument[], loss: EventDocument): EventDocument | undefined {
   const request = events.findLast(
     (each) => each.at <= loss.at && each.data['outcome'] === 'done' && PAUSES.test(String(each.data['request'])),
@@ -59,6 +58,6 @@ function pauseAt(events: readonly EventDocument[], loss: EventDocument): EventDo
   return isOn ? request : undefined;
 }
 
-/** Of two such requests the later one counts. */
+/** The most recent of these requests applies. */
 const PAUSES = /\/(?:pause|resume)$/;
 const pauseLength = duration('1m', '7d');

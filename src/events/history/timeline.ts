@@ -7,13 +7,13 @@ import { splitAddress } from '../../platform/endpoint/host-port.js';
 import { durationText } from '../../platform/values/measure-text.js';
 import { isNotable, redundantEvents } from './relevance.js';
 
-/** If several monitors report the same within this time, in ms, it is shown once. */
+/** Matching reports from different monitors within this window are shown once. */
 export const DUPLICATE_WINDOW_MS = 10_000;
 
 /** Events that are shown only where they explain another one. */
 const EXPLANATIONS: ReadonlySet<string> = new Set(['master-down', 'master-up', 'failover-ended', 'successor-selected']);
 
-/** Makes a history for people from the events of a group, which are given oldest first; pure. */
+/** Expects the oldest event first. */
 export function timelineOf(events: readonly EventDocument[]): readonly TimelineEntry[] {
   const changes = events.filter(isMasterChange).toSorted(byVersion);
   const eras = erasOf(events, changes);
@@ -34,7 +34,7 @@ export function timelineOf(events: readonly EventDocument[]): readonly TimelineE
   }));
 }
 
-/** The phases of a failover begin with the election. A longer time without a master is reported, too, in ms. */
+/** A failover's phases start at the election, so the whole outage is also reported if it lasted at least this long. */
 const NOTABLE_MS = 1000;
 
 function waitBefore(ended: EventDocument, events: readonly EventDocument[]): readonly string[] {
@@ -50,7 +50,7 @@ function isMasterChange({ event }: EventDocument): boolean {
   return event === 'master-changed';
 }
 
-/** Leaves out what another monitor has reported already, in the list or in an explanation. */
+/** Omits events that another monitor has already reported, in `events` or in `explanations`. */
 export function withoutRepetitions(
   events: readonly EventDocument[],
   explanations: ReadonlySet<EventDocument> = new Set(),
@@ -59,7 +59,7 @@ export function withoutRepetitions(
   const isNew = (event: EventDocument): boolean => {
     const times = reported.get(reportOf(event)) ?? [];
     reported.set(reportOf(event), times);
-    // If a monitor reports the same again, it has happened again.
+    // A second report from the same monitor is a new occurrence.
     const same = times.findLast(
       ({ first, by }) => !by.has(event.reported_by) && msBetween(first, event) < DUPLICATE_WINDOW_MS,
     );
@@ -71,21 +71,18 @@ export function withoutRepetitions(
   return events.filter(isNew);
 }
 
-/** Time between two events, by the clocks of the monitors that report them. */
+/** Subject to clock skew between the reporting monitors. */
 export function msBetween(a: EventDocument, b: EventDocument): number {
   return Math.abs(Date.parse(a.at) - Date.parse(b.at));
 }
 
-/** The same for all monitors that report the same. */
+/** A key that is equal for all monitors' reports of one occurrence. */
 export function reportOf({ id, event, data }: EventDocument): string {
   const subject = data['server'] ?? data['monitor'];
   return typeof subject === 'string' ? `${event} ${subject}` : id;
 }
 
-/**
- * The events before the first change of the master, between each two changes, and after the last one. They are compared
- * by the version of the group state, because the clocks of two hosts differ.
- */
+/** Splits the events at each master change. They are ordered by group state version, which is immune to clock skew. */
 function erasOf(
   events: readonly EventDocument[],
   changes: readonly EventDocument[],
@@ -99,7 +96,7 @@ function byVersion(a: EventDocument, b: EventDocument): number {
   return a.epoch - b.epoch || a.version - b.version;
 }
 
-/** Why there is a new master, who asked for it, how long it took, and what was lost. */
+/** The events that give a master change's cause, requester, duration and data loss. */
 function explanationOf(
   change: EventDocument,
   before: readonly EventDocument[],
@@ -108,7 +105,7 @@ function explanationOf(
   const { former } = change.data;
   const isAboutFormer = ({ data }: EventDocument): boolean => data['server'] === former;
   const ended = after.find(({ event }) => event === 'failover-ended');
-  // In a watched group the request may end before the monitors have seen its effect.
+  // In a watched group, the request may complete before the monitors observe its effect.
   const asked = [...after, ...(change.epoch === 0 ? before : [])].find((each) => isRequestFor(change, each));
   const cause = causeOf(ended);
   const autoSwitchover =
@@ -127,24 +124,23 @@ function explanationOf(
   );
 }
 
-/** A master that has just been restarted may still lose its role for that. An older failure is no reason. */
+/** A master may still be replaced just after a restart, but an older outage cannot be the cause. */
 function isLongOver(down: EventDocument | undefined, up: EventDocument | undefined, change: EventDocument): boolean {
   return down !== undefined && up !== undefined && up.at >= down.at && msBetween(up, change) > DUPLICATE_WINDOW_MS;
 }
 
 const summarySchema = z.object({ failover: z.object({ cause: z.string() }) });
 
-/** What led to a failover, if its end was reported: `master-down`, `switchover`, `auto-switchover` or `resumed`. */
+/** `master-down`, `switchover`, `auto-switchover` or `resumed`; undefined if no end was reported. */
 function causeOf(ended: EventDocument | undefined): string | undefined {
   return summarySchema.safeParse(ended?.data).data?.failover.cause;
 }
 
-/** Requests that give the master's role to another server. */
+/** Matches requests that can change the master. */
 const MASTER_CHANGES = /failover|order$/i;
-/** The clocks of two hosts may differ by this, in ms. */
 const CLOCK_SKEW_MS = 1000;
 
-/** Whether the request was being carried out when the master changed. It is reported when it has ended. */
+/** Whether the request was in progress when the master changed. A request's timestamp is that of its completion. */
 export function isRequestFor(change: EventDocument, { event, at, data, reported_by }: EventDocument): boolean {
   if (event !== 'request' || data['outcome'] !== 'done') return false;
   const request = String(data['request']);
@@ -155,7 +151,7 @@ export function isRequestFor(change: EventDocument, { event, at, data, reported_
   return sinceChangeMs >= -CLOCK_SKEW_MS && sinceChangeMs <= Number(data['duration_ms']) + CLOCK_SKEW_MS;
 }
 
-/** Whether the first event belongs to an earlier table. */
+/** Whether `a` belongs to an earlier version of the group state. */
 export function isOlder(a: EventDocument, b: EventDocument): boolean {
   return a.epoch < b.epoch || (a.epoch === b.epoch && a.version < b.version);
 }

@@ -1,3 +1,5 @@
+// Builds the notification channels from the configuration.
+
 import type { NotificationConfig } from '../../config/config.js';
 import { isNotable } from '../history/relevance.js';
 import type { RunCommand } from '../../platform/processes/run-command.js';
@@ -10,7 +12,7 @@ import { createSyslog } from './channels/syslog.js';
 import { createWebhook } from './channels/webhook.js';
 
 export interface ChannelsOptions {
-  /** The present one. Its passwords may change, everything else stays as it was at the start. */
+  /** The current configuration. Only its credentials can change after startup. */
   readonly config: () => NotificationConfig;
   readonly hostName: string;
   readonly run: RunCommand;
@@ -18,7 +20,6 @@ export interface ChannelsOptions {
   readonly nowUnixMs: () => number;
 }
 
-/** Makes the channels that are configured. */
 export function createChannels({ config, ...options }: ChannelsOptions): readonly Channel[] {
   const { amqp, webhook, mail, program, syslog } = config();
   return [

@@ -1,3 +1,6 @@
+// Delivers one group's events on one channel, in order and at least once. Unless the channel is local, one monitor
+// sends on behalf of all.
+
 import type { MonitorId, Note } from '../../../sentinel/index.js';
 import type { ChannelDocument } from '../../api/notifications.js';
 import type { EventDocument } from '../../api/event.js';
@@ -9,7 +12,7 @@ import { messageOf, problemText, type Channel } from './channels/channel.js';
 import { merged, review, withDone, type Done } from './pending.js';
 import { createSenders, type Attempts, type Senders } from './senders.js';
 
-/** What a monitor tells the others about a channel. */
+/** The channel state that a monitor shares with its peers. */
 export interface Report extends Attempts {
   readonly done: Done;
 }
@@ -18,33 +21,31 @@ export interface DeliveryOptions {
   readonly group: string;
   readonly channel: Channel;
   readonly self: MonitorId;
-  /** From the last run; null at the first start: older events are not sent. */
+  /** The saved progress. Null on first use, in which case earlier events are not sent. */
   readonly done: Done | null;
   readonly history: Pick<EventHistory, 'entries' | 'events'>;
   readonly isLive: (group: string, monitor: MonitorId) => boolean;
   readonly timers: Timers;
   readonly nowUnixMs: () => number;
-  /** To be called after each attempt. */
   readonly onAttempt: () => void;
 }
 
-/** After the start the others are heard first: they may have sent everything already. In ms. */
+/** The wait for peer reports after startup: the peers may already have sent everything. */
 const SETTLE_MS = 3000;
 /**
- * Before events are sent, the reports of other monitors about the same time have this time to arrive, in ms. Then a
- * failover is over, too, which must not wait for its own messages.
+ * The wait for concurrent events from peers. It also keeps notifications from slowing down the failover that caused
+ * them.
  */
 const ARRIVAL_MS = 1000;
-/** While there are always new events, the wait is doubled after each sending, up to this time, in ms. */
+/** While events keep arriving, the batching delay doubles after each batch, up to this maximum. */
 const MAX_WAIT_MS = 600_000;
-/** Pause after a failed attempt, in ms. Each further failure doubles it. */
+/** The bounds of the exponential backoff. */
 const RETRY_MS = { min: 1000, max: 60_000 };
-/** After so many failures another monitor sends. */
+/** Consecutive failures after which another monitor takes over. */
 const FAILURES_TO_PASS_ON = 3;
-/** While events wait for another monitor, this one looks again after this time, in ms. */
+/** How often to recheck events that another monitor is due to send. */
 const POLL_MS = 5000;
 
-/** Sends the events of one group on one channel: each at least once, in order, and by one monitor for all. */
 export class Delivery {
   readonly #options: DeliveryOptions;
   readonly #senders: Senders;
@@ -52,9 +53,9 @@ export class Delivery {
   #attempts: Attempts = { lastSentUnixMs: null, problem: null, isFailing: false };
   #failures = 0;
   #collectMs: number;
-  /** Later events wait for earlier ones that may be on their way from other monitors. */
+  /** Entries above this number wait for earlier ones that may be in flight from peers. */
   #readyUpTo = 0;
-  /** Ends the wait for the next step; null while there is none. */
+  /** Null if no step is scheduled. */
   #cancelStep: Cancel | null = null;
   #isSending = false;
   #isClosed = false;
@@ -73,18 +74,18 @@ export class Delivery {
     this.#after(SETTLE_MS, () => this.#poll());
   }
 
-  /** To be called after new events. */
+  /** Call when new events arrive. */
   wake(): void {
     this.#after(this.#collectMs, () => this.#gather());
   }
 
-  /** Takes the report of another monitor that has the same channel. */
+  /** Merges the report of a peer that has the same channel. */
   learn(from: MonitorId, { done, ...attempts }: Report): void {
     this.#senders.note(from, attempts);
     if (!this.#options.channel.isLocal) this.#done = merged(this.#done, done);
   }
 
-  /** To be called when a monitor has a new link: it may not have the channel any more. */
+  /** Call when a peer reconnects: it may no longer have the channel. */
   forget(monitor: MonitorId): void {
     this.#senders.forget(monitor);
   }
@@ -105,7 +106,6 @@ export class Delivery {
     };
   }
 
-  /** For the table of the group: who cannot send. */
   notes(): readonly Note[] {
     const failing = this.#senders.failing();
     return failing === null ? [] : [{ kind: 'channelFailing', channel: this.#options.channel.name, ...failing }];
@@ -160,7 +160,7 @@ export class Delivery {
     this.#after(pauseMs, () => this.#poll());
   }
 
-  /** Returns how long to wait before the next attempt, in ms. */
+  /** Returns the delay before the next attempt, in ms. */
   #succeed(sent: readonly Entry[]): number {
     this.#done = withDone(this.#done, sent);
     this.#failures = 0;
@@ -169,7 +169,7 @@ export class Delivery {
     return this.#collectMs;
   }
 
-  /** Returns how long to wait before the next attempt, in ms. */
+  /** Returns the delay before the next attempt, in ms. */
   #fail(problem: string): number {
     this.#failures += 1;
     this.#attempts = { ...this.#attempts, problem, isFailing: this.#failures >= FAILURES_TO_PASS_ON };

@@ -1,3 +1,5 @@
+// Runs a delivery for each group and channel, persists their progress, and exchanges it with the peers.
+
 import * as z from 'zod/mini';
 import type { MonitorId, Note } from '../../../sentinel/index.js';
 import type { EventDocument } from '../../api/event.js';
@@ -11,17 +13,14 @@ import { messageOf, problemText, type Channel } from './channels/channel.js';
 import { Delivery, type Report } from './delivery.js';
 import { doneSchema, type ProgressFile } from './progress-file.js';
 
-/** Sends the events of all groups on all channels that are configured. */
 export interface Notifier {
-  /** The state of each channel for a group. */
   states(group: string): readonly ChannelDocument[];
-  /** A note for each channel on which a monitor cannot send the events of a group. */
+  /** One note for each failing channel. */
   notes(group: string): readonly Note[];
-  /** Sends a sample on each channel at once. */
+  /** Sends `sample` on every channel immediately. */
   test(sample: EventDocument): Promise<readonly ChannelTest[]>;
-  /** To be called when there is a new link to this monitor. */
+  /** Call when a peer connects. */
   greet(peer: MonitorId): void;
-  /** Takes a message of the notifier of another monitor. */
   receive(from: MonitorId, group: string, body: unknown): void;
   close(): Promise<void>;
 }
@@ -39,7 +38,6 @@ export interface NotifierOptions {
   readonly log: Pick<Log, 'warn'>;
 }
 
-/** What two notifiers tell each other. */
 export interface Message extends Report {
   readonly channel: string;
 }
@@ -52,10 +50,9 @@ const messageSchema: z.ZodMiniType<Message> = z.object({
   isFailing: z.boolean(),
 });
 
-/** How long the test of a channel may take, in ms. */
 const TEST_TIMEOUT_MS = 30_000;
 
-/** Begins to send some seconds later. */
+/** Delivery starts after a few seconds. */
 export function createNotifier(options: NotifierOptions): Notifier {
   const { channels, groups, history, file, log, send, timers } = options;
   const limitedLog = new RateLimitedLog({ log, timers });
@@ -75,7 +72,7 @@ export function createNotifier(options: NotifierOptions): Notifier {
     });
     return delivery;
   };
-  /** By group, then by the name of the channel. */
+  /** By group, then by channel name. */
   const deliveries = new Map(
     groups.map((group) => [group, new Map(channels.map((channel) => [channel.name, start(group, channel)]))]),
   );

@@ -1,17 +1,19 @@
+// Tracks a channel's progress through the history, and selects the next events to send.
+
 import type { EventDocument } from '../../api/event.js';
 import { isVerbose, redundantEvents } from '../history/relevance.js';
 import type { Entry, Known } from '../history/event-list.js';
 import { reportOf, DUPLICATE_WINDOW_MS } from '../history/timeline.js';
 
-/** The events that a channel need not send any more: they were sent, or are not wanted. */
+/** The events that a channel has sent or skipped. */
 export interface Done {
-  /** The number of the last such event of each monitor. */
+  /** The number of each monitor's last such event. */
   readonly upTo: Known;
-  /** For all other monitors: the time when the channel was first used, as Unix time in ms. Nothing older is sent. */
+  /** When the channel was first used, as Unix time in ms. Older events of monitors not in `upTo` are skipped. */
   readonly since: number;
 }
 
-/** What a channel has to send, oldest first, and what it is done with before that. */
+/** The events to send, oldest first, and the progress up to the first of them. */
 export interface Review {
   readonly pending: readonly Entry[];
   readonly done: Done;
@@ -20,11 +22,11 @@ export interface Review {
 export interface ReviewOptions {
   readonly done: Done;
   readonly wants: (event: EventDocument) => boolean;
-  /** Most events to look for. */
+  /** The maximum number of events to return. */
   readonly max: number;
 }
 
-/** Finds the next events to send. If several monitors report the same, the first report counts. Pure. */
+/** If several monitors report the same occurrence, only the first report is sent. */
 export function review(entries: readonly Entry[], { done, wants, max }: ReviewOptions): Review {
   const others = entries.filter((entry) => !isDone(entry, done));
   const [first] = others;
@@ -32,7 +34,7 @@ export function review(entries: readonly Entry[], { done, wants, max }: ReviewOp
   const old = redundantEvents(entries.map(({ event }) => event));
   const ids = new Set(others.map(({ event }) => event.id));
   const isNew = createReports();
-  // Only these can be the same as one of the others.
+  // Only these completed entries can have duplicates among the remaining ones.
   for (const entry of entries) {
     if (isDone(entry, done) && (ids.has(entry.event.id) || entry.number > first.number - DUPLICATE_WINDOW_MS))
       isNew(entry);
@@ -48,7 +50,6 @@ export function review(entries: readonly Entry[], { done, wants, max }: ReviewOp
   return { pending, done: withDone(done, passed) };
 }
 
-/** Done with these events, too. */
 export function withDone({ upTo, since }: Done, entries: readonly Entry[]): Done {
   return {
     upTo: raised(
@@ -59,7 +60,7 @@ export function withDone({ upTo, since }: Done, entries: readonly Entry[]): Done
   };
 }
 
-/** The events that need not be sent any more according to either of two monitors. */
+/** The union of two monitors' progress. */
 export function merged(a: Done, b: Done): Done {
   return { upTo: raised(a.upTo, Object.entries(b.upTo)), since: Math.min(a.since, b.since) };
 }
@@ -75,8 +76,8 @@ function raised(upTo: Known, numbers: readonly (readonly [monitor: string, numbe
 }
 
 /**
- * Returns a function that says whether a report is new. A change of the table has the same id on all monitors. Several
- * monitors report an observation, such as `server-down`, at about the same time.
+ * Returns a predicate that is false for duplicates. Changes of the group state are matched by ID; observations such as
+ * `server-down` by subject and time.
  */
 function createReports(): (entry: Entry) => boolean {
   const ids = new Set<string>();

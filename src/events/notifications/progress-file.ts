@@ -1,3 +1,5 @@
+// Persists which events have been sent, so that a restart neither repeats nor skips them.
+
 import * as z from 'zod/mini';
 import { errorCode } from '../../platform/errors.js';
 import { DurableFile } from '../../platform/files/durable-file.js';
@@ -9,16 +11,15 @@ import type { Cancel, Timers } from '../../platform/timers.js';
 import { countSchema } from '../../platform/values/schemas.js';
 import type { Done } from './pending.js';
 
-/** The events that each channel need not send any more, by group and by name of the channel. */
+/** By group, then by channel name. */
 export type AllDone = Readonly<Record<string, Readonly<Record<string, Done>>>>;
 
-/** Remembers over a restart which events were sent. */
 export interface ProgressFile {
   /** As read when the file was opened. */
   readonly done: AllDone;
-  /** Writes within some seconds. */
+  /** Schedules a write. */
   save(done: () => AllDone): void;
-  /** Writes what was not written yet. */
+  /** Flushes any scheduled write. */
   close(): Promise<void>;
 }
 
@@ -29,18 +30,18 @@ export interface ProgressFileOptions {
   readonly fs?: FileSystem;
 }
 
-/** The disk is needed for votes, so it is used rarely here. A crash may repeat the events of this time, in ms. */
+/** Writes are infrequent so that they do not delay votes. After a crash, events from this window may be resent. */
 const DELAY_MS = 5000;
 const READ_LIMIT_BYTES = 16 * 1024 * 1024;
 
-/** The form on disk and between monitors. */
+/** The format on disk and between monitors. */
 export const doneSchema: z.ZodMiniType<Done> = z.object({
   upTo: z.record(z.string(), countSchema),
   since: countSchema,
 });
 const fileSchema: z.ZodMiniType<AllDone> = z.record(z.string(), z.record(z.string(), doneSchema));
 
-/** Reads the file. If it is damaged, only new events are sent. */
+/** If the file is corrupt, only new events are sent. */
 export async function openProgressFile(options: ProgressFileOptions): Promise<ProgressFile> {
   const { file, log, timers, fs = nodeFileSystem } = options;
   const limitedLog = new RateLimitedLog({ log, timers });

@@ -1,41 +1,40 @@
+// Tracks the monitors that have a channel, and chooses the one that sends.
+
 import type { MonitorId } from '../../../sentinel/index.js';
 
-/** Whether a monitor can send on a channel. */
+/** The results of one monitor's delivery attempts. */
 export interface Attempts {
-  /** As Unix time in ms; null: not since its start. */
+  /** Null if it has sent nothing since startup. */
   readonly lastSentUnixMs: number | null;
-  /** Why the last attempt failed; null if it did not. */
+  /** The error of the last attempt, if any. */
   readonly problem: string | null;
-  /** It cannot reach the other side: another monitor should send. */
+  /** Whether another monitor should take over. */
   readonly isFailing: boolean;
 }
 
-/** The monitors that have a channel. */
 export interface Senders {
   note(monitor: MonitorId, attempts: Attempts): void;
   forget(monitor: MonitorId): void;
-  /** The first monitor that is there and can use the channel. If none can, the first one tries again. */
+  /** The first live monitor that is not failing, or the first live monitor if all are. */
   chosen(): MonitorId;
-  /** When one of them last sent something; null: not since their start. */
+  /** Null if none has sent anything since startup. */
   lastSentUnixMs(): number | null;
-  /** Which of them could not send lately, and why. */
+  /** A monitor that failed recently, and its error. */
   problem(): string | null;
-  /** A monitor that has to send, and has failed several times in a row; null if there is none. */
+  /** The monitor that is due to send but has failed repeatedly, if any. */
   failing(): { readonly monitor: MonitorId; readonly reason: string } | null;
 }
 
 export interface SendersOptions {
   readonly self: MonitorId;
-  /** Whether every monitor sends for itself. */
+  /** Whether every monitor sends each event. */
   readonly isLocal: boolean;
   readonly isLive: (monitor: MonitorId) => boolean;
   readonly nowMs: () => number;
 }
 
-/** After this time a failure does not count any more, in ms. */
 const FAILURE_EXPIRY_MS = 300_000;
 
-/** Has only this monitor at first. */
 export function createSenders({ self, isLocal, isLive, nowMs }: SendersOptions): Senders {
   const known = new Map<MonitorId, Attempts & { readonly atMs: number }>();
   const note: Senders['note'] = (monitor, attempts) => void known.set(monitor, { ...attempts, atMs: nowMs() });
@@ -60,7 +59,7 @@ export function createSenders({ self, isLocal, isLive, nowMs }: SendersOptions):
       return failed === undefined ? null : `${failed.monitor}: ${failed.problem}`;
     },
     failing: () => {
-      // This is asked for every snapshot of the group, and nearly always nobody fails.
+      // Fast path: this runs for every snapshot.
       if (![...known.values()].some(({ isFailing }) => isFailing)) return null;
       const failed = present().filter(({ isFailing, isRecent }) => isFailing && isRecent);
       const found = failed.find(({ monitor }) => isLocal || monitor === chosen());

@@ -21,7 +21,7 @@ const REFUSED: LinkState = {
   failure: { problem: 'the secrets differ', hint: 'compare them' },
 };
 
-describe('what a monitor finds out', () => {
+describe('the self-diagnosis', () => {
   const self = monitorId('10.0.0.5:26379');
   const diagnose = (
     host: Partial<HostView> = {},
@@ -67,7 +67,7 @@ describe('what a monitor finds out', () => {
     });
   }
 
-  it('includes the problems of its host, and the members that its configuration lacks', async () => {
+  it('includes the problems of its host, and the members missing from its configuration', async () => {
     const snapshot = sampleSnapshot({ order: [...sampleSnapshot().order, serverId('10.0.0.8:6379')] });
     const diagnosis = diagnose({ adviseOn: async () => [{ problem: 'is slow', hint: 'add a line' }] }, { snapshot });
     const { findings } = await diagnosis.check(snapshot);
@@ -77,7 +77,7 @@ describe('what a monitor finds out', () => {
     ]);
   });
 
-  it('says so when the host does not answer in time', async () => {
+  it('reports a timeout of the host checks', async () => {
     const timers = createManualTimers();
     const check = diagnose({ adviseOn: () => new Promise(() => undefined) }, { timers }).check(sampleSnapshot());
     timers.advance(6000);

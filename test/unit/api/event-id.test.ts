@@ -28,7 +28,7 @@ describe('the id of an event', () => {
     expect(numbers).to.deep.equal(['1000', '1001', '1002', '2000']);
   });
 
-  it('is different on each monitor, but the same on all monitors for a change of the table', () => {
+  it('is different on each monitor, but the same on all monitors for a change of the group state', () => {
     const told = eventsOfTwoFailovers();
     for (const events of told.values()) expect(new Set(events.map(({ id }) => id)).size).to.equal(events.length);
     const [first, ...others] = [...told.values()].map((events) =>

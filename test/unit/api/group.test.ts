@@ -12,7 +12,7 @@ import {
 
 const documentOf = (snapshot: GroupSnapshot) => groupDocument({ snapshot, engine: 'redis', nowUnixMs: NOW_UNIX_MS });
 
-describe('the document of a group', () => {
+describe('the group document', () => {
   it('shows the table by address, with ages in seconds', () => {
     const order = ['10.0.0.10:6379', '10.0.0.9:6379'].map(serverId);
     const document = documentOf(sampleSnapshot({ order }));
@@ -72,7 +72,7 @@ describe('the document of a group', () => {
     });
   });
 
-  it('has null for everything that is unknown before the first table', () => {
+  it('has null for everything that is unknown until there is a group state', () => {
     const unsettled = sampleSnapshot({ master: null, phase: 'unsettled', sinceUnixMs: null });
     const document = documentOf({
       ...unsettled,

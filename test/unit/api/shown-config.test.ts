@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { shownConfig } from '../../../src/api/settings.js';
 import { loadConfig } from '../../../src/config/load.js';
 
-/** Every value that may be a secret, or may have one in it, has this word. */
+/** Marks every value that may contain a secret. */
 const WATCHWORD = 'watchword-of-sixteen';
 
 const FULL_OF_SECRETS = `

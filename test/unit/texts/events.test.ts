@@ -31,7 +31,7 @@ describe('the explanation of an event', () => {
 const circumstances = { atUnixMs: 1, version: null, master: S(5) };
 const promotion: GroupEvent = { kind: 'promotionStarted', server: S(6), ...circumstances };
 
-/** The group while server 6 lacks these bytes. */
+/** The group while server 6 is missing these bytes. */
 function groupWith(lagBytes: number | null, isOdown: boolean) {
   const servers = sampleSnapshot().servers.map((each) => ({
     ...each,
@@ -51,7 +51,7 @@ describe('the remark on an event', () => {
     expect(remark?.text).to.equal(': 10.0.0.6:6379 (its priority is 0)');
   });
 
-  it('says how much is lost by a promotion in the place of a lost master', () => {
+  it('says how much is lost in a failover', () => {
     expect(remarkOn(promotion, groupWith(6_100_000, true))).to.deep.equal({
       text: ', which is missing 6.1 MB of writes',
       data: { missing_bytes: 6_100_000 },

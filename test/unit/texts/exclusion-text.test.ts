@@ -24,7 +24,7 @@ const note: Note = {
 };
 
 describe('why no replica can be promoted', () => {
-  it('is told with the sizes, and with the command that accepts the loss', () => {
+  it('is reported with the sizes, and with the command that accepts the loss', () => {
     const reasons =
       'no replica can be promoted: 10.0.0.6:6379 (it is missing 6.1 MB of writes, and max_lag allows 0 B), 10.0.0.7:6379 (its priority is 0)';
     const accept = 'accept the loss of 6.1 MB with: ts failover --accept-loss 6100000';
@@ -36,7 +36,7 @@ describe('why no replica can be promoted', () => {
     );
   });
 
-  it('is told in words, if the sizes are not known', () => {
+  it('is explained without figures, if the sizes are not known', () => {
     expect(answerOf({ kind: 'noReplica', replicas }).text).to.equal(
       'no replica can be promoted: 10.0.0.6:6379 (its lag exceeds max_lag), 10.0.0.7:6379 (its priority is 0)',
     );

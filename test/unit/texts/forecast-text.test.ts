@@ -58,7 +58,7 @@ const LOSSES: readonly (readonly [string, HostLoss])[] = [
   ],
 ];
 
-describe('the forecast in words', () => {
+describe('the forecast text', () => {
   for (const [text, prospect] of PROSPECTS)
     it(`of a server: ${text}`, () => expect(prospectText(prospect)).to.equal(text));
   for (const [text, loss] of LOSSES) {
@@ -85,6 +85,6 @@ const ROWS: readonly (readonly [string, Parameters<typeof previewText>[0]])[] = 
   ],
 ];
 
-describe('the preview of a request in words', () => {
+describe('the preview text', () => {
   for (const [text, preview] of ROWS) it(text, () => expect(previewText(preview)).to.equal(text));
 });

@@ -3,7 +3,7 @@ import type { Outcome, Setback } from '../../../sentinel/index.js';
 import { answerOf } from '../../../src/texts/refusals.js';
 import { E, M, S } from '../../kit/worlds/lab.js';
 
-describe('the answer to a request', () => {
+describe('the response to a request', () => {
   const setbacks: readonly (readonly [Setback, string])[] = [
     [{ kind: 'successorLate', timeoutMs: 500 }, 'the successor did not catch up within 500 ms'],
     [{ kind: 'masterLost' }, 'the master went down during the switchover'],

@@ -1,3 +1,5 @@
+// Publishes events to a durable AMQP topic exchange, with the routing key `GROUP.EVENT`.
+
 import { within, type Timers } from '../../../platform/timers.js';
 import { targetOf, type Batch, type Transport } from './channel.js';
 
@@ -10,14 +12,11 @@ export interface AmqpOptions {
   readonly timers: Timers;
 }
 
-/** How long the broker may take for all, in ms. */
+/** Covers connecting, publishing and confirming. */
 const TIMEOUT_MS = 10_000;
 const MAX_BATCH_SIZE = 500;
 
-/**
- * Publishes events to a durable topic exchange, with the routing key `GROUP.EVENT`. An event is sent when the broker has
- * confirmed it. Events are rare, so each batch gets a connection of its own.
- */
+/** An event is delivered once the broker confirms it. Events are rare, so each batch opens a new connection. */
 export function createAmqp(options: AmqpOptions): Transport {
   const { url, exchange, timers } = options;
   return {
@@ -35,7 +34,7 @@ export function createAmqp(options: AmqpOptions): Transport {
 async function publish(events: Batch, { url, password, exchange }: AmqpOptions): Promise<void> {
   const isSecure = url.startsWith('amqps:');
   const { host, port, user } = targetOf(url, isSecure ? 5671 : 5672);
-  // Loaded when the first event is sent: most monitors never need it.
+  // Loaded lazily: most monitors never need it.
   const { connect } = await import('amqplib');
   const connection = await connect(
     {
@@ -48,7 +47,7 @@ async function publish(events: Batch, { url, password, exchange }: AmqpOptions):
     },
     { timeout: TIMEOUT_MS, clientProperties: { connection_name: 'quorate' } },
   );
-  // Without listeners an error would end the process. The promises below report it.
+  // An unhandled error event would crash the process. The promises below report the error.
   connection.on('error', () => undefined);
   try {
     const channel = await connection.createConfirmChannel();
@@ -62,7 +61,7 @@ async function publish(events: Batch, { url, password, exchange }: AmqpOptions):
     }
     await channel.waitForConfirms();
   } finally {
-    // Nothing depends on how it ends.
+    // A failure to close does not affect delivery.
     connection.close().catch(() => undefined);
   }
 }

@@ -1,7 +1,9 @@
+// Sends batches of events as plain-text email.
+
 import { targetOf, type Batch, type Transport } from './channel.js';
 
 export interface MailOptions {
-  /** `smtp://` encrypts if the server can do it (STARTTLS), `smtps://` always. */
+  /** `smtp://` uses opportunistic STARTTLS, and `smtps://` implicit TLS. */
   readonly url: string;
   /** Read for each mail. */
   readonly password: () => string | null;
@@ -9,14 +11,13 @@ export interface MailOptions {
   readonly to: readonly string[];
 }
 
-/** Events of this time come in one mail, in ms: a failover has several. */
+/** Long enough for the events of a failover to share one email. */
 const COLLECT_MS = 10_000;
-/** More events of one mail are only counted. */
+/** Further events are counted but not listed. */
 const MAX_LINES = 200;
-/** How long the mail server may take for each step, in ms. */
+/** Applies to each SMTP step. */
 const TIMEOUT_MS = 15_000;
 
-/** Sends events as plain text. In a flood there is one mail for many events. */
 export function createMail({ url, password, from, to }: MailOptions): Transport {
   const isSecure = url.startsWith('smtps:');
   const { host, port, user } = targetOf(url, isSecure ? 465 : 25);
@@ -26,14 +27,14 @@ export function createMail({ url, password, from, to }: MailOptions): Transport 
     collectMs: COLLECT_MS,
     maxBatchSize: Number.POSITIVE_INFINITY,
     send: async (events) => {
-      // Loaded when the first mail is sent: most monitors never need it.
+      // Loaded lazily: most monitors never need it.
       const { createTransport } = await import('nodemailer');
       const transport = createTransport({
         host,
         port,
         secure: isSecure,
-        // An attacker who can fake the certificate can also suppress STARTTLS. And many mail servers have a self-signed
-        // certificate.
+        // An attacker who can forge a certificate can also strip STARTTLS, and many mail servers use self-signed
+        // certificates.
         tls: { rejectUnauthorized: isSecure },
         ...(user === null ? {} : { auth: { user, pass: password() ?? '' } }),
         connectionTimeout: TIMEOUT_MS,

@@ -1,3 +1,5 @@
+// Runs an operator's program for each event, on every host.
+
 import type { RunCommand } from '../../../platform/processes/run-command.js';
 import type { Transport } from './channel.js';
 
@@ -6,13 +8,9 @@ export interface ProgramOptions {
   readonly run: RunCommand;
 }
 
-/** How long the program may run, in ms. */
 const TIMEOUT_MS = 60_000;
 
-/**
- * Runs a program of the operator on every host. Its last arguments are the event, the group, the old and the new master,
- * the epoch, the sentence about the event, and the reasons. What an event does not have is `-`.
- */
+/** Appends the event, group, old master, new master, epoch, text and details as arguments. A missing value is `-`. */
 export function createProgram({ command, run }: ProgramOptions): Transport {
   return {
     name: `program ${command[0] ?? ''}`,

@@ -1,3 +1,5 @@
+// Sends events to a syslog server over UDP (RFC 5424). Delivery is not acknowledged.
+
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { targetOf, type Transport } from './channel.js';
@@ -5,7 +7,6 @@ import { targetOf, type Transport } from './channel.js';
 export interface SyslogOptions {
   /** `udp://HOST:PORT`. */
   readonly url: string;
-  /** The name of this host in the messages. */
   readonly hostName: string;
 }
 
@@ -13,7 +14,6 @@ const DEFAULT_PORT = 514;
 /** Facility `daemon`, severity `notice` (RFC 5424, section 6.2.1). */
 const PRIORITY = 3 * 8 + 5;
 
-/** Sends each event to a syslog server, over UDP in the form of RFC 5424. Nobody confirms them. */
 export function createSyslog({ url, hostName }: SyslogOptions): Transport {
   const { host, port } = targetOf(url, DEFAULT_PORT);
   return {

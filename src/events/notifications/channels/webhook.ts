@@ -1,17 +1,17 @@
+// Sends each event as an HTTP POST request. Any 2xx response counts as delivery.
+
 import { createHmac } from 'node:crypto';
 import type { Transport } from './channel.js';
 
 export interface WebhookOptions {
   readonly url: string;
-  /** Signs each request, and is read for each one; null: no signature. */
+  /** Read for each request. Null disables signing. */
   readonly secret: () => string | null;
   readonly nowUnixMs: () => number;
 }
 
-/** How long the receiver may take to answer, in ms. */
 const TIMEOUT_MS = 10_000;
 
-/** Sends each event as a POST request. Any answer of 2xx means that it has arrived. */
 export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Transport {
   return {
     // The rest of the URL is often secret.
@@ -35,7 +35,7 @@ export function createWebhook({ url, secret, nowUnixMs }: WebhookOptions): Trans
   };
 }
 
-/** `t=SECONDS,v1=HEX`: an HMAC-SHA256 over the time, a dot and the body, so that an old request cannot be repeated. */
+/** `t=SECONDS,v1=HEX`. The HMAC-SHA256 covers `SECONDS.BODY`, so that receivers can reject replays. */
 function signatureOf(body: string, secret: string, nowUnixMs: number): string {
   const seconds = Math.floor(nowUnixMs / 1000);
   return `t=${seconds},v1=${createHmac('sha256', secret).update(`${seconds}.${body}`).digest('hex')}`;

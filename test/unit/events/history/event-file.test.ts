@@ -7,7 +7,7 @@ import type { Entry } from '../../../../src/events/history/event-list.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 import { entry } from './entries.js';
 
-describe('the file of events', () => {
+describe('the event file', () => {
   let directory = '';
   const logged: string[] = [];
   beforeEach(() => {
@@ -29,7 +29,7 @@ describe('the file of events', () => {
     return (await open()).entries;
   };
 
-  it('has after a restart what was added', async () => {
+  it('survives a restart', async () => {
     const added = [entry(5, 1), entry(6, 2)];
     expect(await keep(added)).to.deep.equal(added);
     expect(await keep([entry(7, 3)])).to.deep.equal([...added, entry(7, 3)]);
@@ -37,14 +37,14 @@ describe('the file of events', () => {
     expect(logged).to.deep.equal([]);
   });
 
-  it('loses nothing but a last line that a crash cut off', async () => {
+  it('loses nothing but a last line that a crash truncated', async () => {
     await keep([entry(5, 1)]);
     appendFileSync(path(), '{"number":2,"ev');
     expect(await keep([entry(5, 3)])).to.deep.equal([entry(5, 1), entry(5, 3)]);
     expect(logged).to.deep.equal([]);
   });
 
-  it('is put aside when a line is damaged, and the other lines are used', async () => {
+  it('is renamed when a line is corrupt, and the other lines are used', async () => {
     await keep([entry(5, 1), entry(5, 2)]);
     const damaged = readFileSync(path(), 'utf8').replace('"number":1', '"number":x');
     writeFileSync(path(), damaged);
@@ -53,7 +53,7 @@ describe('the file of events', () => {
     expect(logged).to.deep.equal(['cannot read the event history']);
   });
 
-  it('is written anew when it has twice as many lines as events that are wanted', async () => {
+  it('is compacted when it has twice as many lines as retained events', async () => {
     const file = await open();
     for (let number = 1; number <= 2002; number += 1) file.append([entry(5, number)], () => [entry(5, number)]);
     await file.close();
@@ -61,7 +61,7 @@ describe('the file of events', () => {
     expect((await open()).entries.at(-1)).to.deep.equal(entry(5, 2002));
   });
 
-  it('gets later what could not be written, and the monitor goes on', async () => {
+  it('catches up after a failed write, and the monitor continues', async () => {
     const file = await open();
     writeFileSync(join(directory, 'data'), 'a file in the place of the directory');
     file.append([entry(5, 1)], () => [entry(5, 1)]);

@@ -5,7 +5,7 @@ import { createManualTimers } from '../../../kit/manual-timers.js';
 import { M } from '../../../kit/worlds/lab.js';
 import { entry } from './entries.js';
 
-/** The histories of monitors that are linked; `cut` has those that reach nobody. */
+/** The histories of connected monitors; those in `cut` are partitioned. */
 function createCluster(hosts: readonly number[]) {
   const timers = createManualTimers();
   const histories = new Map<MonitorId, EventHistory>();
@@ -47,8 +47,8 @@ function createCluster(hosts: readonly number[]) {
   };
 }
 
-describe('the history of events', () => {
-  it('is soon the same on all monitors', () => {
+describe('the event history', () => {
+  it('converges on all monitors', () => {
     const { timers, of, idsOn, sent } = createCluster([5, 6, 7]);
     for (const n of [5, 6, 7]) of(n).add(entry(n, n).event);
     timers.advance(1000);
@@ -59,7 +59,7 @@ describe('the history of events', () => {
     expect(sent).to.have.length(count);
   });
 
-  it('is complete again on a monitor that was cut off, also with events of a monitor that is gone', () => {
+  it('catches up after a partition, including the events of a monitor that is gone', () => {
     const { timers, cut, of, idsOn } = createCluster([5, 6, 7]);
     cut.add(7);
     for (let number = 1; number <= 300; number += 1) of(5).add(entry(5, number).event);
@@ -72,7 +72,7 @@ describe('the history of events', () => {
     expect(idsOn(7)).to.deep.equal(idsOn(6));
   });
 
-  it('goes on after a monitor has lost its disk and its clock was set back', () => {
+  it('continues after a monitor has lost its disk and its clock was set back', () => {
     const { timers, of, idsOn } = createCluster([5, 6]);
     of(6).receive(M(5), 'g', { kind: 'entries', entries: [entry(5, 1_000_000)] });
     of(5).greet(M(6));
@@ -82,7 +82,7 @@ describe('the history of events', () => {
     expect(idsOn(6)).to.have.length(2);
   });
 
-  it('leaves out what it does not understand, and does not ask for it again and again', () => {
+  it('skips invalid entries without requesting them repeatedly', () => {
     const { timers, of, idsOn, sent, logged } = createCluster([5, 6]);
     of(5).receive(M(6), 'g', { kind: 'entries', entries: [{ number: 1, event: {} }, entry(6, 2)] });
     for (const body of [null, [], 'x', { kind: 'other' }, { kind: 'known', known: { a: 'b' } }]) {

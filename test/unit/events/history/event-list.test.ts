@@ -25,14 +25,14 @@ describe('the events of a group', () => {
     expect(list.events()).to.have.length(1);
   });
 
-  it('show a change of the table once, although every monitor reports it', () => {
+  it('show a change of the group state once, although every monitor reports it', () => {
     const list = createEventList();
     for (const n of [5, 6, 7]) list.add(entry(n, 100 + n, { id: 'g/3/7/master-changed/10.0.0.6:6379' }));
     expect(list.events().map((event) => event.reported_by)).to.deep.equal(['10.0.0.5:26379']);
     expect(list.entries()).to.have.length(3);
   });
 
-  it('lose details first, as soon as half of them are details', () => {
+  it('evict verbose events first, once half of them are verbose', () => {
     const list = createEventList(4);
     for (let number = 1; number <= 3; number += 1) list.add(entry(5, number, { event: 'vote-granted' }));
     for (let number = 4; number <= 6; number += 1) list.add(entry(5, number, { event: 'master-changed' }));

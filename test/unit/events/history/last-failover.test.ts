@@ -37,7 +37,7 @@ describe('the times of the last failover', () => {
     });
   });
 
-  it('have no time of the fence, if an operator asked for the failover, or if the loss was another one', () => {
+  it('have no fencing time, if an operator asked for the failover, or if the loss was another one', () => {
     const down = entry(6, 1100, { event: 'master-down' }).event;
     const data = { request: 'POST /api/v1/groups/g/failover', outcome: 'done', duration_ms: 50 };
     const request = entry(6, 900_010, { event: 'request', data }).event;
@@ -46,12 +46,12 @@ describe('the times of the last failover', () => {
     expect(lastFailover([down, entry(6, 1200, { event: 'master-up' }).event, ended(900_000)])?.fenceMs).to.equal(null);
   });
 
-  it('do not count a pause as time of the fence', () => {
+  it('do not count a pause as fencing time', () => {
     const down = entry(6, 1100, { event: 'master-down', data: { is_paused: true, silent_ms: 80 } }).event;
     expect(lastFailover([down, ended(900_000)])).to.include({ noticeMs: 80, fenceMs: null });
   });
 
-  it('are unknown where there was none, or where its data have another form', () => {
+  it('are unknown where there was none, or where its data have another format', () => {
     expect(lastFailover([])).to.equal(null);
     expect(lastFailover([ended(1000, { phases: 'many' })])).to.equal(null);
   });

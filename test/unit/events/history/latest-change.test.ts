@@ -34,12 +34,12 @@ describe('the latest change of the master', () => {
     expect(namesAfter()).to.deep.equal(COMPLETE);
   });
 
-  it('has only the steps until now while it is under way', () => {
+  it('has only the steps so far while it is in progress', () => {
     const promotion = events.findLastIndex(({ event }) => event === 'promotion-started');
     expect(namesAfter(promotion + 1)).to.deep.equal(COMPLETE.slice(0, 5));
   });
 
-  it('is the one before if a master is down and nobody stands for election', () => {
+  it('is the one before if a master is down and no monitor campaigns', () => {
     const down = events.findLastIndex(({ event }) => event === 'election-started');
     expect(namesAfter(down)).to.deep.equal(COMPLETE);
   });
@@ -68,7 +68,7 @@ describe('the latest change of the master', () => {
       expect(namesIn([...events, ...later(...loss)])).to.deep.equal(loss);
     });
 
-    it('is a failover without a successor, which is told once', () => {
+    it('is a failover without a successor, which is reported once', () => {
       const loss = ['master-down', 'no-successor'];
       expect(namesIn([...events, ...later(...loss, 'no-successor')])).to.deep.equal(loss);
     });

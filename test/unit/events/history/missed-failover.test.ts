@@ -66,7 +66,7 @@ describe('a failover that did not happen', () => {
     expect(reasonOf([pause, asked(30_000, 'resume'), ...lost(60_000)])).to.equal(later);
   });
 
-  it('is explained by the missing lease, if only the monitor of the master kept it from taking writes', () => {
+  it('is explained by the missing lease, if the master was only fenced', () => {
     const found = missedFailover([closed(5, 1)]);
     expect([found?.text, found?.details]).to.deep.equal([
       '10.0.0.5:6379 refused writes, but remained the master',

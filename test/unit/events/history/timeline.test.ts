@@ -3,7 +3,7 @@ import type { EventDocument } from '../../../../src/api/event.js';
 import { timelineOf } from '../../../../src/events/history/timeline.js';
 import { entry, twoFailovers } from './entries.js';
 
-describe('the history for people', () => {
+describe('the timeline', () => {
   it('shows each failover once, with its reason and its duration', () => {
     const changes = timelineOf(twoFailovers()).filter(({ event }) => event === 'master-changed');
     expect(changes.map(({ text }) => text)).to.deep.equal([
@@ -25,7 +25,7 @@ describe('the history for people', () => {
     expect(timelineOf(events).map(({ event }) => event)).to.deep.equal(names);
   });
 
-  it('says why a master that answered has given its role away', () => {
+  it('gives the cause of an automatic switchover', () => {
     const events = [
       entry(5, 1000, { event: 'auto-switchover-started', text: 'its memory is full' }),
       entry(5, 1100, { event: 'master-changed', version: 2 }),
@@ -39,7 +39,7 @@ describe('the history for people', () => {
     expect(timelineOf(events).map(({ details }) => details)).to.deep.equal([['its memory is full', 'done']]);
   });
 
-  it('tells a long wait before the election', () => {
+  it('reports a long wait before the election', () => {
     const events = [
       entry(6, 1000, { event: 'master-down' }),
       entry(6, 2700, { event: 'master-changed', version: 2 }),
@@ -48,7 +48,7 @@ describe('the history for people', () => {
     expect(timelineOf(events)[0]?.details).to.include('the master was declared down 1.7 s earlier');
   });
 
-  describe('says who has asked for a new master', () => {
+  describe('shows who requested a new master', () => {
     const master = '10.0.0.5:6379';
     const request = (number: number, path: string, outcome = 'done') => {
       const data = { request: path, outcome, duration_ms: 40 };
@@ -121,7 +121,7 @@ describe('the history for people', () => {
     expect(shown.map(({ id }) => id)).to.deep.equal([down(5, 1).id, down(5, 20_000).id]);
   });
 
-  it('leaves out requests with a mistake', () => {
+  it('omits mistyped requests', () => {
     const request = (number: number, outcome: string) =>
       entry(5, number, { event: 'request', id: outcome, data: { outcome } });
     const outcomes = ['E_USAGE', 'E_UNKNOWN_SERVER', 'E_NO_QUORUM', 'done'];
@@ -129,7 +129,7 @@ describe('the history for people', () => {
     expect(shown.map(({ id }) => id)).to.deep.equal(['E_NO_QUORUM', 'done']);
   });
 
-  it('shows that a monitor is heard again, but not that two monitors meet', () => {
+  it('shows reconnections, but not first connections', () => {
     const told = (n: number, number: number, event: string) =>
       entry(n, number, { event, id: `${number}`, data: { monitor: '10.0.0.7:26379' } }).event;
     const shown = timelineOf([
@@ -143,7 +143,7 @@ describe('the history for people', () => {
     expect(shown.map(({ id }) => id)).to.deep.equal(['20000', '60000']);
   });
 
-  it('shows once for each loss of the master that nobody can take its place', () => {
+  it('shows a missing successor once per outage', () => {
     const told = (n: number, number: number, event: string) => entry(n, number, { event, id: `${number}` }).event;
     const shown = timelineOf([
       told(5, 1, 'no-successor'),

@@ -34,7 +34,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
   const logged: object[] = [];
   const log = { warn: (fields: object, text: string) => void logged.push({ ...fields, text }) };
 
-  /** Messages take a millisecond. Those to a monitor that has ended are lost. */
+  /** Messages take a millisecond. Those to a monitor that has exited are lost. */
   const send =
     (topic: 'history' | 'notifier', from: number) => (to: MonitorId | 'all', group: string, body: object) => {
       for (const n of monitors.keys()) {
@@ -100,7 +100,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
     if (monitor === undefined) throw new TypeError(`there is no monitor on host ${n}`);
     return monitor;
   };
-  /** Lets the time pass, with all that happens in it. */
+  /** Advances the clock and runs everything that becomes due. */
   const pass = async (ms: number): Promise<void> => {
     const endMs = timers.nowMs() + ms;
     while (timers.nowMs() < endMs) {
@@ -123,7 +123,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
     start,
     pass,
     stop,
-    /** As a power cut does: nothing more is written. */
+    /** Simulates a power failure: nothing more is written. */
     kill: (n: number) => {
       const { notifier } = of(n);
       monitors.delete(n);
@@ -131,7 +131,7 @@ export function createSenderBed(changes: Partial<Channel> = {}) {
     },
     stateOn: (n: number) => of(n).notifier.states('g')[0],
     notesOn: (n: number) => of(n).notifier.notes('g'),
-    /** Something happens, and the monitor on host `n` reports it. Returns its id. */
+    /** Reports an event on host `n` and returns its ID. */
     happen: (n: number, fields: Partial<EventDocument> = {}): string => {
       count += 1;
       const { event } = entry(n, count, fields);

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { M } from '../../../kit/worlds/lab.js';
 import { createSenderBed } from './bed.js';
 
-describe('events that are sent', () => {
+describe('notifications', () => {
   const begin = async (changes?: Parameters<typeof createSenderBed>[0]) => {
     const bed = createSenderBed(changes);
     for (const n of [5, 6, 7]) bed.start(n);
@@ -74,7 +74,7 @@ describe('events that are sent', () => {
     expect(logged).to.deep.equal([
       { group: 'g', channel: 'test', reason: 'no route', text: 'cannot send notifications' },
     ]);
-    // The first monitor is tried again, so that the others do not have to know when the way is free.
+    // The first monitor is tried again, so that the others do not have to know when it has recovered.
     walledOff.clear();
     await pass(300_000);
     expect(stateOn(6)).to.deep.include({ waiting: 0, sender: M(5), problem: null });
@@ -112,7 +112,7 @@ describe('events that are sent', () => {
     expect(idsOf(arrived)).to.deep.equal(ids);
   });
 
-  it('are only new ones on a host without a past', async () => {
+  it('skip earlier events on a new host', async () => {
     const { arrived, happen, pass, start } = createSenderBed({ isLocal: true });
     start(5);
     await pass(5000);
@@ -144,7 +144,7 @@ describe('events that are sent', () => {
     expect(arrived.map(({ by }) => by)).to.deep.equal([6]);
   });
 
-  it('come together in a flood, less and less often', async () => {
+  it('are batched at growing intervals in a flood', async () => {
     const batches: number[] = [];
     const { happen, pass } = await begin({
       collectMs: 10_000,

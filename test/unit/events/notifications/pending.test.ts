@@ -10,7 +10,7 @@ const LACK = { event: 'no-successor', master: '10.0.0.5:6379' };
 const down = (n: number, number: number) =>
   entry(n, number, { event: 'server-down', data: { server: '10.0.0.5:6379' } });
 
-describe('the events that wait for a channel', () => {
+describe('pending events', () => {
   const NOTHING: Done = { upTo: {}, since: 0 };
   const isWanted = ({ event }: Entry['event']): boolean => event !== 'lease-taken';
   const CASES: readonly [title: string, entries: readonly Entry[], done: Done, pending: readonly number[]][] = [

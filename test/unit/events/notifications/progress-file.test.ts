@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { openProgressFile } from '../../../../src/events/notifications/progress-file.js';
 import { createManualTimers } from '../../../kit/manual-timers.js';
 
-describe('the file with what was sent', () => {
+describe('the progress file', () => {
   let directory = '';
   const logged: string[] = [];
   const timers = createManualTimers();

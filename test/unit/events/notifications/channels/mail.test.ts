@@ -17,7 +17,7 @@ describe('mail', () => {
   });
   after(() => certificates.remove());
 
-  /** Like most mail servers, it has a certificate that nobody knows. */
+  /** Like many mail servers, it has an untrusted certificate. */
   const listen = async (options: SMTPServerOptions = {}): Promise<void> => {
     received.length = 0;
     server = new SMTPServer({

@@ -1,7 +1,7 @@
 import { messageOf, type EventMessage } from '../../../../../src/events/notifications/channels/channel.js';
 import { entry } from '../../history/entries.js';
 
-/** A new master, as it is sent. */
+/** A `master-changed` message. */
 export const NEW_MASTER: EventMessage = {
   ...messageOf(
     entry(6, 5, {
@@ -17,5 +17,5 @@ export const NEW_MASTER: EventMessage = {
   details: ['10.0.0.6:26379 considers 10.0.0.5:6379 down (refused)', 'failover completed in 90 ms'],
 };
 
-/** Something else, as it is sent. */
+/** A message for any other event. */
 export const SERVER_UP: EventMessage = messageOf(entry(5, 9).event, () => []);

@@ -52,7 +52,7 @@ describe('a program that gets events', () => {
     ]);
   });
 
-  it('has not taken the event if it fails', async () => {
+  it('has not accepted the event if it fails', async () => {
     const problem = await programOf('echo no space >&2; exit 3')
       .send([SERVER_UP])
       .then(() => null, problemText);

@@ -54,7 +54,7 @@ describe('a webhook', () => {
     expect(headers?.['quorate-signature']).to.equal(`t=1800000000,v1=${signature}`);
   });
 
-  it('has not taken the event if it answers anything else than 2xx', async () => {
+  it('fails on any status other than 2xx', async () => {
     for (status of [302, 307, 400, 500]) expect(await send()).to.equal(`the receiver returned HTTP ${status}`);
     expect(received).to.have.length(4);
   });
