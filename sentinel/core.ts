@@ -1,46 +1,48 @@
-import { onAddressed, tendVirtualAddress } from './fencing/virtual-address-hold.js';
-import { onVirtualAddressWarning, onVirtualAddressIncident } from './fencing/virtual-address-notes.js';
-import { newAskedActions } from './state/asked-actions.js';
+import {
+  onAddressed,
+  reconcileVirtualAddress,
+  onVirtualAddressWarning,
+  onVirtualAddressIncident,
+} from './fencing/virtual-address.js';
+import { newRemoteActions } from './state/remote-action-state.js';
 import { newVirtualAddressHold } from './state/virtual-address-state.js';
 import { correctServers } from './repair/reconcile.js';
 import { periodsOf, type CoreConfig } from './model/config.js';
 import { nextDeadline } from './deadline.js';
-import { drive } from './failover/drive.js';
+import { drive, endAction } from './failover/drive.js';
 import type { Effect } from './model/effect.js';
 import { answerWaiting, onVote, onVoteRequest } from './consensus/election.js';
-import { endAction } from './failover/end-action.js';
-import { judgeReign } from './failover/judge-reign.js';
-import { newReign } from './state/reign.js';
+import { evaluateTenure } from './failover/evaluate-tenure.js';
+import { newTenure } from './state/tenure.js';
 import { fire } from './failover/transitions.js';
 import {
-  askLocalMonitors,
-  giveUpActions,
+  delegateActions,
+  expireActions,
   onAct,
   onActed,
   onActRefused,
   onPerformedFor,
-} from './failover/ask-local-monitor.js';
+} from './failover/remote-actions.js';
 import type { MonitorId } from './model/ids.js';
-import { onGuarded, tendGuard } from './fencing/guard.js';
-import { maybeTellSwitch } from './fencing/master-open.js';
+import { onGuarded, reconcileGuard } from './fencing/guard.js';
+import { maybeAnnounceMaster } from './fencing/master-writable.js';
 import { newGuard } from './state/guard-state.js';
 import type { Input } from './model/input.js';
 import { checkInvariants } from './invariant.js';
-import { snapshot } from './show/inspect.js';
-import { judgeLocalMonitor } from './lease/unfenceable.js';
+import { snapshot, type GroupSnapshot } from './show/snapshot.js';
+import { evaluateLocalMonitor } from './lease/unfenceable.js';
 import { onLeased, onRelease } from './lease/lease.js';
 import { noteSpentGroupStates } from './lease/token.js';
-import { newLeaseBook } from './state/lease-book.js';
-import { newPeer, onKnocked, tendConnections, welcome } from './members/connections.js';
+import { newLeaseState } from './state/lease-state.js';
+import { newPeer, onKnocked, reconcileConnections, admit } from './members/connections.js';
 import { isMember, votersOf } from './members/members.js';
 import { notePunctuality } from './members/pace.js';
 import { newPace } from './state/pace-state.js';
-import { maybeRemember, maybeRetryPersist, onPersistFailed, onPersisted } from './consensus/memory.js';
+import { maybeRecoverState, maybeRetryPersist, onPersistFailed, onPersisted } from './consensus/persistence.js';
 import type { Message } from './model/message.js';
-import { maybeBeat, onHeartbeat, onStrangersHeartbeat } from './consensus/heartbeat.js';
-import { judgeMaster } from './detection/verdict.js';
-import { expireRequests, onAsked, onRequest, weighRequests } from './failover/request-checks.js';
-import type { GroupSnapshot } from './show/snapshot.js';
+import { maybeBeat, onHeartbeat, onNonMemberHeartbeat } from './consensus/heartbeat.js';
+import { evaluateMaster } from './detection/verdict.js';
+import { expireRequests, onAsked, onRequest, evaluateRequests } from './failover/request-checks.js';
 import { EMPTY_RECORD, type DurableRecord } from './model/record.js';
 import { maybeAdoptLostChange, maybeCatchUp, onGroupState, onWrite, onWritten } from './consensus/group-state-write.js';
 import { onDivergedWritesDiscarded, onSaveProgress, onSaveResult } from './repair/diverged-writes.js';
@@ -48,7 +50,7 @@ import { maybeSavePause } from './state/pause.js';
 import { healthOf } from './state/server-health.js';
 import { emitEvent, type State } from './state/state.js';
 import { maybeTilt } from './tilt.js';
-import { judgeAll, onConnectionLost, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
+import { evaluateServers, onConnectionLost, onProbeResult, probeDue, probeSoon } from './detection/probe.js';
 import { reportLastingEvents } from './show/lasting-events.js';
 import { isImpossible } from './consensus/epoch-check.js';
 
@@ -74,7 +76,7 @@ export function create(config: CoreConfig, start: Start): State {
     record,
     durable: record,
     pace: newPace(start.now + config.unixOffsetMs),
-    lease: newLeaseBook(config, start),
+    lease: newLeaseState(config, start),
     guard: newGuard(start.now),
     tokens: { spent: null, last: 0 },
     virtualAddress: newVirtualAddressHold(config.hasVirtualAddress, start.now),
@@ -93,29 +95,29 @@ export function create(config: CoreConfig, start: Start): State {
     odownReportedAtMs: 0,
     isDrained: false,
     pauseBeganMs: start.now - (record.pausedMs ?? 0),
-    lasting: { lookedAtMs: start.now, refusal: null, isPaused: false },
+    lasting: { checkedAtMs: start.now, refusal: null, isPaused: false },
     nextHeartbeatAtMs: start.now,
     isHeartbeatDue: true,
     highWaterMarkSavedAtMs: start.now,
     isHighWaterMarkUnsaved: false,
     votedHighWaterMark: null,
-    reignSinceMs: start.now,
-    reign: newReign(),
+    tenureSinceMs: start.now,
+    tenure: newTenure(),
     unopened: null,
     localMonitors: { groupState: null, byServer: new Map(), own: null },
-    guests: new Map(),
+    joining: new Map(),
     waitingCandidates: new Map(),
     connections: { groupState: null, isStale: true, wanted: new Map(), knockedAtMs: start.now },
     requests: new Map(),
     reset: null,
     corrections: new Map(),
-    asked: newAskedActions(),
+    asked: newRemoteActions(),
     divergences: new Map(),
     random: { word: start.seed | 0 },
     effects: [],
   };
   for (const voter of votersOf(state)) if (voter !== config.self) state.peers.set(voter, newPeer());
-  tendConnections(state);
+  reconcileConnections(state);
   return state;
 }
 
@@ -178,41 +180,41 @@ function advance(state: State): void {
 
 /** Comes first, because it settles whether this monitor may vote, and which peers and servers count. */
 function maintain(state: State): void {
-  maybeRemember(state);
+  maybeRecoverState(state);
   noteSpentGroupStates(state);
   maybeRetryPersist(state);
   maybeSavePause(state);
-  tendConnections(state);
+  reconcileConnections(state);
 }
 
 /** Each verdict builds on the one before: a crash loop, each server (sdown), the quorum (odown), who can fence. */
 function detectFailures(state: State): void {
-  judgeReign(state);
-  judgeAll(state);
-  judgeMaster(state);
-  judgeLocalMonitor(state);
+  evaluateTenure(state);
+  evaluateServers(state);
+  evaluateMaster(state);
+  evaluateLocalMonitor(state);
 }
 
 /** Fences or unfences the local server. The virtual address follows the result. */
 function enforceLease(state: State): void {
-  tendGuard(state);
-  tendVirtualAddress(state);
+  reconcileGuard(state);
+  reconcileVirtualAddress(state);
 }
 
 /** Timeouts, operator requests and deferred votes all affect which transition is due, so the state machine runs last. */
 function decide(state: State): void {
-  giveUpActions(state);
-  weighRequests(state);
+  expireActions(state);
+  evaluateRequests(state);
   answerWaiting(state);
   drive(state);
 }
 
 /** Brings clients and servers in line with the group state. */
 function applyDecisions(state: State): void {
-  maybeTellSwitch(state);
+  maybeAnnounceMaster(state);
   correctServers(state);
   // Rewrites the actions emitted so far, so no later phase may act on a server.
-  askLocalMonitors(state);
+  delegateActions(state);
 }
 
 /** Comes last: a request that succeeded in this step does not expire, and one heartbeat carries all changes. */
@@ -271,7 +273,7 @@ function onInput(state: State, input: Input): void {
 function onMessage(state: State, from: MonitorId, message: Message): void {
   if (message.kind === 'voteRequest' && !isMember(state, from)) maybeAdoptLostChange(state, from, message.groupState);
   if (isMember(state, from)) onMembersMessage(state, from, message);
-  else if (message.kind === 'heartbeat') onStrangersHeartbeat(state, from, message);
+  else if (message.kind === 'heartbeat') onNonMemberHeartbeat(state, from, message);
   else if (message.kind === 'groupState') maybeCatchUp(state, from, message.groupState);
 }
 
@@ -282,7 +284,7 @@ function onMembersMessage(state: State, from: MonitorId, message: Message): void
     case 'groupState':
       return onGroupState(state, from, message.groupState);
     case 'invite':
-      return welcome(state, message.monitor);
+      return admit(state, message.monitor);
     case 'probeRequest':
       return probeSoon(state, message.server);
     case 'leased':

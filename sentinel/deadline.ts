@@ -3,7 +3,7 @@ import { catchUpByMs } from './failover/switchover.js';
 import { suspicionMs, type ServerHealth } from './state/detector.js';
 import { firstLeaseMs } from './members/pace.js';
 import { GUARD_RETRY_MS } from './fencing/guard.js';
-import { TELL_TIMEOUT_MS } from './fencing/master-open.js';
+import { ANNOUNCE_TIMEOUT_MS } from './fencing/master-writable.js';
 import { freeAtMs, leaseEndMs } from './lease/lease.js';
 import type { State } from './state/state.js';
 
@@ -23,9 +23,9 @@ export function nextDeadline(state: State): number {
   consider(state.nextHeartbeatAtMs);
   consider(leadershipDeadline(state));
   consider(state.standDownUntilMs);
-  consider(state.pace.restUntilMs);
+  consider(state.pace.backoffUntilMs);
   consider(state.startedAtMs + state.periods.electionMs);
-  if (state.unreportedSwitch !== null) consider(state.unreportedSwitch.sinceMs + TELL_TIMEOUT_MS);
+  if (state.unreportedSwitch !== null) consider(state.unreportedSwitch.sinceMs + ANNOUNCE_TIMEOUT_MS);
   if (state.lease.heldUntilMs > state.now) consider(leaseEndMs(state));
   consider(state.guard.sinceMs + GUARD_RETRY_MS + 1);
   consider(state.virtualAddress.retryAtMs);
@@ -33,8 +33,8 @@ export function nextDeadline(state: State): number {
   consider(freeAtMs(state) + 1);
   for (const health of state.serverHealth.values()) considerServer(state, health, consider);
   for (const { untilMs } of state.asked.open.values()) consider(untilMs);
-  for (const { weighedSinceMs } of state.requests.values()) {
-    if (weighedSinceMs !== null) consider(weighedSinceMs + state.periods.positionWaitMs);
+  for (const { evaluateAfterMs } of state.requests.values()) {
+    if (evaluateAfterMs !== null) consider(evaluateAfterMs + state.periods.positionWaitMs);
   }
   for (const correction of state.corrections.values()) {
     if (correction.orderedAtMs === null) consider(correction.sinceMs + state.periods.graceMs);
@@ -49,7 +49,7 @@ function leadershipDeadline(state: State): number {
     case 'leading':
       return Number.POSITIVE_INFINITY;
     case 'looking':
-      return leadership.standAtMs ?? leadership.sinceMs + periods.positionWaitMs;
+      return leadership.campaignAtMs ?? leadership.sinceMs + periods.positionWaitMs;
     case 'campaigning':
       return leadership.askedAtMs + periods.electionMs;
     default:

@@ -55,8 +55,8 @@ function checkGroupState(record: DurableRecord): void {
   invariant(groupState.order.every(isFirst), 'no server twice in the order');
 }
 
-function isFirst<T>(each: T, place: number, all: readonly T[]): boolean {
-  return all.indexOf(each) === place;
+function isFirst<T>(each: T, index: number, all: readonly T[]): boolean {
+  return all.indexOf(each) === index;
 }
 
 function checkLeadership(state: State): void {

@@ -1,5 +1,5 @@
 import { forgetSilence } from './state/detector.js';
-import { endRequests } from './failover/request-answers.js';
+import { endRequests } from './failover/request-replies.js';
 import { majorityTripMs } from './members/pace.js';
 import { emitEvent, type State } from './state/state.js';
 
@@ -26,7 +26,7 @@ export function maybeTilt(state: State, before: number): void {
   state.corrections.clear();
   // The next heartbeats tell who leads. Disk times are not part of this wait: one stalled disk would keep every monitor
   // from leading.
-  state.standDownUntilMs = state.now + state.periods.patienceMs + 3 * majorityTripMs(state);
+  state.standDownUntilMs = state.now + state.periods.leaderTimeoutMs + 3 * majorityTripMs(state);
   state.isHeartbeatDue = true;
   emitEvent(state, { kind: 'monitorResumed' });
 }

@@ -4,7 +4,7 @@ import { highestKnown } from './epoch-check.js';
 import type { Campaigning, Cause, Looking } from '../state/leadership.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { awaitsToken, isFencedHere } from '../fencing/guard.js';
-import { isOutOfUse, keptMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
+import { isOutOfUse, localMaster, leaseEndMs, leaseForbids } from '../lease/lease.js';
 import {
   canLead,
   isEnough,
@@ -16,9 +16,9 @@ import {
   usableVoters,
 } from '../members/members.js';
 import { countAgreeing, isAboutToAnswer, isWellReached } from '../detection/verdict.js';
-import { agreementMs, candidateStepMs, isRestOver, patienceMs, voteDelayMs } from '../members/pace.js';
+import { agreementMs, candidateStepMs, isBackoffOver, leaderTimeoutMs, voteDelayMs } from '../members/pace.js';
 import { roll } from '../state/random.js';
-import { isUseless, loneWitness } from '../detection/reach.js';
+import { shouldAbandon, soleObserver } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emitEvent, type State } from '../state/state.js';
 import {
@@ -43,8 +43,8 @@ const JITTER_MS = 40;
 
 /** Why this monitor should stand for election now; null when no election is needed, or it may not stand. */
 export function causeToLead(state: State): Cause | null {
-  if (isStandingDown(state) || isResting(state)) return null;
-  const cause = causeToStand(state);
+  if (isStandingDown(state) || isBackingOff(state)) return null;
+  const cause = causeToCampaign(state);
   if (cause === null || isElectionOpen(state) || !canLead(state) || leaseForbids(state, state.config.self) !== null)
     return null;
   return isEnough(state, (voter) => mayVote(state, voter) && !isBoundElsewhere(state, voter)) ? cause : null;
@@ -65,8 +65,8 @@ function isStandingDown(state: State): boolean {
 }
 
 /** Whether this monitor still waits after a failed attempt. The loss of the master since then ends the wait. */
-function isResting(state: State): boolean {
-  return !isRestOver(state) && (masterLostAtMs(state) ?? Number.NEGATIVE_INFINITY) < state.pace.failedAtMs;
+function isBackingOff(state: State): boolean {
+  return !isBackoffOver(state) && (masterLostAtMs(state) ?? Number.NEGATIVE_INFINITY) < state.pace.failedAtMs;
 }
 
 /** Since when the master is down; null unless the quorum agrees, and if it only lacks a lease. */
@@ -107,7 +107,7 @@ function isVoting({ config, record: { promised, votedFor }, durable }: State): b
  */
 function mayRivalWin(state: State): boolean {
   if (isEnough(state, (voter) => !isWritingVote(state, voter))) return false;
-  return state.pace.failures > 0 || agreementMs(state) > state.periods.patienceMs;
+  return state.pace.failures > 0 || agreementMs(state) > state.periods.leaderTimeoutMs;
 }
 
 function isWritingVote(state: State, voter: MonitorId): boolean {
@@ -116,7 +116,7 @@ function isWritingVote(state: State, voter: MonitorId): boolean {
   return beat?.muted === null && beat.promised > beat.kept;
 }
 
-function causeToStand(state: State): Cause | null {
+function causeToCampaign(state: State): Cause | null {
   const { groupState } = state.record;
   if (groupState === null) return soleMaster(state) === null ? null : 'found';
   if (groupState.phase === 'switchover' && isReachable(state, groupState.master)) return 'resume';
@@ -142,11 +142,11 @@ function isHalfChanged(state: State, { phase, next, master }: GroupState): boole
  * of a healthy master writes the same group state in a new epoch before its lease ends.
  */
 function isOvertaken(state: State, groupState: GroupState): boolean {
-  if (groupState.phase !== 'stable' || keptMaster(state) === null) return false;
+  if (groupState.phase !== 'stable' || localMaster(state) === null) return false;
   const isFading = leaseEndMs(state) - state.now < FADING_PART * (state.config.lease?.lengthMs ?? 0);
   if (!isFading || highestKnown(state) <= groupState.epoch) return false;
   if (usableVoters(state).some((voter) => hasNewerGroupState(state, voter))) return false;
-  return presentMaster(state) !== null && !isUseless(state, groupState.master);
+  return presentMaster(state) !== null && !shouldAbandon(state, groupState.master);
 }
 
 /** Such a voter is about to tell its group state, which may name another master. */
@@ -161,12 +161,12 @@ const FADING_PART = 0.3;
 export function isMyTurn(state: State, leadership: Looking): boolean {
   if (!isSeenSince(state, leadership.sinceMs)) return false;
   if (!canHelp(state, leadership.cause)) {
-    despair(state, leadership);
+    reportNoSuccessor(state, leadership);
     return false;
   }
-  if (leadership.standAtMs === null && isHalfBlind(state, leadership)) return false;
-  leadership.standAtMs ??= state.now + waitMs(state, leadership.cause);
-  return state.now >= leadership.standAtMs;
+  if (leadership.campaignAtMs === null && isPartitionHealing(state, leadership)) return false;
+  leadership.campaignAtMs ??= state.now + waitMs(state, leadership.cause);
+  return state.now >= leadership.campaignAtMs;
 }
 
 /**
@@ -174,7 +174,7 @@ export function isMyTurn(state: State, leadership: Looking): boolean {
  * probe again, a candidate does not choose a server that only its own side reaches, and does not pass over one of the
  * other side.
  */
-function isHalfBlind(state: State, { cause, sinceMs }: Looking): boolean {
+function isPartitionHealing(state: State, { cause, sinceMs }: Looking): boolean {
   if (state.now - sinceMs >= state.config.downAfterMs) return false;
   const [best] = preferred(state, cause);
   if (best === undefined) return false;
@@ -206,7 +206,7 @@ function canHelp(state: State, cause: Cause): boolean {
 /** Whether the server is near enough to the high-water marks of enough voters. Otherwise an elected leader would pass it over. */
 function isAcceptable(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master;
-  const witness = master === undefined ? null : loneWitness(state, master);
+  const witness = master === undefined ? null : soleObserver(state, master);
   return isEnough(state, (voter) => {
     const beat = state.peers.get(voter)?.heartbeat;
     const highWaterMark = voter !== witness && beat?.master === master ? (beat?.highWaterMark ?? null) : null;
@@ -215,9 +215,9 @@ function isAcceptable(state: State, server: ServerId): boolean {
 }
 
 /** Reports once that no server can be promoted. The monitor keeps looking for one. */
-function despair(state: State, leadership: Looking): void {
-  if (leadership.hasDespaired) return;
-  leadership.hasDespaired = true;
+function reportNoSuccessor(state: State, leadership: Looking): void {
+  if (leadership.hasReportedNoSuccessor) return;
+  leadership.hasReportedNoSuccessor = true;
   emitEvent(state, { kind: 'noSuccessor' });
 }
 
@@ -225,11 +225,11 @@ function despair(state: State, leadership: Looking): void {
  * How long a candidate waits after a lost election. Rivals that have split the votes stand again in the order of their
  * addresses, so far apart that each hears the one before it.
  */
-export function restAfterDefeatMs(state: State, { votes }: Campaigning): number {
+export function backoffAfterDefeatMs(state: State, { votes }: Campaigning): number {
   const rivals = [...votes.values()].map(({ refusal }) => (refusal?.kind === 'epochPromised' ? refusal.to : null));
   const ahead = new Set(rivals.filter((rival) => rival !== null && rival < state.config.self)).size;
   const stepMs = candidateStepMs(state);
-  return patienceMs(state) + 2 * ahead * stepMs + roll(state.random, stepMs);
+  return leaderTimeoutMs(state) + 2 * ahead * stepMs + roll(state.random, stepMs);
 }
 
 /**
@@ -239,15 +239,15 @@ export function restAfterDefeatMs(state: State, { votes }: Campaigning): number 
 export function promisesLeftMs(state: State, { votes }: Campaigning): number {
   const leftMs = [...votes.values()].map(({ refusal, freeInMs }) => {
     if (refusal === null) return 0;
-    return refusal.kind === 'leasePromised' ? freeInMs : Math.min(freeInMs, patienceMs(state));
+    return refusal.kind === 'leasePromised' ? freeInMs : Math.min(freeInMs, leaderTimeoutMs(state));
   });
   return Math.max(0, ...leftMs);
 }
 
 function waitMs(state: State, cause: Cause): number {
   if (cause === 'confirm') return 0;
-  const place = line(state, cause).indexOf(state.config.self);
-  return place <= 0 ? 0 : place * candidateStepMs(state) + roll(state.random, JITTER_MS);
+  const index = line(state, cause).indexOf(state.config.self);
+  return index <= 0 ? 0 : index * candidateStepMs(state) + roll(state.random, JITTER_MS);
 }
 
 /** The voters in the order in which they stand: local monitors of the best servers first, then the rest. */

@@ -1,4 +1,4 @@
-import { highestKnown, isImpossible, tellImpossible } from './epoch-check.js';
+import { highestKnown, isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Campaigning, LeadershipState, Intent } from '../state/leadership.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import { freeAtMs, isOutOfUse, leaseForbids } from '../lease/lease.js';
@@ -15,7 +15,7 @@ import { isSameElectorate } from '../members/membership.js';
 import type { Vote, VoteRequest } from '../model/message.js';
 import type { VoteRefusal } from '../model/outcome.js';
 import { isFencedHere } from '../fencing/guard.js';
-import { patienceMs, voteDelayMs } from '../members/pace.js';
+import { leaderTimeoutMs, voteDelayMs } from '../members/pace.js';
 import { onGroupState } from './group-state-write.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emitEvent, save, send, sendAll, type State } from '../state/state.js';
@@ -51,7 +51,7 @@ export function askForVotes(state: State, leadership: Campaigning): Campaigning 
 export function onVoteRequest(state: State, from: MonitorId, request: VoteRequest): void {
   if (isImpossible(state, request.epoch)) {
     const peer = state.peers.get(from);
-    tellImpossible(state, { from, before: peer?.claimed ?? null, epoch: request.epoch });
+    reportImpossibleEpoch(state, { from, before: peer?.claimed ?? null, epoch: request.epoch });
     if (peer !== undefined) peer.claimed = request.epoch;
     return;
   }
@@ -169,7 +169,7 @@ function whyNotNow(state: State, from: MonitorId, request: VoteRequest): VoteRef
   }
   if (state.isOdown && isBeyondHelp(state, groupState.master, from))
     return { kind: 'masterDown', master: groupState.master };
-  return AT_LEISURE.has(state.leadership.state) ? null : { kind: 'busy' };
+  return NOT_BUSY.has(state.leadership.state) ? null : { kind: 'busy' };
 }
 
 /**
@@ -182,12 +182,12 @@ function isBeyondHelp(state: State, master: ServerId, candidate: MonitorId): boo
 }
 
 /** States in which this monitor works on no change. In `looking` it only waits for its turn. */
-const AT_LEISURE: ReadonlySet<LeadershipState> = new Set<LeadershipState>(['idle', 'leading', 'looking']);
+const NOT_BUSY: ReadonlySet<LeadershipState> = new Set<LeadershipState>(['idle', 'leading', 'looking']);
 
 function grant(state: State, to: MonitorId, epoch: Epoch): void {
   const isNew = epoch > state.record.promised;
   // A new vote leaves only once it is on disk. The candidate's time starts then (`onPersisted`).
-  if (!isNew) state.standDownUntilMs = state.now + patienceMs(state);
+  if (!isNew) state.standDownUntilMs = state.now + leaderTimeoutMs(state);
   else {
     save(state, { promised: epoch, votedFor: to });
     emitEvent(state, { kind: 'epochPromised', epoch });

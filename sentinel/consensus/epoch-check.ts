@@ -1,6 +1,6 @@
 import type { Epoch, MonitorId } from '../model/ids.js';
 import { votersOf } from '../members/members.js';
-import { witnessesNeeded } from '../model/quorum.js';
+import { peersNeededToRecover } from '../model/quorum.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { emitEvent, type State } from '../state/state.js';
 
@@ -19,7 +19,7 @@ export function isImpossible(state: State, epoch: Epoch): boolean {
 }
 
 /** Reports that a peer speaks of an impossible epoch. Several in a row are reported once. */
-export function tellImpossible(
+export function reportImpossibleEpoch(
   state: State,
   { from, before, epoch }: { from: MonitorId; before: Epoch | null; epoch: Epoch },
 ): void {
@@ -37,5 +37,5 @@ export function highestKnown(state: State): Epoch {
 /** The highest epoch that enough voters claim. One claim alone may be a mistake; many show what this monitor missed. */
 function claimedByMany(state: State): number {
   const claims = votersOf(state).map((voter) => state.peers.get(voter)?.claimed ?? 0);
-  return claims.toSorted((a, b) => b - a)[Math.max(1, witnessesNeeded(claims.length)) - 1] ?? 0;
+  return claims.toSorted((a, b) => b - a)[Math.max(1, peersNeededToRecover(claims.length)) - 1] ?? 0;
 }

@@ -4,15 +4,15 @@ import { leadsEpoch } from './heartbeat.js';
 import { isFounded } from '../fencing/guard.js';
 import { dropLease, onSameGroupState } from '../lease/lease.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import { isEnough, isMember, isPresent, promiseLack, serversOf, settledVoters } from '../members/members.js';
+import { isEnough, isMember, isPresent, whyCannotPromise, serversOf, settledVoters } from '../members/members.js';
 import {
   reportMemberChanges,
   isBoundByFormerVoters,
   isSameElectorate,
-  maybeTellRemoval,
+  maybeReportRemoval,
 } from '../members/membership.js';
 import type { Written } from '../model/message.js';
-import { patienceMs } from '../members/pace.js';
+import { leaderTimeoutMs } from '../members/pace.js';
 import type { DurableRecord } from '../model/record.js';
 import { lagBehind } from '../model/position.js';
 import type { Position } from '../model/report.js';
@@ -20,7 +20,7 @@ import { isRuleOn } from '../model/switchable-rules.js';
 import { emitEvent, save, send, sendAll, type State } from '../state/state.js';
 import { currentPause, noteNewPause } from '../state/pause.js';
 import { recentLosses } from '../state/failures.js';
-import { newReign } from '../state/reign.js';
+import { newTenure } from '../state/tenure.js';
 import {
   MAX_SHORT_LIVED,
   compareGroupStates,
@@ -54,8 +54,8 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
   const groupState = state.record.groupState;
   const order = change.members?.order ?? change.order ?? serversOf(state);
   const isSame = groupState !== null && groupState.master === change.master && isSameOrder(order, groupState.order);
-  const isSameReign = change.phase !== 'promoting' && change.master === groupState?.forced;
-  const forced = isSameReign ? change.master : change.forced;
+  const isSameTenure = change.phase !== 'promoting' && change.master === groupState?.forced;
+  const forced = isSameTenure ? change.master : change.forced;
   return {
     epoch,
     version: (groupState?.version ?? 0) + 1,
@@ -76,7 +76,7 @@ export function nextGroupState(state: State, epoch: Epoch, change: GroupStateCha
 
 /** A master that is about to be replaced before it has served well is added to those before it. */
 function shortLivedAfter(state: State, change: GroupStateChange): Pick<GroupState, 'shortLived'> {
-  const isShort = isLoss(state, change) && !state.reign.hasServedWell;
+  const isShort = isLoss(state, change) && !state.tenure.hasProvenStable;
   const shortLived = [...recentLosses(state), ...(isShort ? [change.master] : [])].slice(-MAX_SHORT_LIVED);
   return shortLived.length === 0 ? {} : { shortLived };
 }
@@ -147,7 +147,7 @@ function isStoredHere(state: State, groupState: GroupState): boolean {
 
 /** A leader's write: stored unless a higher epoch was promised. */
 export function onWrite(state: State, from: MonitorId, epoch: Epoch, groupState: GroupState): void {
-  if (promiseLack(state) !== null || isImpossible(state, epoch)) return;
+  if (whyCannotPromise(state) !== null || isImpossible(state, epoch)) return;
   if (groupState.epoch !== epoch || !isSound(groupState) || isForeign(state, from, groupState)) return;
   const { promised } = state.record;
   const isStored = epoch >= promised && !isBoundByFormerVoters(state, groupState);
@@ -156,7 +156,7 @@ export function onWrite(state: State, from: MonitorId, epoch: Epoch, groupState:
     if (compareGroupStates(groupState, state.record.groupState) > 0)
       adopt(state, groupState, from, { promised: epoch, votedFor });
     else if (epoch > promised) save(state, { promised: epoch, votedFor });
-    state.standDownUntilMs = state.now + patienceMs(state);
+    state.standDownUntilMs = state.now + leaderTimeoutMs(state);
   }
   const answer = {
     kind: 'written',
@@ -186,7 +186,7 @@ export function onGroupState(state: State, from: MonitorId, groupState: GroupSta
   if (leadsEpoch(state) === groupState.epoch) return;
   adopt(state, groupState, from);
   // A leader was working on a change when it wrote this group state: it gets the time to finish.
-  if (groupState.phase !== 'stable') state.standDownUntilMs = state.now + patienceMs(state);
+  if (groupState.phase !== 'stable') state.standDownUntilMs = state.now + leaderTimeoutMs(state);
 }
 
 /**
@@ -226,7 +226,7 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
   const before = state.record.groupState;
   const isNewMaster = before !== null && before.master !== groupState.master;
   const highWaterMark =
-    before === null || isNewReign(before, groupState)
+    before === null || isNewTenure(before, groupState)
       ? firstHighWaterMark(state, groupState)
       : state.record.highWaterMark;
   // The group state proves that a leader was elected in its epoch: this monitor has no vote left in that epoch or below.
@@ -239,14 +239,14 @@ function adopt(state: State, groupState: GroupState, from: MonitorId | null, ext
   if (before === null && !isFounded(state)) state.groupStateSinceMs = state.now;
   state.corrections.clear();
   reportMemberChanges(state, before, groupState);
-  maybeTellRemoval(state, before);
+  maybeReportRemoval(state, before);
   wantReports(state);
-  if (isNewReign(before, groupState)) probeSoon(state, groupState.master);
+  if (isNewTenure(before, groupState)) probeSoon(state, groupState.master);
   if (isNewMaster) {
     state.isOdown = false;
     state.isOdownReported = false;
-    state.reignSinceMs = state.now;
-    state.reign = newReign();
+    state.tenureSinceMs = state.now;
+    state.tenure = newTenure();
     dropLease(state);
     if (from !== null) onSameGroupState(state, from);
     if (from !== null) emitEvent(state, { kind: 'groupStateReceived', monitor: from });
@@ -278,7 +278,7 @@ function firstHighWaterMark(state: State, { master, version }: GroupState): Posi
  * Whether the saved position of the master (the high-water mark) is out of date: the master has changed, or may have changed under
  * a leader that was missed, or a change has just ended.
  */
-function isNewReign(before: GroupState | null, groupState: GroupState): boolean {
+function isNewTenure(before: GroupState | null, groupState: GroupState): boolean {
   if (before === null) return false;
   const isAgain = before.phase !== 'stable' && groupState.phase === 'stable';
   const hasMissedLeader = groupState.epoch > before.epoch && groupState.version > before.version + 1;

@@ -1,23 +1,23 @@
-import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
-import { isImpossible, tellImpossible } from './epoch-check.js';
+import { virtualAddressNotes } from '../fencing/virtual-address.js';
+import { isImpossible, reportImpossibleEpoch } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
 import {
   abstainsUntilMs,
   heldMs,
-  keptMaster,
+  localMaster,
   onLeaseRequest,
   onSameGroupState,
   promiseLeft,
   requestLease,
 } from '../lease/lease.js';
-import { isLive, localMonitorOf, promiseLack, serversOf } from '../members/members.js';
+import { isLive, localMonitorOf, whyCannotPromise, serversOf } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
-import { checkMemory } from './memory.js';
-import { diskMs, echoesOf, lateMs, nextSeq, noteEcho, patienceMs } from '../members/pace.js';
+import { checkForStaleState } from './persistence.js';
+import { diskMs, echoesOf, lateMs, nextSeq, noteEcho, leaderTimeoutMs } from '../members/pace.js';
 import { earlyMs } from '../detection/probe.js';
-import { isGivenUp, isUseless } from '../detection/reach.js';
+import { isAbandoned, shouldAbandon } from '../detection/reach.js';
 import { onPeerPaused, pausedMs } from '../state/pause.js';
-import { localVerdict } from '../detection/trouble.js';
+import { localVerdict } from '../detection/past-failures.js';
 import { openFailureHere } from '../state/failures.js';
 import { raiseTimeline } from '../detection/timeline.js';
 import { masterFence } from '../detection/witnesses.js';
@@ -60,7 +60,7 @@ function heartbeat(state: State): Heartbeat {
     master: groupState?.master ?? null,
     leads: leadsEpoch(state),
     views: serversOf(state).map((server) => viewOf(state, healthOf(state, server))),
-    lease: groupState === null || isUseless(state, groupState.master) ? null : requestLease(state, seq),
+    lease: groupState === null || shouldAbandon(state, groupState.master) ? null : requestLease(state, seq),
     longestLeaseMs: state.record.longestLeaseMs,
     promise: promiseLeft(state),
     abstainsMs: Math.max(0, Math.ceil(abstainsUntilMs(state) - state.now)),
@@ -70,7 +70,7 @@ function heartbeat(state: State): Heartbeat {
     ...failuresHere(state),
     ...(highestTimeline === undefined ? {} : { highestTimeline }),
     ...(fence === null ? {} : { masterFence: fence }),
-    muted: promiseLack(state),
+    muted: whyCannotPromise(state),
     virtualAddressNotes: virtualAddressNotes(state),
     ...(groupState === null || groupState.pause === null ? {} : { pausedMs: pausedMs(state) }),
     ...(state.isDrained ? { isDrained: true } : {}),
@@ -82,7 +82,7 @@ const MAX_REASON = 1000;
 
 /** What only this monitor knows of the failures of the server on its host. */
 function failuresHere(state: State): Pick<Heartbeat, 'openFailure' | 'givenUp'> {
-  const [openFailure, master] = [openFailureHere(state), keptMaster(state)];
+  const [openFailure, master] = [openFailureHere(state), localMaster(state)];
   const givenUp = master === null ? null : localVerdict(state, master);
   return {
     ...(openFailure === null ? {} : { openFailure: openFailure.slice(0, MAX_REASON) }),
@@ -97,14 +97,14 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
   const before = peer.claimed;
   peer.claimed = beat.promised;
   if (isImpossible(state, beat.promised)) {
-    return tellImpossible(state, { from, before, epoch: beat.promised });
+    return reportImpossibleEpoch(state, { from, before, epoch: beat.promised });
   }
   const wasLive = isLive(state, peer);
   noteEcho(state, peer, beat);
   peer.heardAtMs = state.now;
   peer.heartbeat = beat;
   peer.kept = Math.max(peer.kept, beat.kept) as Epoch;
-  checkMemory(state, from, beat);
+  checkForStaleState(state, from, beat);
   noteProof(state, from, peer);
   noteLeader(state, beat);
   raiseTimeline(state, beat.highestTimeline ?? 0);
@@ -114,28 +114,28 @@ export function onHeartbeat(state: State, from: MonitorId, beat: Heartbeat): voi
     // Leaders pass over the server of a local monitor that hears no majority.
     state.isHeartbeatDue = true;
   }
-  tellNewerGroupState(state, from, peer);
+  sendNewerGroupState(state, from, peer);
   const { groupState } = state.record;
   if (compareGroupStates(groupState, beat.version) === 0) {
     onSameGroupState(state, from);
     onPeerPaused(state, beat.pausedMs ?? 0);
   }
-  if (groupState !== null && !isGivenUp(state, groupState.master)) onLeaseRequest(state, from, beat);
+  if (groupState !== null && !isAbandoned(state, groupState.master)) onLeaseRequest(state, from, beat);
 }
 
 /**
  * A heartbeat of a monitor that is not a member: it is to be added, or was removed. It gets the current group state. Only its
  * group state version and whether it could vote are noted.
  */
-export function onStrangersHeartbeat(state: State, from: MonitorId, { version, muted }: Heartbeat): void {
+export function onNonMemberHeartbeat(state: State, from: MonitorId, { version, muted }: Heartbeat): void {
   const peer = state.peers.get(from);
   if (peer === undefined) return;
   peer.heardAtMs = state.now;
-  peer.heartbeat = { ...NOTHING_SAID, version, muted };
-  tellNewerGroupState(state, from, peer);
+  peer.heartbeat = { ...EMPTY_HEARTBEAT, version, muted };
+  sendNewerGroupState(state, from, peer);
 }
 
-const NOTHING_SAID: Heartbeat = {
+const EMPTY_HEARTBEAT: Heartbeat = {
   kind: 'heartbeat',
   seq: 0,
   everyMs: 0,
@@ -163,7 +163,7 @@ const NOTHING_SAID: Heartbeat = {
 function noteLeader(state: State, beat: Heartbeat): void {
   const { promised, groupState } = state.record;
   if (beat.leads === null || beat.leads < promised || groupState === null || isAtRest(groupState)) return;
-  state.standDownUntilMs = state.now + patienceMs(state);
+  state.standDownUntilMs = state.now + leaderTimeoutMs(state);
 }
 
 /** Notes when the local monitor first reported that the server process on its host is gone. */
@@ -177,12 +177,12 @@ function noteProof(state: State, from: MonitorId, peer: Peer): void {
  * A peer that is behind gets the group state, once per version. A peer without memory gets it again and again, because it
  * cannot vote before it has the group state.
  */
-function tellNewerGroupState(state: State, to: MonitorId, peer: Peer): void {
+function sendNewerGroupState(state: State, to: MonitorId, peer: Peer): void {
   const { groupState } = state.record;
   if (groupState === null) return;
   const known = peer.heartbeat?.version ?? null;
-  const isTold = compareGroupStates(groupState, peer.sentVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noState';
-  if (compareGroupStates(groupState, known) <= 0 || isTold) return;
+  const isSent = compareGroupStates(groupState, peer.sentVersion) <= 0 && peer.heartbeat?.muted?.kind !== 'noState';
+  if (compareGroupStates(groupState, known) <= 0 || isSent) return;
   peer.sentVersion = { epoch: groupState.epoch, version: groupState.version };
   send(state, to, { kind: 'groupState', groupState });
 }

@@ -6,7 +6,7 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { hasLostData } from './lost-data.js';
 import { successors } from './successor.js';
-import { localVerdict, troubleOf } from './trouble.js';
+import { localVerdict, troubleOf } from './past-failures.js';
 
 /** Whether a lost master is replaced now without an operator. */
 export function isFailoverAllowed(state: State): boolean {
@@ -18,12 +18,12 @@ export function isFailoverAllowed(state: State): boolean {
  * crash loop counts as one loss, from its first crash on.
  */
 export function isLossUnconfirmed(state: State): boolean {
-  const { config, isOdown, odownReportedAtMs, now, record, reign } = state;
+  const { config, isOdown, odownReportedAtMs, now, record, tenure } = state;
   const confirmedMs = now - (config.confirmDelayMs ?? 0);
   if (!isOdown || record.groupState === null || odownReportedAtMs <= confirmedMs || !isRuleOn(config, 'confirm-delay'))
     return false;
   const { master } = record.groupState;
-  if (isRepeated(reign.crashes, confirmedMs) || localVerdict(state, master) !== null) return false;
+  if (isRepeated(tenure.crashes, confirmedMs) || localVerdict(state, master) !== null) return false;
   return !hasLostData(state, healthOf(state, master));
 }
 
@@ -46,7 +46,7 @@ export function currentBackoff(state: State): Backoff | null {
   const failovers = recentLosses(state).length;
   if (groupState?.phase !== 'stable' || failovers < BACKOFF.free) return null;
   const delayMs = Math.min(BACKOFF.maxMs, BACKOFF.firstMs * 2 ** (failovers - BACKOFF.free));
-  if (state.now - state.reignSinceMs >= delayMs || hasLostData(state, healthOf(state, groupState.master))) return null;
+  if (state.now - state.tenureSinceMs >= delayMs || hasLostData(state, healthOf(state, groupState.master))) return null;
   const [successor] = successors(state);
   return successor === undefined || troubleOf(state, successor) === null ? null : { successor, failovers, delayMs };
 }

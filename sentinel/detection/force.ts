@@ -24,7 +24,7 @@ export function bestForcible(state: State, servers: readonly ServerId[] = server
   const isEmpty = (server: ServerId): number => Number(healthOf(state, server).report?.hasData === false);
   // The last master took the latest writes, so it has them unless its position shows that it has lost some.
   const lack = (server: ServerId): number =>
-    knownLack(state, server) ?? (server === state.record.groupState?.master ? 0 : Number.MAX_SAFE_INTEGER);
+    knownLag(state, server) ?? (server === state.record.groupState?.master ? 0 : Number.MAX_SAFE_INTEGER);
   const offset = (server: ServerId): number => healthOf(state, server).report?.position?.offset ?? 0;
   const isBarred = (server: ServerId): number => Number(isNeverPromoted(state.config, server));
   const compare = (a: ServerId, b: ServerId): number =>
@@ -36,7 +36,7 @@ export function bestForcible(state: State, servers: readonly ServerId[] = server
  * How many bytes of the master's writes the server lacks; null if this monitor cannot tell. Another replica may have
  * writes that came after the last probe of the master.
  */
-export function knownLack(state: State, server: ServerId): number | null {
+export function knownLag(state: State, server: ServerId): number | null {
   const { highWaterMark } = state.record;
   const position = healthOf(state, server).report?.position ?? null;
   if (highWaterMark === null || position === null) return null;

@@ -1,7 +1,7 @@
 import { isEnough, serversOf } from '../members/members.js';
 import { highWaterMarkPeriodMs } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
-import { borneOut, furthest, hasLeft, lagBehind, reachIn } from '../model/position.js';
+import { confirmedPosition, furthest, hasLeft, lagBehind, reachIn } from '../model/position.js';
 import type { Position, ServerReport } from '../model/report.js';
 import { missingMs, type ServerHealth } from '../state/detector.js';
 import { healthOf } from '../state/server-health.js';
@@ -29,7 +29,9 @@ export function maybeRaiseHighWaterMark(state: State, health: ServerHealth, { be
   // The server may have copied other data since its last report. Then that report says nothing about the present ones.
   const earlier = before?.position ?? null;
   const known = earlier !== null && !hasLeft(report.position, earlier) ? earlier : state.record.highWaterMark;
-  const position = isAlone(state) ? report.position : borneOut(known, report.position, state.config.maxLagBytes);
+  const position = isAlone(state)
+    ? report.position
+    : confirmedPosition(known, report.position, state.config.maxLagBytes);
   if (position !== report.position) health.isReportWanted = true;
   if (isBelowHighWaterMark(state, position)) maybeReportLoss(state, health.server, [position]);
   remember(state, isAlone(state) ? position : nextHighWaterMark(state.record.highWaterMark, position));

@@ -1,25 +1,33 @@
-import { withAncestors } from './ancestors.js';
 import { maybeAcceptLoss, maybeRaiseHighWaterMark } from './high-water-mark.js';
 import { noteTimeline } from './timeline.js';
 import { hasLostData } from './lost-data.js';
 import { missingBytes } from './selection.js';
-import { localVerdict } from './trouble.js';
+import { localVerdict } from './past-failures.js';
 import { STABLE_MS, extended, noteCrash } from '../state/failures.js';
-import { judge, missingMs, onProbed, suspicionMs, type ServerHealth, type Standpoint } from '../state/detector.js';
+import {
+  evaluateHealth,
+  missingMs,
+  onProbed,
+  suspicionMs,
+  type ServerHealth,
+  type HealthContext,
+} from '../state/detector.js';
 import { watchedServers } from '../members/connections.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { isKeptHere, localMonitorOf, serverKeptHere, serversOf } from '../members/members.js';
-import { holdsLease, keptMaster } from '../lease/lease.js';
+import { isLocalServer, localMonitorOf, localServer, serversOf } from '../members/members.js';
+import { holdsLease, localMaster } from '../lease/lease.js';
 import { firstLeaseMs, probePeriodMs, usualMs } from '../members/pace.js';
-import { isLinkedTo, type ProbeResult, type ServerReport } from '../model/report.js';
+import { isLinkedTo, type ProbeResult, type ServerReport, type Position } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import { emit, emitEvent, sendAll, type State } from '../state/state.js';
+import type { View } from '../model/message.js';
+import { completed } from '../model/position.js';
 
 /** Takes in the result of a probe. */
-export function onProbeResult(state: State, server: ServerId, told: ProbeResult): void {
+export function onProbeResult(state: State, server: ServerId, reported: ProbeResult): void {
   const health = state.serverHealth.get(server);
   if (health === undefined) return;
-  const result = told.kind === 'answered' ? withAncestors(state, told) : told;
+  const result = reported.kind === 'answered' ? withAncestors(state, reported) : reported;
   const before = health.report;
   const wasFaulty = health.fault?.kind ?? null;
   const askedAtMs = health.askedAtMs ?? state.now;
@@ -37,7 +45,7 @@ export function onProbeResult(state: State, server: ServerId, told: ProbeResult)
 function isCrash(state: State, { server, report }: ServerHealth, result: ProbeResult): boolean {
   const isNew = result.kind === 'answered' && report !== null && result.instance !== report.instance;
   if (!isNew && result.kind !== 'refused' && result.kind !== 'loading') return false;
-  return state.guard.state === 'open' && state.record.groupState?.phase === 'stable' && keptMaster(state) === server;
+  return state.guard.state === 'open' && state.record.groupState?.phase === 'stable' && localMaster(state) === server;
 }
 
 /** Probes every server that is due. */
@@ -88,7 +96,7 @@ function isDue(state: State, health: ServerHealth): boolean {
   const isExact = health.unansweredSinceMs !== null || state.leadership.state === 'opening';
   if (isExact) return state.now >= health.nextProbeAtMs;
   const { slackMs, probeMs } = state.periods;
-  return state.now >= health.nextProbeAtMs - (isKeptHere(state, health.server) ? slackMs : earlyMs(state, probeMs));
+  return state.now >= health.nextProbeAtMs - (isLocalServer(state, health.server) ? slackMs : earlyMs(state, probeMs));
 }
 
 /**
@@ -97,14 +105,14 @@ function isDue(state: State, health: ServerHealth): boolean {
  */
 export function earlyMs(state: State, periodMs: number): number {
   const { ownProbeMs, slackMs, tickMs } = state.periods;
-  const own = ownProbeMs > tickMs ? serverKeptHere(state) : null;
+  const own = ownProbeMs > tickMs ? localServer(state) : null;
   if (own === null || healthOf(state, own).answeredAtMs !== state.now || !isCalm(state)) return slackMs;
   return Math.min(periodMs / 2, ownProbeMs - 2 * slackMs);
 }
 
 /** Whether no change is under way, and every server answers as the group state says. */
 export function isCalm(state: State): boolean {
-  return isAtRest(state) && serversOf(state).every((server) => isWell(state, healthOf(state, server)));
+  return isAtRest(state) && serversOf(state).every((server) => isHealthy(state, healthOf(state, server)));
 }
 
 function probe(state: State, health: ServerHealth): void {
@@ -118,19 +126,20 @@ function probe(state: State, health: ServerHealth): void {
  * How long a probe may take. Over a slow network a new connection needs several round trips before the first answer.
  */
 function timeoutMs(state: State, server: ServerId): number {
-  const { least, most } = TIMEOUTS_MS;
-  return Math.round(Math.min(most, Math.max(least, state.config.downAfterMs)) + 4 * usualMs(state, server));
+  const { min, max } = TIMEOUTS_MS;
+  return Math.round(Math.min(max, Math.max(min, state.config.downAfterMs)) + 4 * usualMs(state, server));
 }
 
-const TIMEOUTS_MS = { least: 300, most: 3000 };
+const TIMEOUTS_MS = { min: 300, max: 3000 };
 
 /** Whether a pulse is enough. While nothing changes, a full report is read only from time to time. */
 function isPulseEnough(state: State, health: ServerHealth): boolean {
-  if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isWell(state, health)) return false;
+  if (health.isReportWanted || health.reportedAtMs === null || !isAtRest(state) || !isHealthy(state, health))
+    return false;
   return state.now - health.reportedAtMs < state.periods.reportMs - state.periods.slackMs;
 }
 
-function isWell(state: State, health: ServerHealth): boolean {
+function isHealthy(state: State, health: ServerHealth): boolean {
   if (health.evidence !== null || health.fault !== null || health.unansweredSinceMs !== null) return false;
   return health.loadingSinceMs === null && isAsInGroupState(state, health);
 }
@@ -152,11 +161,11 @@ function isAtRest({ corrections, leadership, guard, isBlank, record, requests, u
 }
 
 /** Judges anew whether each server is down, and reports what has changed. */
-export function judgeAll(state: State): void {
+export function evaluateServers(state: State): void {
   for (const health of state.serverHealth.values()) {
     maybeAcceptLoss(state, health);
-    if (judge(health, standpoint(state, health), state)) state.isHeartbeatDue = true;
-    maybeTellHealth(state, health);
+    if (evaluateHealth(health, healthContext(state, health), state)) state.isHeartbeatDue = true;
+    maybeReportHealth(state, health);
     maybeCallPeers(state, health);
   }
 }
@@ -213,7 +222,7 @@ function isNews(before: ServerReport | null, report: ServerReport): boolean {
   );
 }
 
-function standpoint(state: State, health: ServerHealth): Standpoint {
+function healthContext(state: State, health: ServerHealth): HealthContext {
   const groupState = state.record.groupState;
   const localMonitor = localMonitorOf(state, health.server);
   const isMaster = groupState?.phase === 'stable' && groupState.master === health.server;
@@ -230,14 +239,14 @@ function standpoint(state: State, health: ServerHealth): Standpoint {
 }
 
 /** How old this monitor's lease promise to the local monitor is. The local monitor itself uses the lease that it holds. */
-function leaseOf(state: State, localMonitor: MonitorId | null): Standpoint['lease'] {
+function leaseOf(state: State, localMonitor: MonitorId | null): HealthContext['lease'] {
   const { given } = state.lease;
   if (given === null || given.localMonitor !== localMonitor || state.now >= given.untilMs) return 'none';
   if (localMonitor === state.config.self) return holdsLease(state) ? 'fresh' : 'none';
   return state.now - given.sinceMs <= state.config.downAfterMs ? 'fresh' : 'old';
 }
 
-function maybeTellHealth(state: State, health: ServerHealth): void {
+function maybeReportHealth(state: State, health: ServerHealth): void {
   const { server, isDown, evidence } = health;
   if (isDown === (health.downReportedAtMs !== null) || (!isDown && health.isForgotten)) return;
   health.downReportedAtMs = isDown ? state.now : null;
@@ -250,7 +259,29 @@ function maybeTellHealth(state: State, health: ServerHealth): void {
 /** A local monitor whose server does not answer asks the other monitors to probe it, so that their waiting time begins now. */
 function maybeCallPeers(state: State, health: ServerHealth): void {
   if (health.hasCalled || missingMs(health, state.now) <= suspicionMs(state.config)) return;
-  if (!isKeptHere(state, health.server)) return;
+  if (!isLocalServer(state, health.server)) return;
   health.hasCalled = true;
   sendAll(state, { kind: 'probeRequest', server: health.server });
+}
+
+/**
+ * The report, with all ancestors that are known of its history. A server may name only the nearest one (Redis does), and
+ * this monitor may have been away when the older ones ended. So it also uses what its peers see.
+ */
+function withAncestors(state: State, report: ServerReport): ServerReport {
+  if (report.position === null) return report;
+  const position = knownPositions(state).reduce(completed, report.position);
+  return position === report.position ? report : { ...report, position };
+}
+
+/** Masters first: a replica names the place where it changed over to the new lineage, which may be before the fork. */
+function knownPositions(state: State): readonly Position[] {
+  const masters: Position[] = state.record.highWaterMark === null ? [] : [state.record.highWaterMark];
+  const others: Position[] = [];
+  const add = ({ role, position }: Pick<View, 'role' | 'position'>): void => {
+    if (position !== null) (role === 'master' ? masters : others).push(position);
+  };
+  for (const { report } of state.serverHealth.values()) if (report !== null) add(report);
+  for (const { heartbeat } of state.peers.values()) heartbeat?.views.forEach(add);
+  return masters.concat(others);
 }

@@ -13,7 +13,7 @@ import { countViews, isWellReached, viewsOf } from './verdict.js';
  * either. Its local monitor may still reach it. If these voters reach no possible successor, another master would be no
  * better, and this one stays.
  */
-export function isGivenUp(state: State, master: ServerId): boolean {
+export function isAbandoned(state: State, master: ServerId): boolean {
   // This is asked several times in every step, and nearly always nobody misses the master.
   if (!mayBeMissed(state, master) || countViews(state, master, isOutOfReach) < needed(state)) return false;
   return serversOf(state).some(
@@ -32,8 +32,8 @@ function mayBeMissed(state: State, master: ServerId): boolean {
  * The local monitor of a master that is given up, if the local monitor still reaches it; else null. Also null shortly after a link
  * has changed: the others may be about to find the master again.
  */
-export function loneWitness(state: State, master: ServerId): MonitorId | null {
-  if (!isGivenUp(state, master) || hasNewLink(state)) return null;
+export function soleObserver(state: State, master: ServerId): MonitorId | null {
+  if (!isAbandoned(state, master) || hasNewLink(state)) return null;
   const localMonitor = localMonitorOf(state, master);
   const seen = viewsOf(state, master).find(({ monitor }) => monitor === localMonitor);
   return seen === undefined || isOutOfReach(seen.view) ? null : localMonitor;
@@ -54,8 +54,8 @@ function mayReplace(state: State, server: ServerId): boolean {
  * Whether the local monitor gives up its master, so that another server can take its place: the master is down or given up, or
  * it should be relieved and this monitor cannot lead the move.
  */
-export function isUseless(state: State, master: ServerId): boolean {
-  if (isOutOfUse(healthOf(state, master)) || isGivenUp(state, master)) return true;
+export function shouldAbandon(state: State, master: ServerId): boolean {
+  if (isOutOfUse(healthOf(state, master)) || isAbandoned(state, master)) return true;
   return autoSwitchover(state) !== null && !canLead(state);
 }
 

@@ -29,7 +29,7 @@ import {
 } from './selection.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
-import { troubleOf } from './trouble.js';
+import { troubleOf } from './past-failures.js';
 import { isWellReached, mayBeWellReached, viewsOf } from './verdict.js';
 import { isCoveredBySync, neededWitnesses } from './witnesses.js';
 import { failedServer, isDrained } from '../state/pause.js';
@@ -79,23 +79,25 @@ function isAnswerLate(state: State): boolean {
  */
 export function autoSwitchover(state: State): ServerId | null {
   const master = state.record.groupState?.master;
-  return master === undefined || !isInNeed(state, master) || !canActOn(state, master) ? null : betterOff(state);
+  return master === undefined || !needsSwitchover(state, master) || !canActOn(state, master)
+    ? null
+    : healthierSuccessor(state);
 }
 
 /**
  * The server that could relieve the master, even if no move is due yet; null when there is none. A server that has
  * failed before may fail again, so it only replaces a master that takes no writes at all.
  */
-export function betterOff(state: State): ServerId | null {
+export function healthierSuccessor(state: State): ServerId | null {
   const master = state.record.groupState?.master;
   const isMasterRefusing = master !== undefined && isRefusing(healthOf(state, master));
-  const isBetterOff = (server: ServerId): boolean =>
+  const isHealthier = (server: ServerId): boolean =>
     !isRefusing(healthOf(state, server)) &&
     !isSoonFull(state, server) &&
     (isMasterRefusing || troubleOf(state, server) === null) &&
     isWellReached(state, server) &&
     !isTooLate(state, latenessBeside(state, server));
-  return successors(state).find(isBetterOff) ?? null;
+  return successors(state).find(isHealthier) ?? null;
 }
 
 /** How long a server that was full as a master does not replace another full master, in ms. */
@@ -113,10 +115,10 @@ function isSoonFull(state: State, server: ServerId): boolean {
 }
 
 /** Whether the master has needed automatic switchover for at least `downAfterMs`. */
-function isInNeed(state: State, master: ServerId): boolean {
+function needsSwitchover(state: State, master: ServerId): boolean {
   const { refusingSinceMs } = healthOf(state, master);
-  const isKeptHere = state.config.lease !== null && localMonitorOf(state, master) === state.config.self;
-  const sinceMs = isRefusing(healthOf(state, master)) ? refusingSinceMs : isKeptHere ? state.pace.lateSinceMs : null;
+  const isLocalServer = state.config.lease !== null && localMonitorOf(state, master) === state.config.self;
+  const sinceMs = isRefusing(healthOf(state, master)) ? refusingSinceMs : isLocalServer ? state.pace.lateSinceMs : null;
   return sinceMs !== null && state.now - sinceMs >= state.config.downAfterMs;
 }
 
@@ -262,7 +264,7 @@ function candidatesOf(state: State): readonly Candidate[] {
     const isPresentMaster = server === groupState?.master && report?.role !== 'replica';
     const isLeaving = groupState?.next?.order.includes(server) === false;
     if (isPresentMaster || isLeaving) continue;
-    const isReachable = isHeardAfresh(state, server);
+    const isReachable = hasFreshReport(state, server);
     const localMonitor = localMonitorOf(state, server);
     candidates.push({
       server,
@@ -270,7 +272,7 @@ function candidatesOf(state: State): readonly Candidate[] {
       isReachable,
       place,
       isWellReached: isReachable && mayBeWellReached(state, server),
-      isActedOn: canActOn(state, server) && !isFaultyAtHome(state, server),
+      isActedOn: canActOn(state, server) && !isFaultyLocally(state, server),
       isGuarded: state.config.lease === null || (localMonitor !== null && hearsEnough(state, localMonitor)),
       isDrained: localMonitor !== null && isDrained(state, localMonitor) && isRuleOn(state.config, 'drained-last'),
       isBarred: isNeverPromoted(state.config, server),
@@ -281,7 +283,7 @@ function candidatesOf(state: State): readonly Candidate[] {
 }
 
 /** Whether only the local monitor can act on the server, and says that it cannot. */
-function isFaultyAtHome(state: State, server: ServerId): boolean {
+function isFaultyLocally(state: State, server: ServerId): boolean {
   const localMonitor = state.config.actsFrom === 'own-host' ? localMonitorOf(state, server) : null;
   return (
     localMonitor !== null &&
@@ -298,7 +300,7 @@ function hearsEnough(state: State, localMonitor: MonitorId): boolean {
 }
 
 /** Whether the last report is fresh enough to judge by. After a probe without an answer it may be out of date. */
-export function isHeardAfresh(state: State, server: ServerId): boolean {
+export function hasFreshReport(state: State, server: ServerId): boolean {
   return isReachable(state, server) && missingMs(healthOf(state, server), state.now) < positionWaitMs(state);
 }
 
@@ -311,7 +313,7 @@ function rulesOf(state: State, allowance: Allowance): Rules {
   return {
     highWaterMark,
     maxLagBytes:
-      isRuleOn(state.config, 'highWaterMark') && !isCoveredBySync(state) ? allowedBytes : Number.POSITIVE_INFINITY,
+      isRuleOn(state.config, 'high-water-mark') && !isCoveredBySync(state) ? allowedBytes : Number.POSITIVE_INFINITY,
     maxLinkDownMs: allowance.acceptLossBytes > 0 ? Number.POSITIVE_INFINITY : linkDownMs,
     isUnconfirmed: allowance.acceptLossBytes === 0 && lacksWitnesses(state),
     isPlanned: !state.isOdown && presentMaster(state) !== null,
@@ -332,7 +334,7 @@ function lacksWitnesses(state: State): boolean {
 /** Whether the server can be kept from acknowledging more writes: by its own local monitor, or by that of the master. */
 function canBeFinal(state: State, server: ServerId): boolean {
   const master = state.record.groupState?.master ?? server;
-  if (server === master || (canActOn(state, server) && !isFaultyAtHome(state, server))) return true;
+  if (server === master || (canActOn(state, server) && !isFaultyLocally(state, server))) return true;
   const localMonitor = localMonitorOf(state, master);
   return canActOn(state, master) || (localMonitor !== null && isHeardByOthers(state, localMonitor));
 }

@@ -80,7 +80,7 @@ export function isServerOdown(state: State, server: ServerId): boolean {
 }
 
 /** Brings the quorum's verdict of the master up to date. */
-export function judgeMaster(state: State): void {
+export function evaluateMaster(state: State): void {
   const master = state.record.groupState?.master ?? null;
   if (master === null) return;
   state.isOdown = isServerOdown(state, master);

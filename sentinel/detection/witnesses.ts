@@ -1,4 +1,4 @@
-import { isKeptHere, serversOf } from '../members/members.js';
+import { isLocalServer, serversOf } from '../members/members.js';
 import type { Epoch, ServerId } from '../model/ids.js';
 import type { Heartbeat } from '../model/message.js';
 import { isRuleOn } from '../model/switchable-rules.js';
@@ -32,7 +32,7 @@ export function detachmentHere(state: State): Detachment | null {
   const stored = state.durable.groupState;
   if (stored?.phase !== 'promoting' || stored.epoch !== groupState.epoch) return null;
   const { master, epoch } = groupState;
-  return isKeptHere(state, master) || isKeptHere(state, groupState.target) ? null : { master, epoch };
+  return isLocalServer(state, master) || isLocalServer(state, groupState.target) ? null : { master, epoch };
 }
 
 /**
@@ -42,8 +42,8 @@ export function detachmentHere(state: State): Detachment | null {
 export function masterFence(state: State): NonNullable<Heartbeat['masterFence']> | null {
   const { groupState } = state.record;
   if (groupState?.phase !== 'promoting') return null;
-  if (isKeptHere(state, groupState.master)) return state.guard.state === 'fenced' ? 'own' : null;
-  return isSaid(state, 'own', groupState.epoch) ? 'heard' : null;
+  if (isLocalServer(state, groupState.master)) return state.guard.state === 'fenced' ? 'own' : null;
+  return isReportedByPeer(state, 'own', groupState.epoch) ? 'heard' : null;
 }
 
 /**
@@ -51,15 +51,17 @@ export function masterFence(state: State): NonNullable<Heartbeat['masterFence']>
  * monitor. Then no write is acknowledged any more, and a witness counts without being detached.
  */
 export function isFenceConfirmed(state: State, epoch: Epoch): boolean {
-  return !isRuleOn(state.config, 'detach-witnesses') || isFenceSaid(state, epoch);
+  return !isRuleOn(state.config, 'detach-witnesses') || isFenceReported(state, epoch);
 }
 
 /** The same, whichever rules a simulation has switched off. */
-export function isFenceSaid(state: State, epoch: Epoch): boolean {
-  return state.record.groupState?.epoch === epoch && (masterFence(state) !== null || isSaid(state, 'heard', epoch));
+export function isFenceReported(state: State, epoch: Epoch): boolean {
+  return (
+    state.record.groupState?.epoch === epoch && (masterFence(state) !== null || isReportedByPeer(state, 'heard', epoch))
+  );
 }
 
-function isSaid({ peers }: State, fence: Heartbeat['masterFence'], epoch: Epoch): boolean {
+function isReportedByPeer({ peers }: State, fence: Heartbeat['masterFence'], epoch: Epoch): boolean {
   return [...peers.values()].some(
     ({ heartbeat }) => heartbeat?.version?.epoch === epoch && heartbeat.masterFence === fence,
   );

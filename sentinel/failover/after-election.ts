@@ -5,12 +5,12 @@ import { unfenceableUntilMs } from '../lease/unfenceable.js';
 import { serversOf, settledVoters } from '../members/members.js';
 import { afterChange, isSameElectorate, type MemberChange } from '../members/membership.js';
 import { furthest, sharedLineage } from '../model/position.js';
-import { loneWitness } from '../detection/reach.js';
+import { soleObserver } from '../detection/reach.js';
 import type { Change } from '../model/request.js';
 import { nextGroupState, startWrite, type GroupStateChange } from '../consensus/group-state-write.js';
 import { isFailoverAllowed } from '../detection/confirmation.js';
 import { leavingServer } from './data-quorum.js';
-import { endRequests } from './request-answers.js';
+import { endRequests } from './request-replies.js';
 import { emitEvent, type State } from '../state/state.js';
 import {
   canServe,
@@ -96,7 +96,7 @@ function becomeLeader(state: State, epoch: Epoch): Leading {
  */
 function adoptHighWaterMarks(state: State, leadership: Campaigning): void {
   const master = state.record.groupState?.master;
-  const witness = master === undefined ? null : loneWitness(state, master);
+  const witness = master === undefined ? null : soleObserver(state, master);
   let highWaterMark = state.config.self === witness ? null : state.record.highWaterMark;
   for (const [voter, vote] of leadership.votes) {
     if (voter !== witness && vote.groupState?.master === master)
@@ -115,7 +115,7 @@ function forcedTask(state: State, { intent }: Campaigning): Task | null {
 function unfinishedTask(state: State, groupState: GroupState | null): Task | null {
   if (groupState === null) return null;
   if (groupState.target === null) return unfinishedMembers(state, groupState);
-  const isUndone = groupState.phase === 'switchover' && hasGoneBack(state, groupState.master, groupState.target);
+  const isUndone = groupState.phase === 'switchover' && wasRolledBack(state, groupState.master, groupState.target);
   const isPromoted = isSeenPromoted(state, groupState.target);
   const isServing = canServe(state, groupState.master) || mayTakeWrites(state, groupState.master);
   if (groupState.phase === 'switchover' && (isUndone || !isPromoted) && isServing) {
@@ -136,7 +136,7 @@ function unfinishedTask(state: State, groupState: GroupState | null): Task | nul
  * Whether the old master of a switchover takes writes, or has taken more of them than its successor. The last leader
  * may have undone the move, and the successor may have obeyed its promotion only after that.
  */
-function hasGoneBack(state: State, former: ServerId, target: ServerId): boolean {
+function wasRolledBack(state: State, former: ServerId, target: ServerId): boolean {
   const [old, next] = [former, target].map((server) => healthOf(state, server).report);
   if (next?.role !== 'master') return false;
   if (!isFencedHere(state, former)) return true;
@@ -236,7 +236,7 @@ export function taskFor(state: State, change: Change, request: string): Task | n
     case 'pause':
       return pauseTask(state, change.pause, request);
     case 'failover':
-      return moveTask(state, change.acceptLossBytes, request);
+      return changeMasterTask(state, change.acceptLossBytes, request);
     case 'reset':
       return null;
     case 'force': {
@@ -276,7 +276,7 @@ function pauseTask(state: State, pause: Pause | null, request: string): Task | n
 }
 
 /** Gives the master's role to the best replica: by a switchover while the master lives, by a failover when it is lost. */
-function moveTask(state: State, acceptLossBytes: number, request: string): Task | null {
+function changeMasterTask(state: State, acceptLossBytes: number, request: string): Task | null {
   const target = chooseSuccessor(state, [], { acceptLossBytes, takesFailed: true });
   const { groupState } = state.record;
   if (target === null || groupState === null) return null;

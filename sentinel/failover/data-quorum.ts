@@ -39,7 +39,7 @@ export function fewAcknowledgers(state: State, order: readonly ServerId[]): Outc
 /** Whether a requested removal waits longer for the replicas that stay. Notes the position that they must reach. */
 export function isCatchUpAwaited(state: State, request: PendingRequest): boolean {
   if (leaverOf(state, request) === null) return false;
-  const sinceMs = request.weighedSinceMs ?? state.now;
+  const sinceMs = request.evaluateAfterMs ?? state.now;
   request.mark ??= masterReportSince(state, sinceMs)?.position ?? null;
   if (state.isOdown || state.now - sinceMs >= CATCH_UP_MS || whyNotCaughtUp(state, request) === null) return false;
   probeOften(state);

@@ -1,12 +1,17 @@
-import { isVirtualAddressFree } from '../fencing/virtual-address-free.js';
+import { isVirtualAddressFree, awaitVirtualAddress, waitsForVirtualAddress } from '../fencing/virtual-address.js';
 import { causeToLead, isMyTurn } from '../consensus/candidacy.js';
 import type { Campaigning, Leadership, Looking, Underway } from '../state/leadership.js';
 import { isBeingWon, isVoid, tally } from '../consensus/election.js';
 import { LEAVE_MS, maybeMarkLeave, whyNotLeave } from './data-quorum.js';
 import { confirmByMs, needsPowerFence } from './power-fence.js';
 import { fire, type LeadershipEvent } from './transitions.js';
-import { masterAfter } from './underway.js';
-import { TELL_TIMEOUT_MS, isLocalMonitorOpening, isLeftFenced, isMasterOpen } from '../fencing/master-open.js';
+import { masterAfter, awaitedAction } from './underway.js';
+import {
+  ANNOUNCE_TIMEOUT_MS,
+  isLocalMonitorUnfencing,
+  isLeftFenced,
+  isMasterWritable,
+} from '../fencing/master-writable.js';
 import { catchUpByMs, isEqual, isNear, maybeMark } from './switchover.js';
 import { isLocalMonitorGone } from '../lease/unfenceable.js';
 import { isMember, isPresent, localMonitorOf, serversOf } from '../members/members.js';
@@ -14,9 +19,11 @@ import { electionMs, writeMs } from '../members/pace.js';
 import { isBeingStored, isStoredByMajority } from '../consensus/group-state-write.js';
 import type { ServerId } from '../model/ids.js';
 import type { RefusedVote } from '../model/outcome.js';
-import { isAnswering } from '../detection/successor.js';
+import { isAnswering, hasLostWrites } from '../detection/successor.js';
 import type { State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
+import { probeSoon } from '../detection/probe.js';
+import type { Action } from '../model/action.js';
 
 /** More transitions than this in one step would be an endless loop. */
 const MAX_TRANSITIONS = 12;
@@ -108,11 +115,11 @@ function whileCatchingUp(state: State, leadership: Underway): LeadershipEvent | 
 }
 
 function whileOpening(state: State, leadership: Underway): LeadershipEvent | null {
-  if (isMasterOpen(state)) return { kind: 'open' };
+  if (isMasterWritable(state)) return { kind: 'open' };
   if (isLeftFenced(state)) return whileLeftFenced(state, masterAfter(leadership.task));
-  if (state.now - leadership.sinceMs >= TELL_TIMEOUT_MS && !isLocalMonitorMissed(state)) return { kind: 'late' };
+  if (state.now - leadership.sinceMs >= ANNOUNCE_TIMEOUT_MS && !isLocalMonitorMissed(state)) return { kind: 'late' };
   // Until the local monitor has opened the master, probes would only take time from it.
-  if (!isLocalMonitorOpening(state))
+  if (!isLocalMonitorUnfencing(state))
     hurry(
       state,
       serversOf(state).filter((server) => !healthOf(state, server).isDown),
@@ -175,4 +182,20 @@ function hurry(state: State, servers: readonly ServerId[]): void {
     const health = healthOf(state, server);
     health.nextProbeAtMs = Math.min(health.nextProbeAtMs, state.now + state.periods.equaliseProbeMs);
   }
+}
+
+/** How an action on a server ended, for a leader that waits for it. */
+type End = Extract<LeadershipEvent, { readonly kind: 'done' | 'failed' }>;
+
+/** Lets this monitor go on with what it leads, if it waits for this action. */
+export function endAction(state: State, { action, server }: { action: Action; server: ServerId }, end: End): void {
+  const awaited = awaitedAction(state);
+  if (awaited?.action !== action || awaited.server !== server) return;
+  if (end.kind === 'done' && action === 'promote' && hasLostWrites(state, server, end.position)) {
+    fire(state, { kind: 'failed', setback: { kind: 'notPromoted', server } });
+    return probeSoon(state, server);
+  }
+  if (end.kind === 'done' && waitsForVirtualAddress(state, action)) return awaitVirtualAddress(state, end.position);
+  fire(state, end);
+  probeSoon(state, server);
 }

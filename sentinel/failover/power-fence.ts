@@ -1,14 +1,14 @@
 // Power fencing: a failover promotes only when the lost master is known to take no writes. Either its local monitor confirms the
 // fence, or the leader switches its host off. This also covers a host that is paused, which no lease can stop.
-import { isFenceSaid } from '../detection/witnesses.js';
+import { isFenceReported } from '../detection/witnesses.js';
 import { isPresent, localMonitorOf } from '../members/members.js';
-import { patienceMs, restAfterFailure } from '../members/pace.js';
+import { leaderTimeoutMs, backOffAfterFailure } from '../members/pace.js';
 import type { ServerId } from '../model/ids.js';
 import type { Setback } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import type { Idle, Underway } from '../state/leadership.js';
 import { emit, emitEvent, type State } from '../state/state.js';
-import { endRequests } from './request-answers.js';
+import { endRequests } from './request-replies.js';
 import { masterAfter, proceed, proceedPromoting } from './underway.js';
 
 /** Whether this failover must wait for the fence of the lost master. An operator who forces it vouches for that. */
@@ -16,14 +16,14 @@ export function needsPowerFence(state: State, leadership: Underway): boolean {
   const { task, epoch } = leadership;
   if (state.config.hasPowerFence !== true || !isRuleOn(state.config, 'power-fence')) return false;
   if (task.kind !== 'failover' || task.isForced === true) return false;
-  return lostMaster(state, leadership) !== task.target && !isFenceSaid(state, epoch);
+  return lostMaster(state, leadership) !== task.target && !isFenceReported(state, epoch);
 }
 
 /** Until when the local monitor may confirm its fence. One that is still heard gets longer: its host should stay on. */
 export function confirmByMs(state: State, leadership: Underway): number {
   const localMonitor = localMonitorOf(state, lostMaster(state, leadership));
   const isHeard = localMonitor !== null && isPresent(state, localMonitor);
-  return leadership.sinceMs + patienceMs(state) + (isHeard ? state.periods.livenessMs : 0);
+  return leadership.sinceMs + leaderTimeoutMs(state) + (isHeard ? state.periods.livenessMs : 0);
 }
 
 /** Nobody has confirmed the fence in time. */
@@ -45,7 +45,7 @@ export function onPowerFenceFailed(state: State, leadership: Underway, { setback
   const failure = { server: lostMaster(state, leadership), target: masterAfter(leadership.task), setback };
   emitEvent(state, { kind: 'powerFenceFailed', ...failure });
   endRequests(state, { kind: 'powerFenceFailed', ...failure });
-  restAfterFailure(state, state.periods.retryMs);
+  backOffAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };
 }
 

@@ -1,6 +1,6 @@
 import { taskFor } from './after-election.js';
 import { missingBytes } from '../detection/selection.js';
-import { knownLack } from '../detection/force.js';
+import { knownLag } from '../detection/force.js';
 import { isAnswering } from '../detection/successor.js';
 import { neededWitnesses } from '../detection/witnesses.js';
 import { isNeverPromoted } from '../model/config.js';
@@ -81,7 +81,7 @@ export function previewOf(state: State, change: PreviewedChange): Preview {
     case 'failover': {
       const { highWaterMark, groupState } = state.record;
       // Witnesses give the successor what they have.
-      const known = neededWitnesses(state) === 0 ? knownLack(state, task.target) : null;
+      const known = neededWitnesses(state) === 0 ? knownLag(state, task.target) : null;
       const missing = known ?? missingBytes(healthOf(state, task.target).report, highWaterMark);
       return { kind: 'promotion', former: groupState?.master ?? null, master: task.target, missingBytes: missing };
     }
@@ -104,7 +104,7 @@ function lossBy(state: State, master: ServerId, servers: readonly ServerId[]): L
   const { hasData = null, position = null } = healthOf(state, master).report ?? {};
   const named = { master, ...(isNeverPromoted(state.config, master) ? ({ isBarred: true } as const) : {}) };
   if (hasData === null && position === null) return { ...named, data: 'stateless', missingBytes: null, others: [] };
-  const missing = hasData === false ? null : knownLack(state, master);
+  const missing = hasData === false ? null : knownLag(state, master);
   const data = hasData === false ? 'none' : missing === null ? 'unknown' : 'comparable';
   const others = servers.flatMap((server) =>
     server === master ? [] : { server, fate: fateOf(state, server, master) },

@@ -1,13 +1,13 @@
 import type { Leadership, Task, Idle, Leading, Underway } from '../state/leadership.js';
-import { approach, goBack } from './switchover.js';
+import { approach, rollBack } from './switchover.js';
 import { needsPowerFence } from './power-fence.js';
 import { begin } from './after-election.js';
-import { noteSuccess, restAfterFailure } from '../members/pace.js';
+import { noteSuccess, backOffAfterFailure } from '../members/pace.js';
 import { nextGroupState } from '../consensus/group-state-write.js';
 import type { Setback } from '../model/outcome.js';
 import { sharedLineage } from '../model/position.js';
 import type { Position } from '../model/report.js';
-import { endRequests, finishRequests } from './request-answers.js';
+import { endRequests, finishRequests } from './request-replies.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { chooseSuccessor, isSeenPromoted, presentMaster } from '../detection/successor.js';
 import { masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
@@ -71,7 +71,7 @@ export function onPromotionFailed(state: State, leadership: Underway, event: { s
   // A former master has that role without having asked any witness.
   const isPromoted = isSeenPromoted(state, masterAfter(task)) && neededWitnesses(state) === 0;
   if (seen !== null && isPromoted) return onPromoted(state, leadership, seen);
-  if (task.kind !== 'failover') return goBack(state, leadership, event);
+  if (task.kind !== 'failover') return rollBack(state, leadership, event);
   const tried = [...task.tried, task.target];
   const isWorthAnother = tried.filter((server) => server === task.target).length < TRIES;
   if (isWorthAnother && !healthOf(state, task.target).isDown) {
@@ -86,13 +86,13 @@ export function awaitOpening(state: State, leadership: Underway): Underway {
 }
 
 /** A majority has the new master on disk, and its local monitor is dead: the leader opens it. */
-export function openUnkept(state: State, leadership: Underway): Underway {
+export function unfenceAsLeader(state: State, leadership: Underway): Underway {
   emit(state, { kind: 'unfence', server: masterAfter(leadership.task) });
   return proceed(state, leadership, 'unfencing');
 }
 
 /** The master takes writes. */
-export function onOpened(state: State, leadership: Underway): Leading {
+export function onUnfenced(state: State, leadership: Underway): Leading {
   emitEvent(state, { kind: 'serverUnfenced', server: masterAfter(leadership.task) });
   return finish(state, leadership);
 }
@@ -109,7 +109,7 @@ export function finish(state: State, leadership: Underway): Leading {
   if (task.kind === 'failover') reportEnd(state, leadership, { cause: task.cause, outcome: 'done' });
   if (task.kind === 'return') reportEnd(state, leadership, { cause: 'switchover', outcome: 'rolled-back' });
   // A failed move that no operator asked for is tried again, but less and less often.
-  if (task.kind === 'return' && task.request === null) restAfterFailure(state, state.periods.retryMs);
+  if (task.kind === 'return' && task.request === null) backOffAfterFailure(state, state.periods.retryMs);
   else noteSuccess(state);
   releaseWriters(state, task);
   finishRequests(state, task);
@@ -128,7 +128,7 @@ function promoteNext(state: State, leadership: Underway, task: Extract<Task, { k
   }
   emitEvent(state, { kind: 'promotionFailed', server: task.target });
   endRequests(state, { kind: 'promotionFailed', server: task.target });
-  restAfterFailure(state, state.periods.retryMs);
+  backOffAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };
 }
 

@@ -1,4 +1,4 @@
-import { welcome } from '../members/connections.js';
+import { admit } from '../members/connections.js';
 import { impossibleMembers, isNewcomerAwaited, mistakenMembers, settledMembers } from './member-checks.js';
 import { askReset, resetAnswer } from './reset.js';
 import { isCatchUpAwaited, whyNotCaughtUp } from './data-quorum.js';
@@ -18,12 +18,12 @@ import {
   usableVoters,
   votersOf,
   isEnough,
+  voterCounts,
 } from '../members/members.js';
 import { isElectionOpen, mayVote } from '../consensus/candidacy.js';
-import { voterCounts } from '../show/voter-count.js';
 import type { Outcome } from '../model/outcome.js';
 import type { Change } from '../model/request.js';
-import { answer, isUnderway, requestTimeoutMs } from './request-answers.js';
+import { answer, isUnderway, requestTimeoutMs } from './request-replies.js';
 import { isRefusing } from '../detection/selection.js';
 import { send, sendAll, type PendingRequest, type State } from '../state/state.js';
 import { isReachable, isSeenSince, successors, whyUnfit } from '../detection/successor.js';
@@ -36,7 +36,7 @@ import { probeNow } from '../detection/probe.js';
 /** An operator's request, from here or handed over by a peer: answered at once, handed on, or carried out. */
 export function onRequest(state: State, id: string, change: Change, from: MonitorId | null): void {
   if (change.kind === 'reset') return onResetRequest(state, id, from);
-  const early = absence(state) ?? mistake(state, change) ?? quorumLack(state, from);
+  const early = absence(state) ?? mistake(state, change) ?? whyNoQuorum(state, from);
   if (early !== null) return answer(state, id, from, early);
   const coordinator = from === null ? coordinatorOf(state) : state.config.self;
   const deadlineMs = state.now + requestTimeoutMs(state);
@@ -47,11 +47,11 @@ export function onRequest(state: State, id: string, change: Change, from: Monito
       to: coordinator,
       sinceMs: state.now,
       deadlineMs,
-      weighedSinceMs: null,
+      evaluateAfterMs: null,
     });
   const outcome = settled(state, change) ?? busy(state, change);
   if (outcome !== null) return answer(state, id, from, outcome);
-  state.requests.set(id, { change, from, to: null, sinceMs: state.now, deadlineMs, weighedSinceMs: state.now });
+  state.requests.set(id, { change, from, to: null, sinceMs: state.now, deadlineMs, evaluateAfterMs: state.now });
   if (change.kind === 'add') invite(state, change.monitor);
   probeNow(state);
 }
@@ -65,14 +65,14 @@ function forwardRequest(state: State, id: string, request: PendingRequest & { re
 function onResetRequest(state: State, id: string, from: MonitorId | null): void {
   const outcome = absence(state) ?? askReset(state);
   if (outcome !== null) return answer(state, id, from, outcome);
-  const times = { sinceMs: state.now, deadlineMs: state.now + requestTimeoutMs(state), weighedSinceMs: state.now };
+  const times = { sinceMs: state.now, deadlineMs: state.now + requestTimeoutMs(state), evaluateAfterMs: state.now };
   state.requests.set(id, { change: { kind: 'reset' }, from, to: null, ...times });
 }
 
 /** Judges the requests for which new probes have been answered, and begins those that are possible. */
-export function weighRequests(state: State): void {
+export function evaluateRequests(state: State): void {
   for (const [id, request] of state.requests) {
-    if (request.weighedSinceMs === null || state.now < request.weighedSinceMs) continue;
+    if (request.evaluateAfterMs === null || state.now < request.evaluateAfterMs) continue;
     if (request.change.kind === 'reset') {
       const outcome = resetAnswer(state);
       if (outcome !== null) answer(state, id, request.from, outcome);
@@ -84,19 +84,19 @@ export function weighRequests(state: State): void {
     }
     if (isNewLeaseAwaited(state, request)) continue;
     // The local monitor was out of reach when the operator asked. Now it renews its lease, and no other monitor is elected.
-    const localMonitor = state.reignSinceMs > request.sinceMs ? null : usableLocalMonitor(state);
+    const localMonitor = state.tenureSinceMs > request.sinceMs ? null : usableLocalMonitor(state);
     if (request.from === null && localMonitor !== null && localMonitor !== state.config.self) {
-      forwardRequest(state, id, { ...request, to: localMonitor, weighedSinceMs: null });
+      forwardRequest(state, id, { ...request, to: localMonitor, evaluateAfterMs: null });
       continue;
     }
-    if (isTooEarlyToStand(state) || isBeingFenced(state)) continue;
-    if (!isSeenSince(state, request.weighedSinceMs)) continue;
+    if (isTooEarlyToCampaign(state) || isBeingFenced(state)) continue;
+    if (!isSeenSince(state, request.evaluateAfterMs)) continue;
     const { change } = request;
-    if (isNewcomerAwaited(state, change, request.weighedSinceMs) || isCatchUpAwaited(state, request)) continue;
-    request.weighedSinceMs = null;
+    if (isNewcomerAwaited(state, change, request.evaluateAfterMs) || isCatchUpAwaited(state, request)) continue;
+    request.evaluateAfterMs = null;
     const outcome =
       settled(state, change) ??
-      quorumLack(state, state.config.self) ??
+      whyNoQuorum(state, state.config.self) ??
       busy(state, change, id) ??
       impossible(state, change) ??
       whyNotCaughtUp(state, request);
@@ -110,7 +110,7 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
   return (
     absence(state) ??
     mistake(state, change) ??
-    quorumLack(state, null) ??
+    whyNoQuorum(state, null) ??
     settled(state, change) ??
     busy(state, change) ??
     impossible(state, change)
@@ -121,18 +121,18 @@ export function earlyAnswer(state: State, change: Change): Outcome | null {
 function hasNewCoordinator(state: State, { sinceMs }: PendingRequest): boolean {
   const refusal = leaseForbids(state, state.config.self);
   return (
-    state.reignSinceMs > sinceMs && refusal?.kind === 'leasePromised' && refusal.localMonitor === coordinatorOf(state)
+    state.tenureSinceMs > sinceMs && refusal?.kind === 'leasePromised' && refusal.localMonitor === coordinatorOf(state)
   );
 }
 
 /** Whether the master has changed since the request, and its local monitor is about to get the lease. An election would prevent that. */
 function isNewLeaseAwaited(state: State, { sinceMs }: PendingRequest): boolean {
-  if (state.config.lease === null || state.reignSinceMs <= sinceMs || state.isOdown) return false;
+  if (state.config.lease === null || state.tenureSinceMs <= sinceMs || state.isOdown) return false;
   return (usableLocalMonitor(state) ?? state.config.self) !== state.config.self;
 }
 
 /** Whether an election could not be won yet. A lost one spends an epoch, and may cost the master its lease. */
-function isTooEarlyToStand(state: State): boolean {
+function isTooEarlyToCampaign(state: State): boolean {
   if (leaseForbids(state, state.config.self) !== null) return true;
   if (state.leadership.state === 'idle' && isElectionOpen(state)) return true;
   return state.leadership.state === 'idle' && hasQuorum(state) && !isEnough(state, (voter) => mayVote(state, voter));
@@ -197,7 +197,7 @@ function usableLocalMonitor(state: State): MonitorId | null {
 /** All monitors link with the new one, so that it hears enough of them to know what it may promise. */
 function invite(state: State, monitor: MonitorId | null): void {
   if (monitor === null || isMember(state, monitor)) return;
-  welcome(state, monitor);
+  admit(state, monitor);
   sendAll(state, { kind: 'invite', monitor });
 }
 
@@ -216,7 +216,7 @@ function mistake(state: State, change: Change): Outcome | null {
     return { kind: 'serverUnknown', server: change.server, servers: known };
   }
   if (change.kind !== 'order') return null;
-  const doubled = change.order.find((server, place) => change.order.indexOf(server) !== place);
+  const doubled = change.order.find((server, index) => change.order.indexOf(server) !== index);
   if (doubled !== undefined) return { kind: 'duplicateServer', server: doubled };
   const unknown = change.order.find((server) => !known.includes(server));
   if (unknown !== undefined) return { kind: 'serverUnknown', server: unknown, servers: known };
@@ -228,7 +228,7 @@ function mistake(state: State, change: Change): Outcome | null {
  * Why this monitor cannot lead now. A request that was made here (`from` is null) needs only the quorum: a monitor that
  * cannot vote passes it on.
  */
-function quorumLack(state: State, from: MonitorId | null): Outcome | null {
+function whyNoQuorum(state: State, from: MonitorId | null): Outcome | null {
   const { self } = state.config;
   const muted = mutedReason(state, self);
   if (from !== null && muted !== null) return { kind: 'monitorMuted', monitor: self, cause: muted };
@@ -254,7 +254,7 @@ function settled(state: State, change: Change): Outcome | null {
 /** The refusal while another change is under way. An equal request is not refused: it joins the running one. */
 function busy(state: State, change: Change, asId = ''): Outcome | null {
   const { leadership } = state;
-  if (leadership.state === 'looking' && leadership.hasDespaired) return null;
+  if (leadership.state === 'looking' && leadership.hasReportedNoSuccessor) return null;
   if (leadership.state === 'fencing' && change.kind === 'force') return null;
   if (leadership.state === 'idle' || leadership.state === 'leading') {
     const { groupState } = state.record;

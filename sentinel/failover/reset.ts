@@ -12,9 +12,10 @@ import {
   isHeardByOthers,
   isPresent,
   liveVoters,
-  promiseLack,
+  whyCannotPromise,
   serversOf,
   settledVoters,
+  voterCounts,
 } from '../members/members.js';
 import { afterLoss, isSameElectorate, membershipOf } from '../members/membership.js';
 import { hostOf, type Epoch, type MonitorId, type ServerId } from '../model/ids.js';
@@ -22,7 +23,6 @@ import type { Outcome } from '../model/outcome.js';
 import { compareGroupStates, type Membership } from '../model/group-state.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
-import { voterCounts } from '../show/voter-count.js';
 
 /** What a reset would do now. */
 export interface ResetPlan {
@@ -48,7 +48,7 @@ export function planReset(state: State): ResetPlan | Outcome {
   const { groupState } = record;
   if (hasQuorum(state)) return membersSet(state);
   if (groupState === null) return { kind: 'noQuorum', counts: voterCounts(state) };
-  const cause = promiseLack(state);
+  const cause = whyCannotPromise(state);
   if (cause !== null) return { kind: 'monitorMuted', monitor: config.self, cause };
   const beats = liveVoters(state).flatMap((voter) => state.peers.get(voter)?.heartbeat ?? []);
   if (beats.some(({ version }) => compareGroupStates(version, groupState) > 0)) return { kind: 'changeEnding' };
@@ -84,8 +84,8 @@ export function askReset(state: State): Outcome | null {
     return { kind: 'resetWaits', waitMs };
   }
   // Two monitors that reset at the same time must not write different group states of one version.
-  const place = settledVoters(state).indexOf(state.config.self) + 1;
-  const epoch = ((Math.floor(highestKnown(state) / EPOCH_LEAP) + 2) * EPOCH_LEAP + place) as Epoch;
+  const index = settledVoters(state).indexOf(state.config.self) + 1;
+  const epoch = ((Math.floor(highestKnown(state) / EPOCH_LEAP) + 2) * EPOCH_LEAP + index) as Epoch;
   const role = plan.isPromotion
     ? ({ phase: 'promoting', target: master, forced: master } as const)
     : ({ phase: 'stable', target: null } as const);

@@ -2,12 +2,12 @@ import type { Leadership, Task, Idle, Underway } from '../state/leadership.js';
 import { isOutOfLease } from '../fencing/guard.js';
 import { begin } from './after-election.js';
 import { canActOn } from '../members/members.js';
-import { actionTimeoutMs, catchUpMs, restAfterFailure } from '../members/pace.js';
+import { actionTimeoutMs, catchUpMs, backOffAfterFailure } from '../members/pace.js';
 import { reachIn } from '../model/position.js';
 import { nextGroupState } from '../consensus/group-state-write.js';
 import type { Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
-import { endRequests } from './request-answers.js';
+import { endRequests } from './request-replies.js';
 import { emit, emitEvent, type State } from '../state/state.js';
 import { canServe, chooseSuccessor } from '../detection/successor.js';
 import { emitPromote, masterAfter, proceed, proceedPromoting, proceedWriting } from './underway.js';
@@ -99,7 +99,7 @@ export function catchUpByMs(state: State, { task, sinceMs }: Underway): number {
 }
 
 /** The successor did not catch up in time: the move is undone. */
-export function goBackLate(state: State, leadership: Underway): Leadership {
+export function rollBackLate(state: State, leadership: Underway): Leadership {
   return undo(state, leadership, { kind: 'successorLate', timeoutMs: state.config.switchoverTimeoutMs });
 }
 
@@ -107,12 +107,12 @@ export function goBackLate(state: State, leadership: Underway): Leadership {
  * The virtual addresses did not leave the old master's host, and clients follow them: the move is undone. The successor
  * was promoted but took no write, because it is opened only when the group state names it as master.
  */
-export function goBackUnreleased(state: State, leadership: Underway): Leadership {
+export function rollBackUnreleased(state: State, leadership: Underway): Leadership {
   return undo(state, leadership, { kind: 'addressStays', reason: state.virtualAddress.problem });
 }
 
 /** The master is down, or an action on a server failed: the move is undone. */
-export function goBack(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
+export function rollBack(state: State, leadership: Underway, event: { setback: Setback }): Leadership {
   return undo(state, leadership, event.setback);
 }
 
@@ -148,7 +148,7 @@ export function onReturnFailed(state: State, leadership: Underway): Underway | I
   if (target === null) {
     emitEvent(state, { kind: 'noSuccessor' });
     endRequests(state, { kind: 'noReplicaLeft' });
-    restAfterFailure(state, state.periods.retryMs);
+    backOffAfterFailure(state, state.periods.retryMs);
     return { state: 'idle' };
   }
   const failover: Task = { kind: 'failover', cause: 'resumed', target, tried: [], order: null, request };
@@ -175,7 +175,7 @@ function returnAgain(state: State, leadership: Underway, task: Return): Underway
 function leaveToElection(state: State, leadership: Underway, { master }: Return): Idle {
   emitEvent(state, { kind: 'rollbackFailed', epoch: leadership.epoch, former: master });
   endRequests(state, { kind: 'rollbackTimeout', master });
-  if (!healthOf(state, master).isDown) restAfterFailure(state, state.periods.retryMs);
+  if (!healthOf(state, master).isDown) backOffAfterFailure(state, state.periods.retryMs);
   return { state: 'idle' };
 }
 

@@ -1,5 +1,5 @@
 import { highestKnown } from '../consensus/epoch-check.js';
-import { takesVirtualAddressFromAfar } from '../fencing/virtual-address-free.js';
+import { movesRemoteVirtualAddress } from '../fencing/virtual-address.js';
 import type {
   Campaigning,
   Cause,
@@ -13,9 +13,9 @@ import type {
 import { askForVotes, campaign } from '../consensus/election.js';
 import {
   demote,
-  goBack,
-  goBackLate,
-  goBackUnreleased,
+  rollBack,
+  rollBackLate,
+  rollBackUnreleased,
   hold,
   onDemoted,
   onHeld,
@@ -28,20 +28,20 @@ import {
   afterRecording,
   awaitOpening,
   finish,
-  onOpened,
+  onUnfenced,
   onPromoted,
   onPromotionFailed,
-  openUnkept,
+  unfenceAsLeader,
 } from './promotion.js';
 import { onPoweredOff, onPowerFenceFailed, powerOff } from './power-fence.js';
 import { masterAfter, proceedPromoting } from './underway.js';
-import { restAfterFailure } from '../members/pace.js';
-import { promisesLeftMs, restAfterDefeatMs } from '../consensus/candidacy.js';
+import { backOffAfterFailure } from '../members/pace.js';
+import { promisesLeftMs, backoffAfterDefeatMs } from '../consensus/candidacy.js';
 import { whyNotLeave } from './data-quorum.js';
 import { isStoredByMajority, resendWrite } from '../consensus/group-state-write.js';
 import type { RefusedVote, Setback } from '../model/outcome.js';
 import type { Position } from '../model/report.js';
-import { endRequests, postponeRequests } from './request-answers.js';
+import { endRequests, postponeRequests } from './request-replies.js';
 import { emitEvent, type State } from '../state/state.js';
 import { probeNow } from '../detection/probe.js';
 
@@ -102,10 +102,10 @@ export const TRANSITIONS: readonly Transition[] = [
     why: 'all positions are known, and it is this monitor’s turn',
     act: stand,
   }),
-  row('idle', 'asked', ['campaigning'], { why: 'an operator wants a change', act: standForRequest }),
+  row('idle', 'asked', ['campaigning'], { why: 'an operator wants a change', act: campaignForRequest }),
   row('looking', 'asked', ['campaigning'], {
     why: 'an operator wants a change that no monitor makes by itself',
-    act: standForRequest,
+    act: campaignForRequest,
   }),
   row('leading', 'asked', ['recording', 'leading', 'campaigning'], {
     why: 'an operator asks the present leader for a change',
@@ -138,7 +138,7 @@ export const TRANSITIONS: readonly Transition[] = [
   }),
   row('recording', 'late', ['recording', 'idle'], {
     why: 'no majority stored the plan in time, or a removal did not get its data quorum',
-    act: giveUpPlan,
+    act: abandonPlan,
   }),
   row('confirming', 'fenced', ['promoting'], {
     why: 'the local monitor of the lost master has confirmed its fence',
@@ -147,17 +147,17 @@ export const TRANSITIONS: readonly Transition[] = [
   row('confirming', 'late', ['fencing'], { why: 'no fence is confirmed, so the host is switched off', act: powerOff }),
   row('fencing', 'done', ['promoting'], { why: 'the host of the lost master is off', act: onPoweredOff }),
   row('fencing', 'failed', ['idle'], { why: 'the host could not be switched off', act: onPowerFenceFailed }),
-  row('fencing', 'asked', ['campaigning'], { why: 'an operator forces the promotion', act: standForRequest }),
+  row('fencing', 'asked', ['campaigning'], { why: 'an operator forces the promotion', act: campaignForRequest }),
   row('nearing', 'near', ['holding'], { why: 'the successor receives the stream of writes', act: hold }),
-  row('nearing', 'late', ['returning'], { why: 'the successor is too far behind', act: goBackLate }),
-  row('nearing', 'failed', ['returning'], { why: 'the master is down', act: goBack }),
+  row('nearing', 'late', ['returning'], { why: 'the successor is too far behind', act: rollBackLate }),
+  row('nearing', 'failed', ['returning'], { why: 'the master is down', act: rollBack }),
   row('holding', 'done', ['equalising'], { why: 'the master holds back new writes', act: onHeld }),
-  row('holding', 'failed', ['returning'], { why: 'the master cannot hold back its writes', act: goBack }),
+  row('holding', 'failed', ['returning'], { why: 'the master cannot hold back its writes', act: rollBack }),
   row('equalising', 'equal', ['demoting'], { why: 'the successor has all that the master has', act: demote }),
-  row('equalising', 'late', ['returning'], { why: 'the successor did not catch up in time', act: goBackLate }),
-  row('equalising', 'failed', ['returning'], { why: 'the master is down', act: goBack }),
+  row('equalising', 'late', ['returning'], { why: 'the successor did not catch up in time', act: rollBackLate }),
+  row('equalising', 'failed', ['returning'], { why: 'the master is down', act: rollBack }),
   row('demoting', 'done', ['promoting'], { why: 'the old master takes no more writes', act: onDemoted }),
-  row('demoting', 'failed', ['returning'], { why: 'the old master could not be demoted', act: goBack }),
+  row('demoting', 'failed', ['returning'], { why: 'the old master could not be demoted', act: rollBack }),
   row('promoting', 'done', ['settling'], { why: 'the successor says that it is the master', act: onPromoted }),
   row('promoting', 'failed', ['promoting', 'settling', 'recording', 'returning', 'idle'], {
     why: 'the promotion is tried again, or the next replica is promoted; or the server is master already, and only answered late',
@@ -165,7 +165,7 @@ export const TRANSITIONS: readonly Transition[] = [
   }),
   row('promoting', 'late', ['returning'], {
     why: 'the virtual addresses are still on the old master’s host, so no other server may become master',
-    act: goBackUnreleased,
+    act: rollBackUnreleased,
   }),
   row('returning', 'done', ['settling'], { why: 'the old master is the master again', act: onReturned }),
   row('returning', 'failed', ['returning', 'settling', 'recording', 'idle'], {
@@ -181,9 +181,9 @@ export const TRANSITIONS: readonly Transition[] = [
   }),
   row('opening', 'unkept', ['unfencing'], {
     why: 'no local monitor can open the master, so the leader does it',
-    act: openUnkept,
+    act: unfenceAsLeader,
   }),
-  row('unfencing', 'done', ['leading'], { why: 'the master takes writes', act: onOpened }),
+  row('unfencing', 'done', ['leading'], { why: 'the master takes writes', act: onUnfenced }),
   row('unfencing', 'failed', ['leading'], {
     why: 'the master cannot be opened: it will soon count as down',
     act: finish,
@@ -191,7 +191,7 @@ export const TRANSITIONS: readonly Transition[] = [
   ...UNDERWAY.map((from) =>
     row(from, 'deposed', ['idle'], {
       why: 'this monitor has promised a higher epoch, or cannot lead any more',
-      act: giveUp,
+      act: abandonTask,
     }),
   ),
 ];
@@ -224,7 +224,13 @@ function row<S extends LeadershipState, K extends LeadershipEvent['kind']>(
 function startLooking(state: State, _leadership: Leadership, event: On<'lost'>): Looking {
   state.votedHighWaterMark = null;
   probeNow(state);
-  return { state: 'looking', cause: event.cause, sinceMs: state.now, standAtMs: null, hasDespaired: false };
+  return {
+    state: 'looking',
+    cause: event.cause,
+    sinceMs: state.now,
+    campaignAtMs: null,
+    hasReportedNoSuccessor: false,
+  };
 }
 
 function becomeIdle(state: State): Idle {
@@ -236,7 +242,7 @@ function stand(state: State, leadership: Looking): Campaigning {
   return campaign(state, { kind: leadership.cause });
 }
 
-function standForRequest(state: State, _leadership: Leadership, event: On<'asked'>): Campaigning {
+function campaignForRequest(state: State, _leadership: Leadership, event: On<'asked'>): Campaigning {
   return campaign(state, { kind: 'request', id: event.id });
 }
 
@@ -247,7 +253,7 @@ function standForRequest(state: State, _leadership: Leadership, event: On<'asked
  */
 function serveRequest(state: State, leadership: Leading, event: On<'asked'>): Leadership {
   const isOver = state.isOdown || highestKnown(state) > leadership.epoch;
-  if (isOver || takesVirtualAddressFromAfar(state, event.id)) return campaign(state, { kind: 'request', id: event.id });
+  if (isOver || movesRemoteVirtualAddress(state, event.id)) return campaign(state, { kind: 'request', id: event.id });
   return beginRequested(state, leadership.epoch, event.id);
 }
 
@@ -257,7 +263,7 @@ function loseElection(state: State, leadership: Campaigning, event: On<'notElect
   if (waitMs > 0) postponeRequests(state, waitMs);
   else endRequests(state, { kind: 'notElected', refusals: event.refusals });
   if (waitMs > 0) state.standDownUntilMs = state.now + waitMs;
-  else restAfterFailure(state, restAfterDefeatMs(state, leadership));
+  else backOffAfterFailure(state, backoffAfterDefeatMs(state, leadership));
   return { state: 'idle' };
 }
 
@@ -270,9 +276,9 @@ function writeAgain(state: State, leadership: Underway): Underway {
  * Withdraws a change of members that did not get both majorities, or the data quorum, in time. Otherwise
  * every later write would need both.
  */
-function giveUpPlan(state: State, leadership: Underway): Underway | Idle {
+function abandonPlan(state: State, leadership: Underway): Underway | Idle {
   const { next } = state.record.groupState ?? { next: null };
-  if (leadership.task.kind !== 'members' || next === null) return giveUp(state, leadership);
+  if (leadership.task.kind !== 'members' || next === null) return abandonTask(state, leadership);
   const isAgreed = leadership.write !== null && isStoredByMajority(state, leadership.write);
   endRequests(state, (isAgreed ? whyNotLeave(state, leadership) : null) ?? { kind: 'membersNotAgreed' });
   const { master } = leadership.task;
@@ -280,7 +286,7 @@ function giveUpPlan(state: State, leadership: Underway): Underway | Idle {
   return begin(state, leadership.epoch, { task, trail: leadership.trail });
 }
 
-function giveUp(state: State, leadership: Underway): Idle {
+function abandonTask(state: State, leadership: Underway): Idle {
   emitEvent(state, { kind: 'leadershipLost', epoch: leadership.epoch, phase: leadership.state });
   endRequests(state, { kind: 'majorityLost' });
   return { state: 'idle' };

@@ -1,16 +1,16 @@
-import { isVirtualAddressFree } from './virtual-address-free.js';
-import { countLinked } from './master-open.js';
-import { holdsLease, isOutOfUse, isRegaining, keptMaster, releaseLease } from '../lease/lease.js';
+import { isVirtualAddressFree } from './virtual-address.js';
+import { countLinked } from './master-writable.js';
+import { holdsLease, isOutOfUse, isRegaining, localMaster, releaseLease } from '../lease/lease.js';
 import { lacksToken, takeToken } from '../lease/token.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
 import { extended, isRepeated } from '../state/failures.js';
 import { newGuard, type Guard, type Obstacle } from '../state/guard-state.js';
-import { isAwaitingVoters, ownRemoval, serverKeptHere, serversOf } from '../members/members.js';
-import { requiredReplicas, strangersOf } from '../members/strangers.js';
+import { isAwaitingVoters, ownRemoval, localServer, serversOf } from '../members/members.js';
+import { requiredReplicas, unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { maxLateMs } from '../members/pace.js';
 import { isComparisonDue } from '../detection/lost-data.js';
-import { isUseless } from '../detection/reach.js';
+import { shouldAbandon } from '../detection/reach.js';
 import { isRuleOn } from '../model/switchable-rules.js';
 import { currentPause } from '../state/pause.js';
 import { emit, emitEvent, type State } from '../state/state.js';
@@ -34,15 +34,15 @@ const FORBIDDEN_MS = 2000;
 const ADJUST_MS = 1000;
 
 /** The server on this host, also one that was removed with it; null where there is none, or where leases are off. */
-function keptServer(state: State): ServerId | null {
+function guardedServer(state: State): ServerId | null {
   if (state.config.lease === null) return null;
   const removal = ownRemoval(state);
-  return removal === null ? serverKeptHere(state) : removal.server;
+  return removal === null ? localServer(state) : removal.server;
 }
 
 /** A local monitor may replace its own master despite its promise, but must first fence it and release its addresses. */
 export function isFencedHere(state: State, master: ServerId): boolean {
-  return keptServer(state) !== master || isOutOfServiceHere(state);
+  return guardedServer(state) !== master || isOutOfServiceHere(state);
 }
 
 /**
@@ -50,7 +50,7 @@ export function isFencedHere(state: State, master: ServerId): boolean {
  * the master's local monitor knows that its lease has ended. Other leaders need an election, in which every promise counts.
  */
 export function isOutOfLease(state: State, master: ServerId): boolean {
-  return state.config.lease === null || (keptServer(state) === master && isOutOfServiceHere(state));
+  return state.config.lease === null || (guardedServer(state) === master && isOutOfServiceHere(state));
 }
 
 function isOutOfServiceHere(state: State): boolean {
@@ -58,8 +58,8 @@ function isOutOfServiceHere(state: State): boolean {
 }
 
 /** Opens the server on this host under a lease, fences it without one, and frees the voters when it is gone. */
-export function tendGuard(state: State): void {
-  const server = keptServer(state);
+export function reconcileGuard(state: State): void {
+  const server = guardedServer(state);
   // While a removed host is added again, its server has no local monitor: so the result of a fence is missed.
   if (server === null && state.guard.state !== 'unknown') become(state, 'unknown');
   if (server === null) return;
@@ -69,14 +69,14 @@ export function tendGuard(state: State): void {
   if (state.guard.state === 'fenced' && isLetGo(state, server)) maybeRelease(state);
   noteTampering(state, server);
   if (isGone(state, server)) return;
-  if (isWantedOpen(state, server) && !lacksToken(state, server)) maybeOpen(state, server);
+  if (shouldUnfence(state, server) && !lacksToken(state, server)) maybeUnfence(state, server);
   else maybeFence(state, server);
 }
 
 /** Whether the own server would be opened if the group state had a fencing token for it. */
 export function awaitsToken(state: State): boolean {
-  const server = keptMaster(state);
-  return server !== null && lacksToken(state, server) && !isGone(state, server) && isWantedOpen(state, server);
+  const server = localMaster(state);
+  return server !== null && lacksToken(state, server) && !isGone(state, server) && shouldUnfence(state, server);
 }
 
 /** What the watchdog of the own server must do. It stops the traffic of that server even if this monitor is dead. */
@@ -88,7 +88,7 @@ export type WatchdogOrder =
 
 /** Null where this host has no server, or leases are off. The traffic stops before the promises of the voters end. */
 export function watchdogOrder(state: State): WatchdogOrder | null {
-  const server = keptServer(state);
+  const server = guardedServer(state);
   if (server === null || !isRuleOn(state.config, 'watchdog')) return null;
   if (state.guard.state === 'fenced') return { kind: 'disarm', server };
   if (holdsLease(state)) return { kind: 'renew', server, untilMs: state.lease.heldUntilMs };
@@ -114,7 +114,7 @@ interface Guarded {
 
 /** How a fence or an unfence of the own server ended; the guard ignores other servers. */
 export function onGuarded(state: State, { action, server, result }: Guarded): void {
-  if (server !== keptServer(state)) return;
+  if (server !== guardedServer(state)) return;
   const { isDone } = result;
   if (action === 'fence' && state.guard.state === 'fencing') {
     state.guard = { ...state.guard, failures: isDone ? 0 : state.guard.failures + 1 };
@@ -123,7 +123,7 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
   }
   if (action === 'unfence' && state.guard.state === 'opening') {
     state.guard = { ...state.guard, obstacle: obstacleIn(result) };
-    noteOpening(state, server, result);
+    noteUnfenceResult(state, server, result);
     become(state, isDone ? 'open' : 'unknown');
     // A server that can be opened does not refuse connections: it has been started again since.
     if (isDone && isGone(state, server))
@@ -136,12 +136,12 @@ export function onGuarded(state: State, { action, server, result }: Guarded): vo
  * Notes whether the server cannot be opened. That takes longer than a lease: until then it may only wait for the end of
  * its former work. A server that is away or still loads its data is judged by that, and a missing right is shown as such.
  */
-function noteOpening(state: State, server: ServerId, result: ActionResult): void {
-  const { reign, config, now } = state;
+function noteUnfenceResult(state: State, server: ServerId, result: ActionResult): void {
+  const { tenure, config, now } = state;
   const { loadingSinceMs, unansweredSinceMs, report } = healthOf(state, server);
   const isReady = loadingSinceMs === null && unansweredSinceMs === null && report?.hasBacklog !== true;
-  reign.openings = !result.isDone && result.isForbidden !== true && isReady ? extended(reign.openings, now) : null;
-  const isLasting = isRepeated(reign.openings, now - Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0));
+  tenure.openings = !result.isDone && result.isForbidden !== true && isReady ? extended(tenure.openings, now) : null;
+  const isLasting = isRepeated(tenure.openings, now - Math.max(config.downAfterMs, config.lease?.lengthMs ?? 0));
   if (result.isDone) state.unopened = null;
   else if (isLasting) state.unopened = { reason: result.reason, atMs: now };
 }
@@ -153,10 +153,10 @@ function obstacleIn(result: ActionResult): Obstacle | null {
 /**
  * Whether the server should be open. A lease is not enough: it must report to be the master and have the master's data.
  */
-function isWantedOpen(state: State, server: ServerId): boolean {
+function shouldUnfence(state: State, server: ServerId): boolean {
   const health = healthOf(state, server);
-  const isMine = keptMaster(state) === server && holdsLease(state);
-  return isMine && health.report?.role === 'master' && !isUseless(state, server) && !isSucceeded(state, server);
+  const isMine = localMaster(state) === server && holdsLease(state);
+  return isMine && health.report?.role === 'master' && !shouldAbandon(state, server) && !isSucceeded(state, server);
 }
 
 /** Whether the successor of a switchover has taken writes already. All monitors may have lost the group state that says so. */
@@ -168,15 +168,15 @@ function isSucceeded(state: State, server: ServerId): boolean {
 }
 
 function isLetGo(state: State, server: ServerId): boolean {
-  return isOutOfUse(healthOf(state, server)) || (keptMaster(state) === server && isUseless(state, server));
+  return isOutOfUse(healthOf(state, server)) || (localMaster(state) === server && shouldAbandon(state, server));
 }
 
-function maybeOpen(state: State, server: ServerId): void {
+function maybeUnfence(state: State, server: ServerId): void {
   if (state.guard.state === 'open') return maybeAdjust(state, server);
   if (state.guard.state === 'opening' || state.guard.state === 'fencing') return;
   if (state.guard.obstacle?.isForbidden === true && state.now - state.guard.sinceMs < FORBIDDEN_MS) return;
   if (isAwaitingVoters(state) && healthOf(state, server).report?.isFenced !== false) return;
-  if (isRepeated(state.reign.openings) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
+  if (isRepeated(state.tenure.openings) && state.now - state.guard.sinceMs < GUARD_RETRY_MS) return;
   // An open master gives its replicas a copy, which would replace newer data that they have not reported yet.
   if (isComparisonDue(state, healthOf(state, server), state.guard.sinceMs)) return;
   become(state, 'opening');
@@ -190,11 +190,12 @@ function maybeOpen(state: State, server: ServerId): void {
  */
 function maybeAdjust(state: State, server: ServerId): void {
   const { guard, now, record } = state;
-  const least = requiredReplicas(state);
-  if (guard.minReplicas === least || now - guard.sinceMs < ADJUST_MS || record.groupState?.phase !== 'stable') return;
-  const isMore = guard.minReplicas !== null && least > guard.minReplicas;
-  if (isMore && strangersOf(state).length === 0 && countLinked(state, server, Number.NEGATIVE_INFINITY) < least) return;
-  state.guard = { ...guard, minReplicas: least, sinceMs: now };
+  const min = requiredReplicas(state);
+  if (guard.minReplicas === min || now - guard.sinceMs < ADJUST_MS || record.groupState?.phase !== 'stable') return;
+  const isMore = guard.minReplicas !== null && min > guard.minReplicas;
+  if (isMore && unmanagedReplicasOf(state).length === 0 && countLinked(state, server, Number.NEGATIVE_INFINITY) < min)
+    return;
+  state.guard = { ...guard, minReplicas: min, sinceMs: now };
   emit(state, { kind: 'unfence', server });
 }
 
@@ -208,14 +209,14 @@ function maybeFence(state: State, server: ServerId): void {
   const isHarmless = report?.isFenced === true && guard.state === 'unknown' && guard.minReplicas === null;
   // A server that has not answered for so long will hardly answer now: it is stopped rather than asked.
   const { askMs, timeoutMs } =
-    isDown && unansweredSinceMs !== null ? hungPatienceOf(guard) : patienceOf(state, isHarmless);
+    isDown && unansweredSinceMs !== null ? hungFenceTimeouts(guard) : fenceTimeouts(state, isHarmless);
   // A server that has not answered yet may only be busy. It is not stopped before it counts as down.
   const keepsClients = isMadeReplica || (report === null ? !isDown : report.role === 'replica');
   emit(state, { kind: 'fence', server, askMs, timeoutMs, keepsClients });
 }
 
 /** A host that was too busy to stop the server in time gets twice as long at the next attempt, up to some seconds. */
-function hungPatienceOf({ failures }: Guard): typeof HUNG {
+function hungFenceTimeouts({ failures }: Guard): typeof HUNG {
   return { ...HUNG, timeoutMs: HUNG.timeoutMs * 2 ** Math.min(4, failures) };
 }
 
@@ -227,7 +228,7 @@ const ASK_PART = 0.45;
  * there are no promises, and a slow server must not be stopped: it gets as long to answer as every other server. So does
  * a harmless one, which started fenced and was never opened: a late monitor must not take it for one that hangs.
  */
-function patienceOf(state: State, isHarmless: boolean): { askMs: number; timeoutMs: number } {
+function fenceTimeouts(state: State, isHarmless: boolean): { askMs: number; timeoutMs: number } {
   const { periods, lease, now, config } = state;
   if (state.record.groupState === null || isHarmless) {
     return { askMs: config.downAfterMs, timeoutMs: 2 * config.downAfterMs };
@@ -244,10 +245,10 @@ function isLeftAlone(state: State, server: ServerId): boolean {
   if (state.now - state.guard.sinceMs < GUARD_RETRY_MS && state.now - state.startedAtMs >= GUARD_RETRY_MS) return true;
   const health = healthOf(state, server);
   // A server that has hung since this monitor started may be an open master when it wakes up, also a replaced one.
-  const isSuspect = keptMaster(state) === server || health.evidence === 'silent';
+  const isSuspect = localMaster(state) === server || health.evidence === 'silent';
   const isRisk = health.answeredAtMs === null && isSuspect && !holdsLease(state);
   if (health.report === null && !health.isDown && !isRisk) return true;
-  if (isRegaining(state) && (keptMaster(state) === server || state.record.groupState === null)) return true;
+  if (isRegaining(state) && (localMaster(state) === server || state.record.groupState === null)) return true;
   return awaitsFirstGroupState(state, server);
 }
 
@@ -306,7 +307,7 @@ function noteProcess(state: State, server: ServerId): void {
 }
 
 function reportGuard(state: State, kind: 'serverFenced' | 'serverUnfenced'): void {
-  const server = keptServer(state);
+  const server = guardedServer(state);
   if (server !== null) emitEvent(state, { kind, server });
 }
 

@@ -1,13 +1,13 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
 import { heldMs } from '../lease/lease.js';
 import { hasQuorum, isPresent, localMonitorOf, minReplicas, serversOf } from '../members/members.js';
-import { strangersOf } from '../members/strangers.js';
+import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import type { View } from '../model/message.js';
 import { isLinkedTo, type Shortage, type WriteRefusal } from '../model/report.js';
 import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 import { isReachable } from '../detection/successor.js';
-import { openFailureOf } from '../detection/trouble.js';
+import { openFailureOf } from '../detection/past-failures.js';
 import { isLost, viewsOf } from '../detection/verdict.js';
 
 /** Why clients cannot write to a master that answers. */
@@ -68,10 +68,14 @@ export function obstacleHere({ guard: { obstacle } }: State): string | null {
 
 /** The master's own count of replicas; if that is unknown, the replicas that answer and report a link to it. */
 function shortageOf(state: State, master: ServerId): Shortage {
-  const told = healthOf(state, master).report?.shortage ?? null;
-  const strangers = strangersOf(state).length;
-  if (told !== null)
-    return { ...told, linked: Math.max(0, told.linked - strangers), needed: Math.max(1, told.needed - strangers) };
+  const reported = healthOf(state, master).report?.shortage ?? null;
+  const strangers = unmanagedReplicasOf(state).length;
+  if (reported !== null)
+    return {
+      ...reported,
+      linked: Math.max(0, reported.linked - strangers),
+      needed: Math.max(1, reported.needed - strangers),
+    };
   // The master has said that it has too few. The reports of the replicas may be newer.
   const needed = minReplicas(state);
   return { linked: Math.min(linkedReplicas(state, master).length, Math.max(0, needed - 1)), needed };

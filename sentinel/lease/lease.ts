@@ -1,6 +1,6 @@
 import type { ServerHealth } from '../state/detector.js';
 import type { MonitorId, ServerId } from '../model/ids.js';
-import type { Given } from '../state/lease-book.js';
+import type { Given } from '../state/lease-state.js';
 import { askedLengthMs, maxLengthMs, noteLength } from './lease-length.js';
 import { electorates, isEnough, isMember, isPresent, localMonitorOf, neededOf, votersOf } from '../members/members.js';
 import type { Heartbeat, LeaseRequest } from '../model/message.js';
@@ -14,7 +14,7 @@ import { lacksToken } from './token.js';
 import { isBlind, unfenceableUntilMs } from './unfenceable.js';
 
 /** The server on this host if the group state names it as the master: this monitor may hold a lease for it. */
-export function keptMaster(state: State): ServerId | null {
+export function localMaster(state: State): ServerId | null {
   const { groupState } = state.record;
   if (state.config.lease === null || groupState === null || groupState.phase === 'promoting') return null;
   return localMonitorOf(state, groupState.master) === state.config.self ? groupState.master : null;
@@ -22,7 +22,7 @@ export function keptMaster(state: State): ServerId | null {
 
 /** Whether a majority has promised, and keeps the promise for longer than it takes to fence. */
 export function holdsLease(state: State): boolean {
-  return keptMaster(state) !== null && state.now < leaseEndMs(state);
+  return localMaster(state) !== null && state.now < leaseEndMs(state);
 }
 
 /** When the lease counts as lost: early enough to fence before the promises end, even if this monitor acts late. */
@@ -43,7 +43,7 @@ export function isRegaining({ now, periods, groupStateSinceMs }: State): boolean
  * full: a monitor that cannot write cannot vote for another candidate either.
  */
 export function requestLease(state: State, seq: number): LeaseRequest | null {
-  const master = keptMaster(state);
+  const master = localMaster(state);
   const { groupState } = state.record;
   const length = state.config.lease;
   if (master === null || groupState === null || length === null) return null;
@@ -145,7 +145,7 @@ function promise(
 /** A voter gave its promise. */
 export function onLeased(state: State, from: MonitorId, seq: number): void {
   const asked = state.lease.asked.get(seq);
-  if (asked === undefined || !votersOf(state).includes(from) || keptMaster(state) === null) return;
+  if (asked === undefined || !votersOf(state).includes(from) || localMaster(state) === null) return;
   const untilMs = asked.atMs + asked.lengthMs - marginMs(state, asked.lengthMs);
   state.lease.promisedUntilMs.set(from, Math.max(untilMs, state.lease.promisedUntilMs.get(from) ?? untilMs));
   countLease(state);

@@ -5,24 +5,24 @@ import { healthOf } from '../state/server-health.js';
 import type { State } from '../state/state.js';
 
 /** Notes since when no local monitor could fence the master. Once the master is down, this does not change any more. */
-export function judgeLocalMonitor(state: State): void {
+export function evaluateLocalMonitor(state: State): void {
   const { groupState } = state.record;
   if (state.config.lease === null || groupState === null || healthOf(state, groupState.master).isDown) return;
   const localMonitor = localMonitorOf(state, groupState.master);
   const answeredAtMs = healthOf(state, groupState.master).answeredAtMs ?? 0;
   // The local monitor's last heartbeat counts, even if its host has been silent since.
-  const said = localMonitor === null ? undefined : state.peers.get(localMonitor)?.heartbeat?.views;
-  const isSeeing = said?.some((view) => view.server === groupState.master && isBlind(view)) !== true;
-  const isKept =
+  const reported = localMonitor === null ? undefined : state.peers.get(localMonitor)?.heartbeat?.views;
+  const isSeeing = reported?.some((view) => view.server === groupState.master && isBlind(view)) !== true;
+  const isGuarded =
     localMonitor !== null &&
     isSeeing &&
-    (isPresent(state, localMonitor) || isPerhapsKept(state, localMonitor, answeredAtMs));
-  state.unfenceableSinceMs = isKept ? null : (state.unfenceableSinceMs ?? state.now);
+    (isPresent(state, localMonitor) || mayBeGuarded(state, localMonitor, answeredAtMs));
+  state.unfenceableSinceMs = isGuarded ? null : (state.unfenceableSinceMs ?? state.now);
 }
 
 /** If a whole host is silent, its local monitor may still run and fence. If only the monitor has ended, there is no local monitor. */
-function isPerhapsKept(state: State, localMonitor: MonitorId, answeredAtMs: number): boolean {
-  return state.peers.get(localMonitor)?.hasClosed !== true && answeredAtMs <= keptUntilMs(state, localMonitor);
+function mayBeGuarded(state: State, localMonitor: MonitorId, answeredAtMs: number): boolean {
+  return state.peers.get(localMonitor)?.hasClosed !== true && answeredAtMs <= guardedUntilMs(state, localMonitor);
 }
 
 /** A local monitor that was silent for this many lease lengths counts as gone. */
@@ -43,7 +43,7 @@ export function isLocalMonitorGone(state: State, server: ServerId): boolean {
 /**
  * Until when a local monitor that is silent now may still have guarded its server; -Infinity if it was not heard in this run.
  */
-function keptUntilMs(state: State, localMonitor: MonitorId): number {
+function guardedUntilMs(state: State, localMonitor: MonitorId): number {
   const { given } = state.lease;
   const promisedMs = given?.localMonitor === localMonitor ? given.untilMs : Number.NEGATIVE_INFINITY;
   const peer = state.peers.get(localMonitor);
@@ -67,7 +67,7 @@ export function unfenceableUntilMs(state: State): number {
   const silentSinceMs = health.unansweredSinceMs ?? health.askedAtMs;
   if (health.evidence !== 'silent' || silentSinceMs === null) return 0;
   // If this monitor could not see the promotion of the master, the master may have lost its replicas only then.
-  return Math.max(silentSinceMs, state.reignSinceMs) + length.unfenceableMs;
+  return Math.max(silentSinceMs, state.tenureSinceMs) + length.unfenceableMs;
 }
 
 /** Whether the monitor could never log in to its server or read it. It cannot fence the server, so it is no local monitor. */

@@ -3,10 +3,10 @@ import { isMember, ownRemoval, serversOf, votersOf } from './members.js';
 import { emit, type Peer, type State } from '../state/state.js';
 
 /** How long the link to a monitor that is to be added is kept, in ms: longer than the request may take. */
-const GUEST_MS = 15_000;
+const JOIN_TIMEOUT_MS = 15_000;
 
 /** How many monitors that are to be added may be linked at the same time. */
-const MAX_GUESTS = 8;
+const MAX_JOINING = 8;
 
 /** A monitor of which nothing is known. */
 export function newPeer(): Peer {
@@ -29,25 +29,25 @@ export function newPeer(): Peer {
  * Keeps links to the monitors that the group state names, to those that are to be added, and to removed hosts, which must learn
  * that they were removed. Forgets servers that are no longer watched.
  */
-export function tendConnections(state: State): void {
-  const { connections, record, guests } = state;
-  for (const [guest, untilMs] of guests) {
-    if (state.now < untilMs && !isMember(state, guest)) continue;
-    guests.delete(guest);
+export function reconcileConnections(state: State): void {
+  const { connections, record, joining } = state;
+  for (const [joiner, untilMs] of joining) {
+    if (state.now < untilMs && !isMember(state, joiner)) continue;
+    joining.delete(joiner);
     connections.isStale = true;
   }
   forgetServers(state);
   maybeKnock(state);
   if (connections.groupState === record.groupState && !connections.isStale) return;
   Object.assign(connections, { groupState: record.groupState, isStale: false });
-  tendLinks(state, wantedPeers(state));
+  reconcileLinks(state, wantedPeers(state));
 }
 
 /** Links with a monitor that an operator wants to add. */
-export function welcome(state: State, guest: MonitorId): void {
-  if (isMember(state, guest) || guest === state.config.self) return;
-  if (!state.guests.has(guest) && state.guests.size >= MAX_GUESTS) return;
-  state.guests.set(guest, state.now + GUEST_MS);
+export function admit(state: State, joiner: MonitorId): void {
+  if (isMember(state, joiner) || joiner === state.config.self) return;
+  if (!state.joining.has(joiner) && state.joining.size >= MAX_JOINING) return;
+  state.joining.set(joiner, state.now + JOIN_TIMEOUT_MS);
   state.connections.isStale = true;
 }
 
@@ -70,7 +70,7 @@ function maybeKnock(state: State): void {
 export function onKnocked(state: State, peer: MonitorId): void {
   const { groupState } = state.record;
   if (groupState === null || groupState.former.length === 0) return;
-  if (votersOf(state).every((voter) => voter === state.config.self)) welcome(state, peer);
+  if (votersOf(state).every((voter) => voter === state.config.self)) admit(state, peer);
 }
 
 /** Every server that this monitor probes: the group's, those to be added, and its own after its removal. */
@@ -93,12 +93,12 @@ function wantedPeers(state: State): Map<MonitorId, boolean> {
   const configured =
     groupState === null || !isMember(state, self) ? voters.filter((each) => !former.includes(each)) : [];
   const wanted = new Map<MonitorId, boolean>(former.map((monitor) => [monitor, true]));
-  for (const monitor of [...configured, ...state.guests.keys(), ...votersOf(state)]) wanted.set(monitor, false);
+  for (const monitor of [...configured, ...state.joining.keys(), ...votersOf(state)]) wanted.set(monitor, false);
   wanted.delete(self);
   return wanted;
 }
 
-function tendLinks(state: State, wanted: ReadonlyMap<MonitorId, boolean>): void {
+function reconcileLinks(state: State, wanted: ReadonlyMap<MonitorId, boolean>): void {
   const { connections, peers } = state;
   for (const [peer, isFormer] of wanted) {
     if (!peers.has(peer)) peers.set(peer, newPeer());

@@ -1,8 +1,8 @@
 import { hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { MuteCause } from '../model/outcome.js';
-import { majorityOf, votesNeeded } from '../model/quorum.js';
+import { majorityOf, votesNeeded, type VoterCount } from '../model/quorum.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import type { LocalMonitorBook, Peer, State } from '../state/state.js';
+import type { LocalMonitorCache, Peer, State } from '../state/state.js';
 import { compareGroupStates, type Former } from '../model/group-state.js';
 
 /** Every server of the group, in the order of the group state. */
@@ -71,7 +71,7 @@ export function ownRemoval(state: State): Former | null {
 
 /** The voter that shares its host with the server; null where the host has several voters or several servers. */
 export function localMonitorOf(state: State, server: ServerId): MonitorId | null {
-  const localMonitors = localMonitorBook(state);
+  const localMonitors = localMonitorCache(state);
   const known = localMonitors.byServer.get(server);
   if (known !== undefined) return known;
   const localMonitor = findLocalMonitor(state, server);
@@ -80,14 +80,14 @@ export function localMonitorOf(state: State, server: ServerId): MonitorId | null
 }
 
 /** The server that this monitor is the local monitor of; null when there is none. */
-export function serverKeptHere(state: State): ServerId | null {
-  const localMonitors = localMonitorBook(state);
-  localMonitors.own ??= { server: serversOf(state).find((server) => isKeptHere(state, server)) ?? null };
+export function localServer(state: State): ServerId | null {
+  const localMonitors = localMonitorCache(state);
+  localMonitors.own ??= { server: serversOf(state).find((server) => isLocalServer(state, server)) ?? null };
   return localMonitors.own.server;
 }
 
 /** The local monitors found so far. They are forgotten when the group state changes. */
-function localMonitorBook({ localMonitors, record }: State): LocalMonitorBook {
+function localMonitorCache({ localMonitors, record }: State): LocalMonitorCache {
   if (localMonitors.groupState === record.groupState) return localMonitors;
   Object.assign(localMonitors, { groupState: record.groupState, own: null });
   localMonitors.byServer.clear();
@@ -102,7 +102,7 @@ function findLocalMonitor(state: State, server: ServerId): MonitorId | null {
 }
 
 /** Whether this monitor is the local monitor of the server. */
-export function isKeptHere(state: State, server: ServerId): boolean {
+export function isLocalServer(state: State, server: ServerId): boolean {
   return localMonitorOf(state, server) === state.config.self;
 }
 
@@ -128,11 +128,11 @@ export function isNewlyLinked({ now, config }: State, { isLinked, linkTurnedAtMs
 
 /** How long a peer that was heard counts as present: it may speak less often than this monitor does. */
 export function livenessMs({ periods }: State, { heartbeat }: Peer): number {
-  return Math.max(periods.livenessMs, 3 * Math.min(MAX_SELDOM_MS, heartbeat?.everyMs ?? 0));
+  return Math.max(periods.livenessMs, 3 * Math.min(MAX_HEARTBEAT_INTERVAL_MS, heartbeat?.everyMs ?? 0));
 }
 
 /** The longest time between two heartbeats of a peer that this monitor believes, in ms. */
-const MAX_SELDOM_MS = 2000;
+const MAX_HEARTBEAT_INTERVAL_MS = 2000;
 
 /** This monitor and every voter that is present, in the order of the voters. */
 export function liveVoters(state: State): readonly MonitorId[] {
@@ -163,11 +163,11 @@ export function usableVoters(state: State): readonly MonitorId[] {
 /** Why a voter cannot vote at this moment: its disk, or that it has no memory of what it promised. */
 export function mutedReason(state: State, monitor: MonitorId): MuteCause | null {
   if (monitor !== state.config.self) return state.peers.get(monitor)?.heartbeat?.muted ?? null;
-  return promiseLack(state) ?? (isMember(state, monitor) ? null : { kind: 'notMember' });
+  return whyCannotPromise(state) ?? (isMember(state, monitor) ? null : { kind: 'notMember' });
 }
 
 /** Why this monitor could not keep a promise; null when it could. A future voter must be able to keep one, too. */
-export function promiseLack({ muted, isBlank, pace, now }: State): MuteCause | null {
+export function whyCannotPromise({ muted, isBlank, pace, now }: State): MuteCause | null {
   if (muted !== null) return muted;
   if (isBlank) return { kind: 'noState' };
   const isStuck = pace.writing !== null && now - pace.writing.sinceMs >= STUCK_MS;
@@ -205,4 +205,16 @@ export function canLead(state: State): boolean {
 
 function union<T>(first: readonly T[], second: readonly T[]): readonly T[] {
   return second.length === 0 ? first : [...new Set([...first, ...second])];
+}
+
+/** The count of the voters. While the voters change, there are two counts: of the old and of the new voters. */
+export function voterCounts(state: State): readonly VoterCount[] {
+  const present = liveVoters(state);
+  const usable = usableVoters(state);
+  return electorates(state).map((voters) => ({
+    voters: voters.length,
+    needed: neededOf(state, voters),
+    usable: usable.filter((voter) => voters.includes(voter)).length,
+    missing: voters.filter((voter) => !present.includes(voter)),
+  }));
 }

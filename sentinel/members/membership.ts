@@ -49,7 +49,7 @@ export function reportMemberChanges(state: State, before: GroupState | null, aft
 }
 
 /** Reports once that this host was removed, as soon as this monitor hears of it. */
-export function maybeTellRemoval(state: State, before: GroupState | null): void {
+export function maybeReportRemoval(state: State, before: GroupState | null): void {
   const removal = ownRemoval(state);
   if (removal === null || before?.former.some(({ monitor }) => monitor === removal.monitor) === true) return;
   emitEvent(state, { kind: 'hostRemoved', monitor: state.config.self, removal: removalOf(state, removal) });
@@ -95,8 +95,8 @@ export function isSameMembership(a: Membership, b: Membership): boolean {
 }
 
 function insert(order: readonly ServerId[], server: ServerId, before: ServerId | null): readonly ServerId[] {
-  const place = before === null ? -1 : order.indexOf(before);
-  return place < 0 ? [...order, server] : order.toSpliced(place, 0, server);
+  const index = before === null ? -1 : order.indexOf(before);
+  return index < 0 ? [...order, server] : order.toSpliced(index, 0, server);
 }
 
 function missing<T>(all: readonly T[], others: readonly T[]): readonly T[] {

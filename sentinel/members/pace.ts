@@ -1,5 +1,5 @@
 import type { MonitorId, ServerId } from '../model/ids.js';
-import { electorates, isKeptHere, localMonitorOf, liveVoters, neededOf, serverKeptHere } from './members.js';
+import { electorates, isLocalServer, localMonitorOf, liveVoters, neededOf, localServer } from './members.js';
 import type { Heartbeat } from '../model/message.js';
 import { measured, medianOf, usualOf } from '../state/recent.js';
 import type { DurableRecord } from '../model/record.js';
@@ -81,7 +81,7 @@ export function lateMs({ pace }: State): number {
  * delays may look short. Answers that wait for the next interval show how long it is.
  */
 export function maxLateMs(state: State): number {
-  const server = serverKeptHere(state);
+  const server = localServer(state);
   const answerMs = server === null ? 0 : Math.min(state.periods.fenceLeadMs, usualMs(state, server));
   return state.pace.late.reduce((a, b) => Math.max(a, b), answerMs);
 }
@@ -115,20 +115,23 @@ export function highWaterMarkPeriodMs({ periods, pace }: State): number {
 }
 
 /** An attempt to lead has failed. The next one has to wait, twice as long after each further failure. */
-export function restAfterFailure(state: State, firstMs: number): void {
+export function backOffAfterFailure(state: State, firstMs: number): void {
   state.pace.failures = failuresInRow(state) + 1;
   state.pace.failedAtMs = state.now;
-  state.pace.restUntilMs = state.now + firstMs * patienceFactor(state);
+  state.pace.backoffUntilMs = state.now + firstMs * backoffFactor(state);
 }
 
 /** Whether that wait is over. It was chosen for the disks and links of that moment, and shrinks if they get faster. */
-export function isRestOver(state: State): boolean {
+export function isBackoffOver(state: State): boolean {
   const { now, pace } = state;
-  return now >= pace.restUntilMs || now - pace.failedAtMs >= MAX_PATIENCES * patienceMs(state) * patienceFactor(state);
+  return (
+    now >= pace.backoffUntilMs ||
+    now - pace.failedAtMs >= MAX_BACKOFF_TIMEOUTS * leaderTimeoutMs(state) * backoffFactor(state)
+  );
 }
 
-/** A first wait is at most this many times `patienceMs`. */
-const MAX_PATIENCES = 4;
+/** A first wait is at most this many times `leaderTimeoutMs`. */
+const MAX_BACKOFF_TIMEOUTS = 4;
 
 /** Resets the count of failed attempts: the group has what it needed. */
 export function noteSuccess({ pace }: State): void {
@@ -146,7 +149,7 @@ function failuresInRow({ pace, now }: State): number {
 }
 
 /** Factor for waiting times. It doubles with each failed attempt after the first. */
-function patienceFactor(state: State): number {
+function backoffFactor(state: State): number {
   return 2 ** Math.min(MAX_DOUBLINGS, Math.max(0, failuresInRow(state) - 1));
 }
 
@@ -170,7 +173,7 @@ export function firstLeaseMs(state: State): number {
 
 /** How long an election may take until it counts as lost. */
 export function electionMs(state: State): number {
-  return (state.periods.electionMs + 3 * agreementMs(state)) * patienceFactor(state);
+  return (state.periods.electionMs + 3 * agreementMs(state)) * backoffFactor(state);
 }
 
 /** How long a voter may let a candidate wait for the end of a promise. */
@@ -179,8 +182,8 @@ export function voteDelayMs(state: State): number {
 }
 
 /** How long the other monitors wait for a silent candidate or leader before they stand themselves. */
-export function patienceMs(state: State): number {
-  return state.periods.patienceMs + 3 * agreementMs(state);
+export function leaderTimeoutMs(state: State): number {
+  return state.periods.leaderTimeoutMs + 3 * agreementMs(state);
 }
 
 /** How long a write of the group state may take until it is sent again. */
@@ -256,5 +259,5 @@ function majorityMs(state: State, ofVoter: (voter: MonitorId) => number): number
 
 /** Time from one probe of a server to the next, in ms. */
 export function probePeriodMs(state: State, server: ServerId): number {
-  return isKeptHere(state, server) ? state.periods.ownProbeMs : state.periods.probeMs;
+  return isLocalServer(state, server) ? state.periods.ownProbeMs : state.periods.probeMs;
 }

@@ -97,7 +97,7 @@ export interface Periods {
   /** How long an election may take. */
   readonly electionMs: number;
   /** How long the other monitors wait for a silent leader. */
-  readonly patienceMs: number;
+  readonly leaderTimeoutMs: number;
   /** How long a write of the group state may take before it is sent again. */
   readonly writeMs: number;
   /** How long to wait after an attempt that could not succeed. */
@@ -145,7 +145,7 @@ export function periodsOf(config: CoreConfig): Periods {
     candidateStepMs: 150,
     positionWaitMs: 60,
     electionMs: 400,
-    patienceMs: 400,
+    leaderTimeoutMs: 400,
     writeMs: 300,
     retryMs: 1000,
     graceMs: 500,

@@ -136,5 +136,5 @@ function isWholeFor(named: readonly ServerId[], { order, voters }: Pick<Membersh
 
 /** Whether both hold the same servers in the same order. */
 export function isSameOrder(a: readonly ServerId[], b: readonly ServerId[]): boolean {
-  return a.length === b.length && a.every((server, place) => server === b[place]);
+  return a.length === b.length && a.every((server, index) => server === b[index]);
 }

@@ -28,17 +28,17 @@ export function furthest(a: Position | null, b: Position | null): Position | nul
 /** `position`, with the older ancestors that only `known` names. */
 export function completed(position: Position, known: Position): Position {
   const oldest = position.ancestors.at(-1)?.lineage ?? position.lineage;
-  const place = known.lineage === oldest ? 0 : known.ancestors.findIndex(({ lineage }) => lineage === oldest) + 1;
-  const hasOlder = (place > 0 || known.lineage === oldest) && place < known.ancestors.length;
+  const index = known.lineage === oldest ? 0 : known.ancestors.findIndex(({ lineage }) => lineage === oldest) + 1;
+  const hasOlder = (index > 0 || known.lineage === oldest) && index < known.ancestors.length;
   if (!hasOlder || position.ancestors.length >= MAX_ANCESTORS) return position;
-  return { ...position, ancestors: [...position.ancestors, ...known.ancestors.slice(place)].slice(0, MAX_ANCESTORS) };
+  return { ...position, ancestors: [...position.ancestors, ...known.ancestors.slice(index)].slice(0, MAX_ANCESTORS) };
 }
 
 /**
  * The position that a server has reached for certain. A single report may be wrong: if the latest one is more than
  * `maxBytes` ahead, only the one before it counts.
  */
-export function borneOut(before: Position | null, latest: Position, maxBytes: number): Position {
+export function confirmedPosition(before: Position | null, latest: Position, maxBytes: number): Position {
   return before !== null && (lagBehind(latest, before) ?? 0) > maxBytes ? before : latest;
 }
 
@@ -56,10 +56,30 @@ export function sharedLineage(reference: Position, position: Position): string |
 /** The offset at which the position's line leaves one of its histories; infinite for the lineage that it is in. */
 export function endIn(position: Position, lineage: string): number {
   if (position.lineage === lineage) return Number.POSITIVE_INFINITY;
-  const place = position.ancestors.findIndex((ancestor) => ancestor.lineage === lineage);
-  return Math.min(...position.ancestors.slice(0, place + 1).map(({ forkOffset }) => forkOffset));
+  const index = position.ancestors.findIndex((ancestor) => ancestor.lineage === lineage);
+  return Math.min(...position.ancestors.slice(0, index + 1).map(({ forkOffset }) => forkOffset));
 }
 
 function descendsFrom(position: Position, lineage: string): boolean {
   return position.lineage === lineage || position.ancestors.some((ancestor) => ancestor.lineage === lineage);
+}
+
+/** Where one lineage branches off from another one, and how much it has written since. */
+export interface Fork {
+  /** The lineage that both share up to `offset`. */
+  readonly lineage: string;
+  readonly offset: number;
+  /** How many bytes follow that the other lineage lacks; 0 when it has all of them. */
+  readonly bytes: number;
+}
+
+/**
+ * Where the lineage of `position` branches off from that of `reference`; null when no common part is known. In the same
+ * lineage `bytes` is 0: a higher offset only means that it was read later.
+ */
+export function forkOf(reference: Position, position: Position): Fork | null {
+  const lineage = sharedLineage(reference, position);
+  if (lineage === null) return null;
+  const offset = Math.min(position.offset, endIn(position, lineage), endIn(reference, lineage));
+  return { lineage, offset, bytes: position.offset - offset };
 }

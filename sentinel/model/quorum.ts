@@ -17,7 +17,7 @@ export function votesNeeded(voters: number, quorum: number): number {
  * How many other voters a monitor without memory must hear. Then it has heard one of every majority that it may have
  * been in.
  */
-export function witnessesNeeded(voters: number): number {
+export function peersNeededToRecover(voters: number): number {
   return Math.min(majorityOf(voters), voters - 1);
 }
 

@@ -19,7 +19,7 @@ export type Rule =
   | 'group-state-on-majority'
   /** A monitor acts on its server for no leader whose epoch is below the promised one. */
   | 'latest-leader-acts'
-  | 'highWaterMark'
+  | 'high-water-mark'
   | 'save-before-follow'
   /** A witness stops acknowledging the writes of the lost master before its position is read. */
   | 'detach-witnesses'

@@ -1,11 +1,10 @@
-import { forkOf } from './fork.js';
-import { isHeardAfresh } from '../detection/successor.js';
+import { forkOf } from '../model/position.js';
+import { hasFreshReport } from '../detection/successor.js';
 import type { ServerId } from '../model/ids.js';
 import type { ActionResult } from '../model/action.js';
-import { isKeptHere, localMonitorOf } from '../members/members.js';
+import { isLocalServer, localMonitorOf } from '../members/members.js';
 import type { ServerReport } from '../model/report.js';
-import type { Divergence } from '../state/divergence.js';
-import { emit, emitEvent, type State } from '../state/state.js';
+import { emit, emitEvent, type Divergence, type State } from '../state/state.js';
 import { healthOf } from '../state/server-health.js';
 
 /** Time between two attempts to keep a lineage, in ms. */
@@ -44,7 +43,7 @@ export function mayFollow(state: State, server: ServerId, master: ServerId): boo
  */
 function isLocalMonitorAwaited(state: State, server: ServerId, { isFenced }: ServerReport): boolean {
   const sinceMs = state.corrections.get(server)?.sinceMs ?? state.now;
-  return isFenced === true && !isKeptHere(state, server) && state.now - sinceMs < LOCAL_MONITOR_WAIT_MS;
+  return isFenced === true && !isLocalServer(state, server) && state.now - sinceMs < LOCAL_MONITOR_WAIT_MS;
 }
 
 /** Whether the writes that only this server has are kept, or given up. */
@@ -109,8 +108,8 @@ function divergenceOf(state: State, server: ServerId, { instance }: ServerReport
 function isComparable(state: State, server: ServerId, master: ServerId): boolean {
   const { report, reportedAtMs } = healthOf(state, server);
   if (healthOf(state, master).report?.role !== 'master') return false;
-  if (report?.role !== 'master' || !isKeptHere(state, server)) return true;
-  return state.guard.state === 'fenced' && (reportedAtMs ?? 0) > state.guard.sinceMs && isHeardAfresh(state, master);
+  if (report?.role !== 'master' || !isLocalServer(state, server)) return true;
+  return state.guard.state === 'fenced' && (reportedAtMs ?? 0) > state.guard.sinceMs && hasFreshReport(state, master);
 }
 
 /** Whether the server surely has no extra writes. An open master elsewhere may have taken one since its last report. */
@@ -118,7 +117,7 @@ function isProvenPrefix(state: State, server: ServerId, report: ServerReport, ma
   if (report.role === 'replica') return !hasOwnWrites(state, report, master);
   const reference = healthOf(state, master).report?.position ?? null;
   if (report.position === null || reference === null) return false;
-  if (!isKeptHere(state, server) && report.isFenced !== true) return false;
+  if (!isLocalServer(state, server) && report.isFenced !== true) return false;
   return forkOf(reference, report.position)?.bytes === 0;
 }
 

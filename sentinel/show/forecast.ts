@@ -1,12 +1,31 @@
-import { successors, whyExcluded } from '../detection/successor.js';
+import { successors, whyExcluded, isReachable } from '../detection/successor.js';
 import type { Exclusion } from '../detection/selection.js';
-import { troubleOf, type Trouble } from '../detection/trouble.js';
-import { isMember, serversOf, votersOf } from '../members/members.js';
-import { hostOf, type ServerId } from '../model/ids.js';
+import { troubleOf, type Trouble } from '../detection/past-failures.js';
+import {
+  isMember,
+  serversOf,
+  votersOf,
+  hasQuorum,
+  isPresent,
+  localMonitorOf,
+  minReplicas,
+  voterCounts,
+  usableVoters,
+} from '../members/members.js';
+import { hostOf, type ServerId, type MonitorId } from '../model/ids.js';
 import type { ServerHealth } from '../state/detector.js';
 import type { State } from '../state/state.js';
-import { failoverBudget, type FailoverBudget } from './failover-budget.js';
-import { lossOf, type HostLoss } from './host-loss.js';
+import { ANNOUNCE_TIMEOUT_MS } from '../fencing/master-writable.js';
+import { askedLengthMs } from '../lease/lease-length.js';
+import { freeAtMs } from '../lease/lease.js';
+import { actionTimeoutMs, electionMs, majorityTripMs, positionWaitMs, usualMs, writeMs } from '../members/pace.js';
+import { currentBackoff, type Backoff } from '../detection/confirmation.js';
+import { linkedReplicas, type WriteStop } from '../fencing/write-stop.js';
+import type { VoterCount } from '../model/quorum.js';
+import type { PauseNotice } from '../model/group-state.js';
+import { pauseNotice, isDrained } from '../state/pause.js';
+import { healthOf } from '../state/server-health.js';
+import { viewsOf } from '../detection/verdict.js';
 
 /**
  * What would happen in a group now, as far as this monitor can see. The functions that decide are asked, so this is
@@ -65,4 +84,150 @@ function prospectOf(state: State, server: ServerId, ranked: readonly ServerId[])
   return exclusion === null
     ? { server, kind: 'successor', rank: ranked.indexOf(server) + 1, ...(trouble === null ? {} : { trouble }) }
     : { server, kind: 'excluded', ...exclusion };
+}
+
+/**
+ * How long each part of a failover may take at present if the master's host is lost, in ms. All attempts are taken to
+ * succeed the first time.
+ */
+export interface FailoverBudget {
+  /** Until the quorum finds the master down, and the positions of the replicas are known. */
+  readonly noticeMs: number;
+  /** Until the lease of the old master has ended, and a monitor stands for election. Runs beside `noticeMs`. */
+  readonly fenceMs: number;
+  /** Until a leader is elected, and its plan is on the disks of a majority. */
+  readonly voteMs: number;
+  /** Until the new master takes writes. */
+  readonly promoteMs: number;
+  /** Until the virtual addresses are on its host; null where there are none. */
+  readonly addressMs: number | null;
+}
+
+/** The budget of a failover from this master; null when nobody could take its place. */
+function failoverBudget(state: State, master: ServerId): FailoverBudget | null {
+  const after = withoutHost(state, hostOf(master));
+  const successor = after === null ? undefined : successors(after)[0];
+  if (after === null || successor === undefined) return null;
+  const { config, periods, now } = after;
+  const noticeMs = periods.probeMs + config.downAfterMs + usualMs(state, master) + majorityTripMs(after);
+  const boundMs = config.lease === null ? 0 : Math.max(askedLengthMs(after, config.lease), freeAtMs(after) - now);
+  const openMs = config.lease === null ? 0 : ANNOUNCE_TIMEOUT_MS;
+  return {
+    noticeMs: Math.round(noticeMs + (config.confirmDelayMs ?? 0) + positionWaitMs(after)),
+    fenceMs: Math.round(boundMs + positionWaitMs(after)),
+    voteMs: Math.round(electionMs(after) + writeMs(after)),
+    promoteMs: Math.round(actionTimeoutMs(after, successor) + writeMs(after) + openMs),
+    addressMs: config.hasVirtualAddress ? config.actionTimeoutMs : null,
+  };
+}
+
+/** What follows if a host is lost. `stop`: why the master would refuse writes then; null when it would take them. */
+export type HostLoss =
+  | { readonly kind: 'masterStays' | 'masterReplaced'; readonly master: ServerId; readonly stop: WriteStop | null }
+  /** The master is lost, and nobody can take its place. */
+  | { readonly kind: 'noSuccessor'; readonly replicas: readonly ExcludedReplica[] }
+  /** The master is lost, and `successor` could take its place, but an operator has paused automatic failovers. */
+  | ({ readonly kind: 'paused'; readonly successor: ServerId } & PauseNotice)
+  /** The master is lost, and its successor has to wait. */
+  | ({ readonly kind: 'backoff' } & Backoff)
+  /** `master`: it goes on without a quorum, because it has no lease; null when clients cannot write any more. */
+  | { readonly kind: 'quorumLost'; readonly counts: readonly VoterCount[]; readonly master: ServerId | null };
+
+/** A replica that cannot be promoted. */
+export type ExcludedReplica = { readonly server: ServerId } & Exclusion;
+
+/** What follows if the host is lost now. The group must be at rest, with this master. */
+function lossOf(state: State, master: ServerId, host: string): HostLoss {
+  const after = withoutHost(state, host);
+  const isMasterLost = hostOf(master) === host;
+  if (after === null || !hasQuorum(after)) {
+    const counts = after === null ? voterCounts(state).map((count) => ({ ...count, usable: 0 })) : voterCounts(after);
+    return { kind: 'quorumLost', counts, master: isMasterLost || isLeased(state, master) ? null : master };
+  }
+  if (!isMasterLost) return { kind: 'masterStays', master, stop: stopOf(after, master) };
+  const [successor] = successors(after);
+  if (successor === undefined) return { kind: 'noSuccessor', replicas: excludedReplicas(after, master) };
+  const pause = pauseNotice(after);
+  if (pause !== null) return { kind: 'paused', successor, ...pause };
+  const backoff = currentBackoff(after);
+  if (backoff !== null) return { kind: 'backoff', ...backoff };
+  return { kind: 'masterReplaced', master: successor, stop: stopOf(after, successor) };
+}
+
+/** Whether the master is fenced when its lease ends. */
+function isLeased(state: State, master: ServerId): boolean {
+  const localMonitor = localMonitorOf(state, master);
+  return state.config.lease !== null && localMonitor !== null && isPresent(state, localMonitor);
+}
+
+function excludedReplicas(state: State, master: ServerId): readonly ExcludedReplica[] {
+  return serversOf(state).flatMap((server) => {
+    const exclusion = server === master ? null : whyExcluded(state, server);
+    return exclusion === null ? [] : [{ server, ...exclusion }];
+  });
+}
+
+/** Why `master` would refuse writes. The other replicas of the present master count as its replicas. */
+function stopOf(state: State, master: ServerId): WriteStop | null {
+  const { report } = healthOf(state, master);
+  const refusal = report?.refusal ?? null;
+  if (refusal !== null && refusal !== 'few-replicas') return { cause: refusal };
+  // Without leases Quorate sets no such limit, and the engine of application processes has none.
+  if (state.config.lease === null || report?.hasData === null) return null;
+  const followers = linkedReplicas(state, state.record.groupState?.master ?? master);
+  const linked = followers.filter((server) => server !== master).length;
+  const needed = minReplicas(state);
+  return linked < needed ? { cause: 'few-replicas', linked, needed } : null;
+}
+
+/**
+ * The group as a monitor on another host would find it if this host were lost now, with all that runs there. Null when
+ * no other monitor could vote. The result is for questions only: it shares data with `state`, which stays as it is.
+ */
+function withoutHost(state: State, host: string): State | null {
+  const { config, now } = state;
+  const isLost = (id: MonitorId | ServerId): boolean => hostOf(id) === host;
+  const self = isLost(config.self) ? usableVoters(state).find((voter) => !isLost(voter)) : config.self;
+  if (self === undefined) return null;
+  const ability = self === config.self ? {} : { muted: null, isBlank: false, pace: { ...state.pace, writing: null } };
+  return {
+    ...state,
+    ...ability,
+    config: { ...config, self },
+    ...(self === config.self ? {} : failuresOf(state, self)),
+    isDrained: isDrained(state, self),
+    peers: new Map([...state.peers].filter(([monitor]) => monitor !== self && !isLost(monitor))),
+    serverHealth: new Map(
+      [...state.serverHealth].map(([server, health]) => [
+        server,
+        isLost(server) ? silenced(health, now) : asSeenBy(state, health, self),
+      ]),
+    ),
+    localMonitors: { groupState: null, byServer: new Map(), own: null },
+    effects: [],
+  };
+}
+
+/** What only `viewer` remembers of the server on its host, as far as its heartbeat tells it. */
+function failuresOf({ peers, now, tenure }: State, viewer: MonitorId): Pick<State, 'unopened' | 'tenure'> {
+  const reason = peers.get(viewer)?.heartbeat?.openFailure;
+  return { unopened: reason === undefined ? null : { reason, atMs: now }, tenure: { ...tenure, openings: null } };
+}
+
+/**
+ * What `viewer` knows of a server. It probes at other intervals than this monitor, so the age of an answer is judged
+ * here. And it may have found a fault that only its own host can see.
+ */
+function asSeenBy(state: State, health: ServerHealth, viewer: MonitorId): ServerHealth {
+  const view = viewsOf(state, health.server).find(({ monitor }) => monitor === viewer)?.view;
+  const kind =
+    localMonitorOf(state, health.server) === viewer && state.config.actsFrom === 'own-host'
+      ? (view?.fault ?? null)
+      : null;
+  const fault = kind === null ? health.fault : { kind, detail: view?.faultDetail ?? '' };
+  return { ...health, fault, answeredAtMs: isReachable(state, health.server) ? state.now : null };
+}
+
+function silenced(health: ServerHealth, now: number): ServerHealth {
+  return { ...health, isDown: true, evidence: 'silent', downSinceMs: now, unansweredSinceMs: now };
 }

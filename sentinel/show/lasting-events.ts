@@ -1,11 +1,11 @@
-import { isMasterOpen } from '../fencing/master-open.js';
+import { isMasterWritable } from '../fencing/master-writable.js';
 import { writeStop } from '../fencing/write-stop.js';
 import { currentPause } from '../state/pause.js';
 import { healthOf } from '../state/server-health.js';
 import { emitEvent, type State } from '../state/state.js';
 
 /** Time between two looks, in ms. They cost too much for every step. */
-const LOOK_MS = 250;
+const CHECK_MS = 250;
 
 /** Writes are refused for a moment in every change of the master. It is an event when it lasts this long, in ms. */
 const LASTING_MS = 1000;
@@ -13,13 +13,13 @@ const LASTING_MS = 1000;
 /** Reports what no single input brings about: that writes stay refused, and that a pause has run out. */
 export function reportLastingEvents(state: State): void {
   const { lasting, now } = state;
-  if (now - lasting.lookedAtMs < LOOK_MS) return;
-  lasting.lookedAtMs = now;
-  lookAtWrites(state);
-  lookAtPause(state);
+  if (now - lasting.checkedAtMs < CHECK_MS) return;
+  lasting.checkedAtMs = now;
+  checkWrites(state);
+  checkPause(state);
 }
 
-function lookAtWrites(state: State): void {
+function checkWrites(state: State): void {
   const { lasting, now, record } = state;
   const server = record.groupState?.master;
   if (server === undefined) return;
@@ -27,7 +27,7 @@ function lookAtWrites(state: State): void {
   if (lasting.refusal?.server !== server) lasting.refusal = null;
   const stop = writeStop(state);
   if (stop === null) {
-    const isOver = isMasterOpen(state) && healthOf(state, server).evidence === null;
+    const isOver = isMasterWritable(state) && healthOf(state, server).evidence === null;
     if (lasting.refusal?.isReported === true && !isOver) return;
     if (lasting.refusal?.isReported === true) emitEvent(state, { kind: 'writesResumed', server });
     lasting.refusal = null;
@@ -40,7 +40,7 @@ function lookAtWrites(state: State): void {
 }
 
 /** If an operator ends the pause, the group state has none any more, and the request is the event. */
-function lookAtPause(state: State): void {
+function checkPause(state: State): void {
   const { lasting, record } = state;
   const isPaused = currentPause(state) !== null;
   if (lasting.isPaused && !isPaused && record.groupState?.pause !== null) emitEvent(state, { kind: 'pauseEnded' });

@@ -1,22 +1,31 @@
 import { isImpossible } from '../consensus/epoch-check.js';
 import type { MonitorId } from '../model/ids.js';
-import { virtualAddressNotes } from '../fencing/virtual-address-notes.js';
+import { virtualAddressNotes } from '../fencing/virtual-address.js';
 import { currentBackoff, isLossUnconfirmed } from '../detection/confirmation.js';
 import { currentFailure, isDrained, pauseNotice } from '../state/pause.js';
 import { lostSync, writeStop } from '../fencing/write-stop.js';
 import { maxLengthMs } from '../lease/lease-length.js';
-import { hasQuorum, isMember, liveVoters, mutedReason, ownRemoval, serversOf, votersOf } from '../members/members.js';
+import {
+  hasQuorum,
+  isMember,
+  liveVoters,
+  mutedReason,
+  ownRemoval,
+  serversOf,
+  votersOf,
+  voterCounts,
+} from '../members/members.js';
 import { removalOf } from '../members/membership.js';
-import { strangersOf } from '../members/strangers.js';
+import { unmanagedReplicasOf } from '../members/unmanaged-replicas.js';
 import { isTooLate, lateMs } from '../members/pace.js';
 import { viewsOf } from '../detection/verdict.js';
-import { witnessesNeeded } from '../model/quorum.js';
+import { peersNeededToRecover } from '../model/quorum.js';
 import { masterFence } from '../detection/witnesses.js';
 import { forcedTarget } from '../model/group-state.js';
 import type { State } from '../state/state.js';
 import { bestForcible } from '../detection/force.js';
 import {
-  betterOff,
+  healthierSuccessor,
   firstCandidates,
   isAnswering,
   isReachable,
@@ -26,8 +35,8 @@ import {
 } from '../detection/successor.js';
 import { healthOf } from '../state/server-health.js';
 import type { FirstStart, Note } from './note.js';
-import { voterCounts } from './voter-count.js';
-import { concernNotes } from './concerns.js';
+import type { View } from '../model/message.js';
+import type { Concern } from '../model/report.js';
 
 /** What the operator should know besides the table; empty when all is well. */
 export function notesOf(state: State): readonly Note[] {
@@ -39,7 +48,7 @@ export function notesOf(state: State): readonly Note[] {
     ...quorumNotes(state),
     ...writeNotes(state),
     ...syncNotes(state),
-    ...strangerNotes(state),
+    ...unmanagedReplicaNotes(state),
     ...monitorNotes(state),
     ...disputeNotes(state),
     ...startNotes(state),
@@ -88,7 +97,7 @@ function firstStartOf(state: State): FirstStart | null {
   if (state.record.groupState !== null) return null;
   return {
     monitor: state.config.self,
-    othersNeeded: witnessesNeeded(votersOf(state).length),
+    othersNeeded: peersNeededToRecover(votersOf(state).length),
     isAlone: liveVoters(state).length <= 1,
   };
 }
@@ -98,7 +107,7 @@ function writeNotes(state: State): readonly Note[] {
   const stop = writeStop(state);
   const master = state.record.groupState?.master;
   if (stop === null || master === undefined || (stop.cause === 'no-lease' && !hasQuorum(state))) return [];
-  return [{ kind: 'writesRefused', master, stop, successor: betterOff(state) }];
+  return [{ kind: 'writesRefused', master, stop, successor: healthierSuccessor(state) }];
 }
 
 function syncNotes(state: State): readonly Note[] {
@@ -109,8 +118,8 @@ function syncNotes(state: State): readonly Note[] {
     : [{ kind: 'syncLost', master, linked: lost.linked, needed: lost.needed }];
 }
 
-function strangerNotes(state: State): readonly Note[] {
-  const [master, replicas] = [state.record.groupState?.master, strangersOf(state)];
+function unmanagedReplicaNotes(state: State): readonly Note[] {
+  const [master, replicas] = [state.record.groupState?.master, unmanagedReplicasOf(state)];
   const isKnown = master !== undefined && isReachable(state, master);
   return isKnown && replicas.length > 0 ? [{ kind: 'unmanagedReplicas', master, replicas }] : [];
 }
@@ -214,4 +223,16 @@ function allAddressNotes(state: State): readonly Note[] {
   return liveVoters(state).flatMap((voter) =>
     voter === self ? virtualAddressNotes(state) : (state.peers.get(voter)?.heartbeat?.virtualAddressNotes ?? []),
   );
+}
+
+/** The concerns of a server, if the monitor still gets answers from it. */
+export function concernsIn({ concerns = [], isDown, evidence, fault }: View): readonly Concern[] {
+  const isOnlyFenced = evidence === 'fenced' || evidence === 'unfence-failed';
+  return (isDown && !isOnlyFenced) || fault !== null ? [] : concerns;
+}
+
+/** One note for each problem, however many servers and monitors report it. */
+export function concernNotes(views: readonly View[]): readonly Note[] {
+  const texts = views.flatMap(concernsIn).flatMap(({ text }) => text ?? []);
+  return [...new Set(texts)].toSorted().map((problem) => ({ kind: 'concern', problem }));
 }

@@ -2,13 +2,13 @@ import { hasQuorum, isPresent, localMonitorOf, needed, serversOf, usableVoters, 
 import type { MonitorId, ServerId } from '../model/ids.js';
 import type { Evidence, View } from '../model/message.js';
 import type { CopyProgress, Fault } from '../model/report.js';
-import { knownLack } from '../detection/force.js';
+import { knownLag } from '../detection/force.js';
 import { isDoubtful, isLost, viewsOf } from '../detection/verdict.js';
 import type { State } from '../state/state.js';
 import { lostSync, writeStop, type WriteStop } from '../fencing/write-stop.js';
 import { healthOf } from '../state/server-health.js';
 import { failedServer } from '../state/pause.js';
-import { concernsIn } from './concerns.js';
+import { concernsIn } from './notes.js';
 
 /**
  * The status of one server, as data. Monitors that have heard the same show the same status. `src/texts/status-text.ts`
@@ -102,7 +102,7 @@ function statusInGroupState(state: State, server: ServerId, view: View): PlainSt
 function unlinkedStatus(state: State, server: ServerId): PlainStatus {
   const { report } = healthOf(state, server);
   if (!state.isOdown || report?.upstream?.isSyncing !== false) return 'syncing';
-  if (report.hasData === false || knownLack(state, server) !== null) return 'linkDown';
+  if (report.hasData === false || knownLag(state, server) !== null) return 'linkDown';
   return 'unknownAge';
 }
 
@@ -114,11 +114,11 @@ function masterStatus(state: State, master: ServerId): PlainStatus {
   }
   if (failedServer(state) !== null) return 'takeover';
   if (lostSync(state, master) !== null) return 'syncLost';
-  return isLastStand(state, master) ? 'degraded' : 'ok';
+  return isDegraded(state, master) ? 'degraded' : 'ok';
 }
 
 /** Whether at most one of several replicas is healthy, or only just enough monitors are present. */
-function isLastStand(state: State, master: ServerId): boolean {
+function isDegraded(state: State, master: ServerId): boolean {
   const replicas = serversOf(state).filter((server) => server !== master);
   const healthy = replicas.filter((server) => isHealthy(state, server));
   const voters = votersOf(state).length;
@@ -137,7 +137,7 @@ function isHealthy(state: State, server: ServerId): boolean {
 function isTurning(state: State, { follows, isSyncing }: View): boolean {
   const { groupState } = state.record;
   if (groupState === null || isSyncing) return false;
-  const changedAtMs = Math.max(state.reignSinceMs, state.groupStateSinceMs);
+  const changedAtMs = Math.max(state.tenureSinceMs, state.groupStateSinceMs);
   const isNew = changedAtMs > state.startedAtMs && state.now - changedAtMs < TURNING_MS;
   return isNew && (follows === groupState.master || !groupState.order.includes(follows ?? groupState.master));
 }

@@ -2,7 +2,7 @@ import type { CoreConfig, Moment } from '../model/config.js';
 import type { ServerId } from '../model/ids.js';
 import type { Evidence } from '../model/message.js';
 import type { Fault, Position, ProbeResult, ServerReport } from '../model/report.js';
-import type { Streak } from './reign.js';
+import type { Streak } from './tenure.js';
 import { measured, type Recent } from './recent.js';
 
 /** What one monitor knows of one server from its own probes. Times are monotonic ms. */
@@ -92,7 +92,7 @@ export function newHealth(server: ServerId, now: number): ServerHealth {
 }
 
 /** What else the monitor knows when it judges a server. */
-export interface Standpoint {
+export interface HealthContext {
   /** The monitor shares the host with the server: a refusal is proof. */
   readonly isLocalMonitor: boolean;
   /** When the server's local monitor said that its process is gone; null when it does not say so. */
@@ -152,14 +152,14 @@ export function onProbed(health: ServerHealth, result: ProbeResult, now: number)
 }
 
 /** Brings `evidence` and `isDown` up to date; true when one of them changed. */
-export function judge(health: ServerHealth, from: Standpoint, at: Moment): boolean {
+export function evaluateHealth(health: ServerHealth, from: HealthContext, at: Moment): boolean {
   const isMismatched = from.isMaster && health.report?.role === 'replica';
   health.mismatchSinceMs = isMismatched ? (health.mismatchSinceMs ?? at.now) : null;
   // A monitor that cannot read the server's state any more cannot know whether it is still fenced.
   const isSeen = from.isMaster && health.fault === null;
   const isFenced = isSeen && health.report?.role === 'master' && health.report.isFenced === true;
   health.fencedSinceMs = isFenced && from.lease !== 'fresh' ? (health.fencedSinceMs ?? at.now) : null;
-  const { evidence, isDown } = weigh(health, from, at);
+  const { evidence, isDown } = verdictOf(health, from, at);
   if (evidence === health.evidence && isDown === health.isDown) return false;
   health.downSinceMs = isDown ? (health.downSinceMs ?? at.now) : null;
   health.evidence = evidence;
@@ -182,9 +182,9 @@ interface Verdict {
   readonly isDown: boolean;
 }
 
-function weigh(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
+function verdictOf(health: ServerHealth, from: HealthContext, at: Moment): Verdict {
   if (isProvenGone(health, from)) return { evidence: 'refused', isDown: true };
-  if (health.refusals > 0) return weighRefusal(health, from, at);
+  if (health.refusals > 0) return refusalVerdict(health, from, at);
   const unansweredMs = missingMs(health, at.now);
   if (unansweredMs > at.config.downAfterMs + from.usualMs) return { evidence: 'silent', isDown: true };
   if (unansweredMs > suspicionMs(at.config) + from.usualMs) {
@@ -209,11 +209,11 @@ function weigh(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
 }
 
 /** The local monitor's report counts only until the server answers this monitor again. */
-function isProvenGone(health: ServerHealth, from: Standpoint): boolean {
+function isProvenGone(health: ServerHealth, from: HealthContext): boolean {
   return from.provenGoneAtMs !== null && (health.answeredAtMs === null || health.answeredAtMs < from.provenGoneAtMs);
 }
 
-function weighRefusal(health: ServerHealth, from: Standpoint, at: Moment): Verdict {
+function refusalVerdict(health: ServerHealth, from: HealthContext, at: Moment): Verdict {
   const lastedMs = at.now - (health.refusedSinceMs ?? at.now);
   const isProof = from.isLocalMonitor || (health.refusals >= 2 && lastedMs >= at.periods.refusalGapMs);
   return { evidence: 'refused', isDown: isProof || missingMs(health, at.now) > at.config.downAfterMs + from.usualMs };

@@ -1,5 +1,5 @@
 import type { ServerId } from '../model/ids.js';
-import type { Streak } from './reign.js';
+import type { Streak } from './tenure.js';
 import type { State } from './state.js';
 
 /** A server that is well for this long has recovered, in ms. */
@@ -22,20 +22,20 @@ export function isRepeated(streak: Streak | null, sinceMs = Number.POSITIVE_INFI
 }
 
 /** Counts a crash of the master once, however many signs of it come. */
-export function noteCrash({ reign, now }: State): void {
-  if (!reign.isCrashed) reign.crashes = extended(reign.crashes, now);
-  reign.isCrashed = true;
-  reign.wellSinceMs = null;
-  reign.wholeSinceMs = null;
+export function noteCrash({ tenure, now }: State): void {
+  if (!tenure.isCrashed) tenure.crashes = extended(tenure.crashes, now);
+  tenure.isCrashed = true;
+  tenure.healthySinceMs = null;
+  tenure.replicatedSinceMs = null;
 }
 
 /** The masters that were lost one after the other, as long as no failover has helped. */
-export function recentLosses({ reign, record }: State): readonly ServerId[] {
-  return reign.hasServedWell ? [] : (record.groupState?.shortLived ?? []);
+export function recentLosses({ tenure, record }: State): readonly ServerId[] {
+  return tenure.hasProvenStable ? [] : (record.groupState?.shortLived ?? []);
 }
 
 /** Why the server on this host cannot be opened now, or could not for a long time lately; null if it could. */
-export function openFailureHere({ unopened, now, reign, guard }: State): string | null {
-  if (isRepeated(reign.openings) && guard.obstacle !== null) return guard.obstacle.reason;
+export function openFailureHere({ unopened, now, tenure, guard }: State): string | null {
+  if (isRepeated(tenure.openings) && guard.obstacle !== null) return guard.obstacle.reason;
   return unopened !== null && now - unopened.atMs < UNOPENED_MS ? unopened.reason : null;
 }

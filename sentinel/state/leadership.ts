@@ -23,9 +23,9 @@ export interface Looking {
   readonly cause: Cause;
   readonly sinceMs: number;
   /** When its turn comes; null while positions are missing. */
-  standAtMs: number | null;
+  campaignAtMs: number | null;
   /** Whether the operator was already told that no server can be promoted. */
-  hasDespaired: boolean;
+  hasReportedNoSuccessor: boolean;
 }
 
 /** Has asked for votes. */

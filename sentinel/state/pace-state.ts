@@ -29,7 +29,7 @@ export interface Pace {
    */
   failures: number;
   failedAtMs: number;
-  restUntilMs: number;
+  backoffUntilMs: number;
 }
 
 /** Nothing was measured yet: disks and network are taken to be fast. */
@@ -45,6 +45,6 @@ export function newPace(nowUnixMs: number): Pace {
     lateSinceMs: null,
     failures: 0,
     failedAtMs: 0,
-    restUntilMs: 0,
+    backoffUntilMs: 0,
   };
 }

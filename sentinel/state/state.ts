@@ -1,14 +1,14 @@
 import type { VirtualAddressHold } from './virtual-address-state.js';
-import type { AskedActions } from './asked-actions.js';
+import type { RemoteActions } from './remote-action-state.js';
 import type { EventData } from '../model/event.js';
 import type { CoreConfig, Periods } from '../model/config.js';
 import type { Leadership } from './leadership.js';
 import type { ServerHealth } from './detector.js';
 import type { Effect } from '../model/effect.js';
 import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
-import type { Reign } from './reign.js';
+import type { Tenure } from './tenure.js';
 import type { Guard } from './guard-state.js';
-import type { LeaseBook } from './lease-book.js';
+import type { LeaseState } from './lease-state.js';
 import type { Heartbeat, Message, VoteRequest } from '../model/message.js';
 import type { MuteCause } from '../model/outcome.js';
 import type { Pace } from './pace-state.js';
@@ -17,7 +17,6 @@ import type { Recent } from './recent.js';
 import type { Position } from '../model/report.js';
 import type { DurableRecord } from '../model/record.js';
 import type { Change } from '../model/request.js';
-import type { Divergence } from './divergence.js';
 import type { Version } from '../model/group-state.js';
 
 /** Everything that one monitor knows about one group. Plain data: it can be copied and compared. */
@@ -35,7 +34,7 @@ export interface State {
   /** The record that is on disk for certain: only this is promised to other monitors. */
   durable: DurableRecord;
   readonly pace: Pace;
-  readonly lease: LeaseBook;
+  readonly lease: LeaseState;
   /** The fence of the server on this host. */
   guard: Guard;
   /** Fencing tokens. `spent`: the latest group state that may be older than this run; null until known. `last`: 0 at first. */
@@ -85,14 +84,14 @@ export interface State {
    */
   votedHighWaterMark: { readonly highWaterMark: Position | null } | null;
   /** When this monitor learned of the present master; the start of this run if that master was in its group state already. */
-  reignSinceMs: number;
-  reign: Reign;
+  tenureSinceMs: number;
+  tenure: Tenure;
   /** Why the server on this host could not be opened for a long time, and when that was last tried; null if it could. */
   unopened: { readonly reason: string; readonly atMs: number } | null;
   /** The local monitor of each server, remembered because it is asked for many times in each step. */
-  readonly localMonitors: LocalMonitorBook;
+  readonly localMonitors: LocalMonitorCache;
   /** Monitors that an operator wants to add, and until when this monitor keeps a link to them for that. */
-  readonly guests: Map<MonitorId, number>;
+  readonly joining: Map<MonitorId, number>;
   /** Candidates that get their answer when a promise of this monitor has ended. */
   readonly waitingCandidates: Map<MonitorId, VoteRequest>;
   readonly connections: Connections;
@@ -101,7 +100,7 @@ export interface State {
   reset: { readonly lost: readonly MonitorId[]; readonly sinceMs: number } | null;
   readonly corrections: Map<ServerId, Correction>;
   /** What the local monitors of other servers were asked to do. */
-  readonly asked: AskedActions;
+  readonly asked: RemoteActions;
   /** Histories that this monitor keeps, or could not keep, before their servers follow the master. */
   readonly divergences: Map<ServerId, Divergence>;
   readonly random: Random;
@@ -109,7 +108,7 @@ export interface State {
 }
 
 /** The remembered answers of `localMonitorOf`. They are valid for this group state. */
-export interface LocalMonitorBook {
+export interface LocalMonitorCache {
   groupState: DurableRecord['groupState'];
   readonly byServer: Map<ServerId, MonitorId | null>;
   /** The server of which this monitor is the local monitor; null until that was looked up. */
@@ -163,14 +162,14 @@ export interface PendingRequest {
   /**
    * The request is judged by probes after this moment, which may be in the future; null once it is being carried out.
    */
-  weighedSinceMs: number | null;
+  evaluateAfterMs: number | null;
   /** For a removal from a synchronous group: the master's position, which the other replicas must reach first. */
   mark?: Position | null;
 }
 
 /** What `show/lasting-events.ts` saw at its last look. */
 interface Lasting {
-  lookedAtMs: number;
+  checkedAtMs: number;
   /** Since when the master refuses writes, and whether that was reported; null while it takes them. */
   refusal: { readonly server: ServerId; readonly sinceMs: number; isReported: boolean } | null;
   isPaused: boolean;
@@ -228,11 +227,23 @@ export function save(state: State, change: Partial<DurableRecord>): void {
   const longestLeaseMs = Math.max(state.record.longestLeaseMs, state.config.lease?.lengthMs ?? 0);
   state.record = { ...state.record, longestLeaseMs, ...change };
   if (state.muted !== null || state.isBlank) return;
-  writeDown(state);
+  persistRecord(state);
 }
 
 /** Asks for the whole record to be written to the disk. */
-export function writeDown({ pace, now, record, effects }: State): void {
+export function persistRecord({ pace, now, record, effects }: State): void {
   pace.writing = { record, sinceMs: pace.writing?.sinceMs ?? now };
   effects.push({ kind: 'persist', record });
+}
+
+/** What happened to writes that the master of the group state does not have. */
+export interface Divergence {
+  /** The server process that holds them: another process may hold something else. */
+  readonly instance: string;
+  readonly state: 'underway' | 'kept' | 'failed' | 'givenUp';
+  readonly sinceMs: number;
+  /** How much has been kept so far; null when that is unknown. */
+  readonly percent: number | null;
+  /** Why the lineage could not be kept; empty unless that failed. */
+  readonly reason: string;
 }

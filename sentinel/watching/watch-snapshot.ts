@@ -8,7 +8,7 @@ import { concernStatus, mostFrequent, type PlainStatus, type Status } from '../s
 import type { ServerHealth } from '../state/detector.js';
 import { claimants, isAgreedDown, isReached } from './merge.js';
 import { freshObservations, type HeardObservation, type Watch } from './watch-state.js';
-import { concernNotes } from '../show/concerns.js';
+import { concernNotes } from '../show/notes.js';
 
 /** A watched group in the same form as every other group. */
 export function watchSnapshot(known: Watch): GroupSnapshot {
@@ -152,8 +152,8 @@ function writeStop(watch: SeenWatch): WriteStop | null {
   const master = view.server;
   if (view.refusal !== 'few-replicas') return { cause: view.refusal };
   const linked = [...watch.serverHealth.values()].filter(({ report }) => report?.upstream?.isLinked === true).length;
-  const told = watch.serverHealth.get(master)?.report?.shortage ?? { linked, needed: linked + 1 };
-  return { cause: 'few-replicas', ...told };
+  const reported = watch.serverHealth.get(master)?.report?.shortage ?? { linked, needed: linked + 1 };
+  return { cause: 'few-replicas', ...reported };
 }
 
 function monitorSnapshot(watch: SeenWatch, monitor: MonitorId): MonitorSnapshot {

@@ -23,8 +23,8 @@ export interface Watch {
   /** The problems of the group that have been reported. */
   problems: readonly string[];
   /** What the peers were told last, and when. */
-  told: Observation | null;
-  toldAtMs: number;
+  reported: Observation | null;
+  reportedAtMs: number;
   effects: WatchEffect[];
 }
 
@@ -42,8 +42,8 @@ export interface WatchingPeer {
 }
 
 /** Time between two observations that say the same, in ms. */
-export const TELL_PERIOD_MS = 1000;
-const FRESH_MS = 3 * TELL_PERIOD_MS;
+export const BROADCAST_PERIOD_MS = 1000;
+const FRESH_MS = 3 * BROADCAST_PERIOD_MS;
 
 /** What one monitor sees, and the id of that monitor. */
 export interface HeardObservation extends Observation {

@@ -4,17 +4,17 @@ import { epoch, hostOf, type MonitorId, type ServerId } from '../model/ids.js';
 import type { Input } from '../model/input.js';
 import type { Message, Observation, View } from '../model/message.js';
 import type { ProbeResult } from '../model/report.js';
-import { forgetSilence, judge, newHealth, onProbed, type ServerHealth } from '../state/detector.js';
+import { forgetSilence, evaluateHealth, newHealth, onProbed, type ServerHealth } from '../state/detector.js';
 import { agreementOnDown, electedMaster, isAgreedDown } from './merge.js';
 import {
   freshObservations,
   ownObservation,
-  TELL_PERIOD_MS,
+  BROADCAST_PERIOD_MS,
   type Watch,
   type WatchConfig,
   type WatchEffect,
 } from './watch-state.js';
-import { concernsIn } from '../show/concerns.js';
+import { concernsIn } from '../show/notes.js';
 
 /** Begins to watch a group whose servers elect their master themselves. */
 export function createWatch(config: WatchConfig, now: number): Watch {
@@ -31,8 +31,8 @@ export function createWatch(config: WatchConfig, now: number): Watch {
     isDrained: false,
     changedUnixMs: new Map(config.servers.map((server) => [server, Math.round(now + config.unixOffsetMs)])),
     problems: [],
-    told: null,
-    toldAtMs: now,
+    reported: null,
+    reportedAtMs: now,
     effects: others.map((peer) => ({ kind: 'link', peer, isFormer: false })),
   };
 }
@@ -44,11 +44,11 @@ export function createWatch(config: WatchConfig, now: number): Watch {
 export function stepWatch(watch: Watch, input: Input | null, clock: WatchClock): readonly WatchEffect[] {
   passTime(watch, clock);
   if (input !== null) onInput(watch, input);
-  for (const health of watch.serverHealth.values()) judgeServer(watch, health);
+  for (const health of watch.serverHealth.values()) evaluateServer(watch, health);
   if (watch.config.isActiveActive !== true) findMaster(watch);
-  if (input?.kind === 'probed') tellProblems(watch);
+  if (input?.kind === 'probed') reportProblems(watch);
   for (const health of watch.serverHealth.values()) maybeProbe(watch, health);
-  maybeTell(watch);
+  maybeBroadcast(watch);
   const { effects } = watch;
   watch.effects = [];
   return effects;
@@ -58,12 +58,12 @@ export function stepWatch(watch: Watch, input: Input | null, clock: WatchClock):
 export type WatchClock = Pick<Watch, 'now' | 'unixOffsetMs'>;
 
 /** The latest moment for the next step. */
-export function watchDeadline({ now, periods, serverHealth, toldAtMs }: Watch): number {
+export function watchDeadline({ now, periods, serverHealth, reportedAtMs }: Watch): number {
   const probes = [...serverHealth.values()].flatMap(({ askedAtMs, nextProbeAtMs }) =>
     askedAtMs === null ? nextProbeAtMs : [],
   );
   // Half of the time that counts as a pause, so that a slightly late step does not count as one.
-  return Math.min(now + periods.tiltTriggerMs / 2, toldAtMs + TELL_PERIOD_MS, ...probes);
+  return Math.min(now + periods.tiltTriggerMs / 2, reportedAtMs + BROADCAST_PERIOD_MS, ...probes);
 }
 
 /** After a pause of this process, answers that were missing meanwhile do not count against the servers. */
@@ -87,7 +87,7 @@ function onInput(watch: Watch, input: Input): void {
       return onLink(watch, input.peer, input.kind === 'linked');
     case 'drained':
       watch.isDrained = input.isDrained;
-      watch.told = null;
+      watch.reported = null;
       return;
     case 'requested': {
       const outcome = { kind: 'onlyWatched', group: watch.config.group } as const;
@@ -117,7 +117,7 @@ function onLink(watch: Watch, monitor: MonitorId, isLinked: boolean): void {
   if (peer === undefined) return;
   peer.isLinked = isLinked;
   // A new peer has heard nothing yet.
-  if (isLinked) watch.told = null;
+  if (isLinked) watch.reported = null;
 }
 
 /** The sender's configuration may name other servers. */
@@ -129,10 +129,10 @@ function onMessage({ now, peers, serverHealth }: Watch, from: MonitorId, message
   peer.observation = { ...message, master, views: message.views.filter(({ server }) => serverHealth.has(server)) };
 }
 
-function judgeServer(watch: Watch, health: ServerHealth): void {
+function evaluateServer(watch: Watch, health: ServerHealth): void {
   const wasDown = health.isDown;
   const isLocalMonitor = hostOf(health.server) === hostOf(watch.config.self);
-  judge(health, { ...STANDPOINT, isLocalMonitor }, watch);
+  evaluateHealth(health, { ...HEALTH_CONTEXT, isLocalMonitor }, watch);
   if (health.isDown === wasDown) return;
   const { evidence, isDown, server } = health;
   watch.changedUnixMs.set(server, Math.round(watch.now + watch.unixOffsetMs));
@@ -143,7 +143,7 @@ function judgeServer(watch: Watch, health: ServerHealth): void {
 }
 
 /** Such a group has no group state, lease or fence, so only the answer of the server counts. */
-const STANDPOINT = {
+const HEALTH_CONTEXT = {
   provenGoneAtMs: null,
   isMaster: false,
   lease: 'none',
@@ -169,7 +169,7 @@ function findMaster(watch: Watch): void {
 }
 
 /** All monitors keep the list, and the first one reports its changes. */
-function tellProblems(watch: Watch): void {
+function reportProblems(watch: Watch): void {
   const observations = freshObservations(watch);
   const views = observations.flatMap((each) => each.views);
   const faults = views.flatMap(({ server, faultDetail }) => (faultDetail === null ? [] : `${server}: ${faultDetail}`));
@@ -184,24 +184,25 @@ function tellProblems(watch: Watch): void {
 function maybeProbe(watch: Watch, health: ServerHealth): void {
   if (health.askedAtMs !== null || watch.now < health.nextProbeAtMs) return;
   health.askedAtMs = watch.now;
-  const timeoutMs = Math.min(TIMEOUTS_MS.most, Math.max(TIMEOUTS_MS.least, watch.config.downAfterMs));
+  const timeoutMs = Math.min(TIMEOUTS_MS.max, Math.max(TIMEOUTS_MS.min, watch.config.downAfterMs));
   watch.effects.push({ kind: 'probe', server: health.server, depth: 'report', timeoutMs });
 }
 
-const TIMEOUTS_MS = { least: 300, most: 3000 };
+const TIMEOUTS_MS = { min: 300, max: 3000 };
 
-function maybeTell(watch: Watch): void {
+function maybeBroadcast(watch: Watch): void {
   const message = ownObservation(watch);
-  if (!isNews(watch.told, message) && watch.now - watch.toldAtMs < TELL_PERIOD_MS) return;
-  watch.told = message;
-  watch.toldAtMs = watch.now;
+  if (!isNews(watch.reported, message) && watch.now - watch.reportedAtMs < BROADCAST_PERIOD_MS) return;
+  watch.reported = message;
+  watch.reportedAtMs = watch.now;
   for (const [to, { isLinked }] of watch.peers) if (isLinked) watch.effects.push({ kind: 'send', to, message });
 }
 
 /** Whether the others should hear of it now. */
-function isNews(told: Observation | null, { master, views }: Observation): boolean {
-  if (told === null || told.master?.version !== master?.version || told.master?.server !== master?.server) return true;
-  return views.some((view, place) => NEWS.some((key) => view[key] !== told.views[place]?.[key]));
+function isNews(reported: Observation | null, { master, views }: Observation): boolean {
+  if (reported === null || reported.master?.version !== master?.version || reported.master?.server !== master?.server)
+    return true;
+  return views.some((view, index) => NEWS.some((key) => view[key] !== reported.views[index]?.[key]));
 }
 
 const NEWS: readonly (keyof View)[] = ['role', 'evidence', 'isDown', 'fault', 'refusal', 'follows', 'isLinked'];

@@ -63,10 +63,10 @@ describe('the documents', () => {
     expect(lines('ARCHITECTURE.md')).to.be.below(105);
   });
 
-  it('describe every file of the core in sentinel/README.md', () => {
+  it('list every folder of the core in sentinel/README.md', () => {
     const named = new Set(inlineCode(readText('sentinel/README.md')));
-    const files = listFiles('sentinel', '.ts').map((path) => path.replace('sentinel/', ''));
-    expect(files.filter((file) => !named.has(file))).to.deep.equal([]);
+    const entries = listFiles('sentinel', '.ts').map((path) => path.replace('sentinel/', '').replace(/\/.*/, '/'));
+    expect(entries.filter((entry) => !named.has(entry))).to.deep.equal([]);
   });
 
   it('list every folder of the shell in ARCHITECTURE.md', () => {

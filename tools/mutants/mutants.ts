@@ -63,7 +63,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'votes wait until an unfenceable master has stopped by itself',
     'lease/unfenceable.ts',
-    'return Math.max(silentSinceMs, state.reignSinceMs) + length.unfenceableMs;',
+    'return Math.max(silentSinceMs, state.tenureSinceMs) + length.unfenceableMs;',
     'return 0;',
   ),
   mutant(
@@ -125,15 +125,15 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a localMonitor fences its own master before it stands for another one',
     'fencing/guard.ts',
-    'return keptServer(state) !== master || isOutOfServiceHere(state);',
-    'return keptServer(state) !== master || master.length > 0;',
+    'return guardedServer(state) !== master || isOutOfServiceHere(state);',
+    'return guardedServer(state) !== master || master.length > 0;',
   ),
   mutant('the guard notices that its server was restarted', 'fencing/guard.ts', '  noteProcess(state, server);\n', ''),
   mutant(
     'a lease opens only a server that says that it is the master',
     'fencing/guard.ts',
-    "isMine && health.report?.role === 'master' && !isUseless",
-    'isMine && health.report !== null && !isUseless',
+    "isMine && health.report?.role === 'master' && !shouldAbandon",
+    'isMine && health.report !== null && !shouldAbandon',
   ),
   mutant(
     'silence during a pause does not count against a server',
@@ -174,8 +174,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a monitor without memory hears enough others before it votes',
     'consensus/memory.ts',
-    'witnessesNeeded(voters.length))) return;',
-    'Math.min(1, witnessesNeeded(voters.length)))) return;',
+    'peersNeededToRecover(voters.length))) return;',
+    'Math.min(1, peersNeededToRecover(voters.length)))) return;',
   ),
   mutant(
     'a monitor without memory promises what the others have promised',
@@ -186,8 +186,8 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a monitor that hears of promises that it has forgotten begins without memory',
     'consensus/memory.ts',
-    'if (told > record.promised && !state.isBlank)',
-    'if (told < 0 && !state.isBlank)',
+    'if (reported > record.promised && !state.isBlank)',
+    'if (reported < 0 && !state.isBlank)',
   ),
   mutant(
     'no groupState of a leader below the promised epoch is stored',
@@ -272,7 +272,7 @@ export const MUTANTS: readonly Mutant[] = [
   mutant(
     'a master that the others cannot reach gets no promise any more',
     'consensus/heartbeat.ts',
-    'groupState !== null && !isGivenUp(state, groupState.master)',
+    'groupState !== null && !isAbandoned(state, groupState.master)',
     'groupState !== null',
   ),
   mutant(

@@ -24,10 +24,10 @@ const { only, by, ...seeds } = new Command('npm run mutants --')
 const wanted = MUTANTS.filter(({ rule }) => only?.test(rule) ?? true);
 const tree = copyProject();
 const judges = [
-  { name: 'tests', least: wanted.length, noticed: 0, find: ({ file }: Mutant) => failedTest(tree, file) },
+  { name: 'tests', min: wanted.length, noticed: 0, find: ({ file }: Mutant) => failedTest(tree, file) },
   {
     name: 'seeds',
-    least: Math.min(NOTICED_BY_SEEDS, wanted.length),
+    min: Math.min(NOTICED_BY_SEEDS, wanted.length),
     noticed: 0,
     find: () => brokenSeed({ tree, ...seeds }),
   },
@@ -38,9 +38,9 @@ say(`${wanted.length} mutants; ${seeds.seeds} seeds from ${seeds.from} for each`
 const failed = by === 'seeds' ? null : failedTest(tree);
 if (failed !== null) throw new Error(`the core fails as it is: ${failed}`);
 for (const mutant of wanted) await tryMutant(mutant);
-for (const { name, noticed, least } of judges)
-  say(`the ${name} noticed ${noticed} of ${wanted.length}; ${least} are asked for`);
-process.exitCode = judges.every(({ noticed, least }) => noticed >= least) ? 0 : 1;
+for (const { name, noticed, min } of judges)
+  say(`the ${name} noticed ${noticed} of ${wanted.length}; ${min} are asked for`);
+process.exitCode = judges.every(({ noticed, min }) => noticed >= min) ? 0 : 1;
 
 /** The copy is removed when the process ends. */
 function copyProject(): string {

@@ -15,7 +15,7 @@ export const RULES: Readonly<Record<BreakableRule, string>> = {
   'release-address': 'a local monitor takes its virtual addresses away before its master can be replaced',
   'group-state-on-majority': 'the group state is on a majority of the disks before anybody is promoted',
   'latest-leader-acts': 'a monitor acts on its server for no leader of an epoch below the promised one',
-  highWaterMark: 'nobody is promoted who lacks more of the old master’s writes than is allowed',
+  'high-water-mark': 'nobody is promoted who lacks more of the old master’s writes than is allowed',
   'save-before-follow': 'a master that may hold more than its successor follows only when that is kept',
   'detach-witnesses': 'a witness stops acknowledging before its position is read',
   'data-quorum': 'a server leaves a synchronous group only when enough others have its writes',

@@ -171,7 +171,7 @@ function judge(choice: Choice): void {
     }
     if (excuse === null && isHeldSomewhere(site, highWaterMark, allowed))
       throw new Violation(
-        'highWaterMark',
+        'high-water-mark',
         `${host.monitor} chose ${target.id}, which lacks ${lost} bytes of ${groupState.master}`,
       );
     site.excuse(excuse ?? 'high-water mark/held-nowhere');

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { deadline, step, tick } from '../../../sentinel/core.js';
 import { diskMs } from '../../../sentinel/members/pace.js';
-import { writeDown } from '../../../sentinel/state/state.js';
+import { persistRecord } from '../../../sentinel/state/state.js';
 import { Lab, S, at, reportOf } from '../../kit/worlds/lab.js';
 import { inFailover, inMove } from '../../kit/worlds/leadership-lab.js';
 
@@ -71,7 +71,7 @@ describe('a pause of the monitor', () => {
 
   it('is not counted as time that the disk needed', () => {
     const lab = Lab.well();
-    writeDown(lab.state);
+    persistRecord(lab.state);
     tick(lab.state, lab.now + 20);
     tick(lab.state, lab.now + 60_000);
     expect(diskMs(lab.state)).to.equal(20);

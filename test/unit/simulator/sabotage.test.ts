@@ -40,7 +40,7 @@ const PROOFS: Readonly<Record<BreakableRule, Proof>> = {
   'group-state-on-majority': { shows: 'group-state-before-promotion', within: 20 },
   // With leases the next leader is seldom elected while a question is still on its way.
   'latest-leader-acts': { shows: 'late-action', within: 150, worlds: { isActedOnAtHome: true, hasLeases: false } },
-  highWaterMark: { shows: 'highWaterMark', within: 150, from: 131 },
+  'high-water-mark': { shows: 'high-water-mark', within: 150, from: 131 },
   'save-before-follow': { shows: 'kept-history', within: 60 },
   'detach-witnesses': { shows: 'lost-commit', within: 60, worlds: { isSynchronous: true } },
   'data-quorum': { shows: 'lost-commit', within: 30, worlds: { isSynchronous: true, hasMemberChanges: true } },

@@ -36,7 +36,13 @@ describe('the turn of a candidate', () => {
     const { state } = lab.hear(7, beatOf({ views }));
     const isTurnAfter = (ms: number): boolean => {
       const sinceMs = state.now - ms;
-      return isMyTurn(state, { state: 'looking', cause: 'failover', sinceMs, standAtMs: null, hasDespaired: false });
+      return isMyTurn(state, {
+        state: 'looking',
+        cause: 'failover',
+        sinceMs,
+        campaignAtMs: null,
+        hasReportedNoSuccessor: false,
+      });
     };
     expect([isTurnAfter(500), isTurnAfter(1000)]).to.deep.equal([false, true]);
   });

@@ -147,7 +147,7 @@ describe('an election', () => {
     for (const n of [5, 7]) lab.hear(n, voteOf({ epoch, isGranted: false, refusal: { kind: 'busy' } }));
     expect(lab.emitted()).to.include('electionLost');
     expect(lab.state.record.promised).to.equal(epoch);
-    expect(lab.state.pace.restUntilMs - lab.now).to.be.within(400, 550);
+    expect(lab.state.pace.backoffUntilMs - lab.now).to.be.within(400, 550);
   });
 
   it('is not repeated while the votes for another candidate are on their way to slow disks', () => {

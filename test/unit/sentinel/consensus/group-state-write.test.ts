@@ -189,11 +189,11 @@ describe('the highest known position of the master', () => {
     expect(lab.wanted('probe').map(({ server }) => server)).to.include(S(5));
   });
 
-  for (const [what, before, after, isKept] of rows) {
+  for (const [what, before, after, isGuarded] of rows) {
     it(what, () => {
       const lab = new Lab({ record: recordOf({ groupState: groupStateOf(before), highWaterMark }) });
       lab.hear(7, { kind: 'groupState', groupState: groupStateOf({ epoch: E(2), ...after }) });
-      expect(lab.state.record.highWaterMark).to.equal(isKept ? highWaterMark : null);
+      expect(lab.state.record.highWaterMark).to.equal(isGuarded ? highWaterMark : null);
     });
   }
 });

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { isGivenUp, loneWitness } from '../../../../sentinel/detection/reach.js';
+import { isAbandoned, soleObserver } from '../../../../sentinel/detection/reach.js';
 import { Lab, M, S, beatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 const OUT_OF_REACH = { isDown: true, evidence: 'silent' } as const;
@@ -14,7 +14,7 @@ function lonely(): Lab {
 describe('a master that a majority cannot reach', () => {
   it('is given up, and its local monitor is the only one that still finds it well', () => {
     const { state } = lonely();
-    expect([isGivenUp(state, S(5)), loneWitness(state, S(5))]).to.deep.equal([true, M(5)]);
+    expect([isAbandoned(state, S(5)), soleObserver(state, S(5))]).to.deep.equal([true, M(5)]);
   });
 
   it('gets no promise of a lease any more, although its local monitor asks for one', () => {
@@ -31,19 +31,19 @@ describe('a master that a majority cannot reach', () => {
   it('stays where each monitor reaches only the server of its own host: another master would be no better', () => {
     const only = (n: number) => [master, ...[6, 7].map((each) => viewOf(S(each), each === n ? {} : OUT_OF_REACH))];
     const lab = lonely().see(6, { kind: 'refused' }).see(7, { kind: 'refused' });
-    expect(isGivenUp(lab.meet({ views: only(6) }, { views: only(7) }).state, S(5))).to.equal(false);
+    expect(isAbandoned(lab.meet({ views: only(6) }, { views: only(7) }).state, S(5))).to.equal(false);
   });
 
   it('stays if no replica could be promoted: its own local monitor may have blocked it, and must open it again', () => {
     const lab = lonely();
     for (const n of [6, 7]) lab.see(n, reportOf('replica', { isUnpromotable: true }));
-    expect(isGivenUp(lab.state, S(5))).to.equal(false);
+    expect(isAbandoned(lab.state, S(5))).to.equal(false);
   });
 
   it('may be found again by a monitor whose link has just come back', () => {
     const lab = lonely().feed({ kind: 'unlinked', peer: M(7), isClosed: false });
     const views = [master, viewOf(S(6)), viewOf(S(7))];
     const { state } = lab.meet({ views }, { views });
-    expect([isGivenUp(state, S(5)), loneWitness(state, S(5))]).to.deep.equal([true, null]);
+    expect([isAbandoned(state, S(5)), soleObserver(state, S(5))]).to.deep.equal([true, null]);
   });
 });

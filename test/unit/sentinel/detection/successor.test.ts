@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { betterOff, successors } from '../../../../sentinel/detection/successor.js';
+import { healthierSuccessor, successors } from '../../../../sentinel/detection/successor.js';
 import { Lab, M, S, at, beatOf, reportOf, viewOf } from '../../../kit/worlds/lab.js';
 
 /** Monitor 6 when host 5 is lost and monitor 7 does not reach server 6, which has more data than server 7. */
@@ -26,7 +26,7 @@ describe('the successor of a lost master', () => {
 describe('the server that relieves a master', () => {
   it('is not one whose own monitor cannot keep up', () => {
     const { state } = Lab.well({ self: 5 });
-    expect(betterOff(state)).to.equal(S(6));
-    expect(betterOff(Lab.well({ self: 5 }).meet({ lateMs: 100 }).state)).to.equal(S(7));
+    expect(healthierSuccessor(state)).to.equal(S(6));
+    expect(healthierSuccessor(Lab.well({ self: 5 }).meet({ lateMs: 100 }).state)).to.equal(S(7));
   });
 });

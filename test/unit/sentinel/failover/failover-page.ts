@@ -2,7 +2,7 @@ import { TRANSITIONS, type Transition } from '../../../../sentinel/failover/tran
 
 /** The page docs/internals/failover.md, made from the transition table. */
 export function failoverPage(): string {
-  return [HEAD, diagram(), GROUP_STATE_HEAD, ...TRANSITIONS.map(groupStateRow), ''].join('\n');
+  return [HEAD, diagram(), TABLE_HEAD, ...TRANSITIONS.map(tableRow), ''].join('\n');
 }
 
 const HEAD = `# A failover, state by state
@@ -20,7 +20,7 @@ in \`sentinel/failover/transitions.ts\`. If a state has no row for an event, the
   It leads from every state with an epoch to \`idle\`. The diagram leaves these arrows out; the table below has them.
 `;
 
-const GROUP_STATE_HEAD = '\n| from | on | to | why |\n| --- | --- | --- | --- |';
+const TABLE_HEAD = '\n| from | on | to | why |\n| --- | --- | --- | --- |';
 
 function diagram(): string {
   const arrows = TRANSITIONS.filter(({ on }) => on !== 'deposed').flatMap(arrowsOf);
@@ -31,6 +31,6 @@ function arrowsOf({ from, on, to }: Transition): readonly string[] {
   return to.map((state) => `  ${from} --> ${state}: ${on}`);
 }
 
-function groupStateRow({ from, on, to, why }: Transition): string {
+function tableRow({ from, on, to, why }: Transition): string {
   return `| \`${from}\` | \`${on}\` | ${to.map((state) => `\`${state}\``).join(', ')} | ${why} |`;
 }

@@ -3,7 +3,7 @@ import {
   actionTimeoutMs,
   highWaterMarkPeriodMs,
   noteSuccess,
-  restAfterFailure,
+  backOffAfterFailure,
 } from '../../../../sentinel/members/pace.js';
 import { healthOf } from '../../../../sentinel/state/server-health.js';
 import { E, Lab, M, S, beatOf } from '../../../kit/worlds/lab.js';
@@ -12,8 +12,8 @@ describe('the pace of a monitor', () => {
   it('is slower after each failed attempt to lead, up to a limit, and as quick as before after a success', () => {
     const lab = Lab.well();
     const failed = (): number => {
-      restAfterFailure(lab.state, 100);
-      return lab.state.pace.restUntilMs - lab.now;
+      backOffAfterFailure(lab.state, 100);
+      return lab.state.pace.backoffUntilMs - lab.now;
     };
     expect(Array.from({ length: 8 }, failed)).to.deep.equal([100, 200, 400, 800, 1600, 3200, 3200, 3200]);
     noteSuccess(lab.state);

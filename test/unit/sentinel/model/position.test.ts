@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { borneOut, completed, furthest, lagBehind, reachIn } from '../../../../sentinel/model/position.js';
+import { confirmedPosition, completed, furthest, lagBehind, reachIn } from '../../../../sentinel/model/position.js';
 import { MAX_ANCESTORS } from '../../../../sentinel/model/report.js';
 import { at } from '../../../kit/worlds/lab.js';
 
@@ -75,10 +75,10 @@ describe('position', () => {
   });
 
   it('is confirmed when it is not far ahead of the one before, or cannot be compared with it', () => {
-    expect(borneOut(at(100), at(150), 50)).to.deep.equal(at(150));
-    expect(borneOut(at(100), at(151), 50)).to.deep.equal(at(100));
-    expect(borneOut(at(900), at(150), 50), 'the one before was wrong').to.deep.equal(at(150));
-    expect(borneOut(null, at(900), 50)).to.deep.equal(at(900));
-    expect(borneOut(at(100, 'x'), at(900), 50)).to.deep.equal(at(900));
+    expect(confirmedPosition(at(100), at(150), 50)).to.deep.equal(at(150));
+    expect(confirmedPosition(at(100), at(151), 50)).to.deep.equal(at(100));
+    expect(confirmedPosition(at(900), at(150), 50), 'the one before was wrong').to.deep.equal(at(150));
+    expect(confirmedPosition(null, at(900), 50)).to.deep.equal(at(900));
+    expect(confirmedPosition(at(100, 'x'), at(900), 50)).to.deep.equal(at(900));
   });
 });

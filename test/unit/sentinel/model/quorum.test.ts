@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { majorityOf, votesNeeded, witnessesNeeded } from '../../../../sentinel/model/quorum.js';
+import { majorityOf, votesNeeded, peersNeededToRecover } from '../../../../sentinel/model/quorum.js';
 
 describe('quorum', () => {
   const majorities = [1, 2, 2, 3, 3, 4, 4, 5, 5];
@@ -34,13 +34,13 @@ describe('quorum', () => {
     for (let voters = 2; voters <= 5; voters++) {
       const others = subsets(voters - 1);
       const companions = others.filter((set) => sizeOf(set) === majorityOf(voters) - 1);
-      const witnesses = others.filter((set) => sizeOf(set) === witnessesNeeded(voters));
+      const witnesses = others.filter((set) => sizeOf(set) === peersNeededToRecover(voters));
       for (const a of companions) for (const b of witnesses) expect(a & b, `${voters}: ${a} ${b}`).not.to.equal(0);
     }
   });
 
   it('a single monitor needs to hear no other', () => {
-    expect(witnessesNeeded(1)).to.equal(0);
+    expect(peersNeededToRecover(1)).to.equal(0);
   });
 });
 

@@ -59,15 +59,15 @@ describe('keeping the history of a returning server', () => {
     ['that follows a stranger, and is ahead', strayed(at(1001)), true],
     ['that follows a stranger and has its history', strayed(at(5000, 'other')), false],
   ];
-  for (const [what, report, isKept] of positions) {
-    it(`a server ${what} ${isKept ? 'follows only when its history is kept' : 'follows at once'}`, () => {
+  for (const [what, report, isGuarded] of positions) {
+    it(`a server ${what} ${isGuarded ? 'follows only when its history is kept' : 'follows at once'}`, () => {
       const lab = comeback(report);
-      expect(lab.wanted('saveDivergedWrites')).to.have.length(isKept ? 1 : 0);
-      expect(lab.wanted('follow')).to.have.length(isKept ? 0 : 1);
+      expect(lab.wanted('saveDivergedWrites')).to.have.length(isGuarded ? 1 : 0);
+      expect(lab.wanted('follow')).to.have.length(isGuarded ? 0 : 1);
     });
   }
 
-  for (const [what, offset, isKept] of [
+  for (const [what, offset, isGuarded] of [
     ['has no more writes', 900, false],
     ['has more writes', 1001, true],
   ] as const) {
@@ -84,8 +84,8 @@ describe('keeping the history of a returning server', () => {
         .passWell(10)
         .see(6, returned(at(offset)))
         .passWell(1200);
-      expect(lab.wanted('saveDivergedWrites')).to.have.length(isKept ? 1 : 0);
-      expect(lab.wanted('follow')).to.have.length(isKept ? 0 : 1);
+      expect(lab.wanted('saveDivergedWrites')).to.have.length(isGuarded ? 1 : 0);
+      expect(lab.wanted('follow')).to.have.length(isGuarded ? 0 : 1);
     });
   }
 

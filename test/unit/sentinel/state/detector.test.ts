@@ -2,19 +2,19 @@ import { expect } from 'chai';
 import { periodsOf, smallGroup, type CoreConfig } from '../../../../sentinel/model/config.js';
 import {
   forgetSilence,
-  judge,
+  evaluateHealth,
   missingMs,
   newHealth,
   onProbed,
   suspicionMs,
   type ServerHealth,
-  type Standpoint,
+  type HealthContext,
 } from '../../../../sentinel/state/detector.js';
 import type { ProbeResult } from '../../../../sentinel/model/report.js';
 import { M, S, reportOf } from '../../../kit/worlds/lab.js';
 
 const config: CoreConfig = smallGroup({ self: M(6), servers: [S(5)], voters: [M(5), M(6), M(7)] });
-const far: Standpoint = {
+const far: HealthContext = {
   isLocalMonitor: false,
   provenGoneAtMs: null,
   isMaster: true,
@@ -23,11 +23,11 @@ const far: Standpoint = {
   firstLeaseMs: 0,
   hasLostData: false,
 };
-const slowDisks: Standpoint = { ...far, firstLeaseMs: 3000 };
-const near: Standpoint = { ...far, isLocalMonitor: true };
-const replica: Standpoint = { ...far, isMaster: false };
-const lost: Standpoint = { ...far, hasLostData: true };
-const proven: Standpoint = { ...far, provenGoneAtMs: 50 };
+const slowDisks: HealthContext = { ...far, firstLeaseMs: 3000 };
+const near: HealthContext = { ...far, isLocalMonitor: true };
+const replica: HealthContext = { ...far, isMaster: false };
+const lost: HealthContext = { ...far, hasLostData: true };
+const proven: HealthContext = { ...far, provenGoneAtMs: 50 };
 
 const ANSWERS: Readonly<Record<string, ProbeResult>> = {
   refused: { kind: 'refused' },
@@ -40,7 +40,7 @@ const ANSWERS: Readonly<Record<string, ProbeResult>> = {
 };
 
 describe('detector', () => {
-  const rows: readonly [string, Standpoint, string, string | null, boolean][] = [
+  const rows: readonly [string, HealthContext, string, string | null, boolean][] = [
     ['a server that answers is not suspect', far, '0? 1:master 900', null, false],
     ['the local monitor’s refusal is proof at once', near, '0? 1:refused', 'refused', true],
     ['one refusal by a server on another host is no proof', far, '0? 1:refused 500', 'refused', false],
@@ -104,13 +104,13 @@ describe('detector', () => {
   it('says when something changed, and only then', () => {
     const health = newHealth(S(5), 0);
     const moment = (now: number) => ({ config, periods: periodsOf(config), now });
-    expect(judge(health, near, moment(0))).to.equal(false);
+    expect(evaluateHealth(health, near, moment(0))).to.equal(false);
     onProbed(health, { kind: 'refused' }, 1);
-    expect(judge(health, near, moment(1))).to.equal(true);
+    expect(evaluateHealth(health, near, moment(1))).to.equal(true);
     expect(health.downSinceMs).to.equal(1);
-    expect(judge(health, near, moment(2))).to.equal(false);
+    expect(evaluateHealth(health, near, moment(2))).to.equal(false);
     onProbed(health, reportOf('master'), 3);
-    expect(judge(health, near, moment(3))).to.equal(true);
+    expect(evaluateHealth(health, near, moment(3))).to.equal(true);
     expect(health.downSinceMs).to.equal(null);
   });
 
@@ -119,7 +119,7 @@ describe('detector', () => {
     forgetSilence(health, 5000);
     expect(missingMs(health, 5000)).to.equal(0);
     expect(health.nextProbeAtMs).to.equal(5000);
-    judge(health, far, { config, periods: periodsOf(config), now: 5050 });
+    evaluateHealth(health, far, { config, periods: periodsOf(config), now: 5050 });
     expect(health.evidence).to.equal(null);
   });
 
@@ -136,14 +136,14 @@ describe('detector', () => {
 });
 
 /** `0?` is a probe sent at 0 ms, `1:refused` an answer at 1 ms, `900` a moment at which the server is judged. */
-function watch(from: Standpoint, steps: string): ServerHealth {
+function watch(from: HealthContext, steps: string): ServerHealth {
   const health = newHealth(S(5), 0);
   for (const [, time, mark, answer] of steps.matchAll(/(\d+)([?:]?)(\w*)/g)) {
     const now = Number(time);
     if (mark === '?') health.askedAtMs = now;
     const result = ANSWERS[answer ?? ''];
     if (result !== undefined) onProbed(health, result, now);
-    judge(health, from, { config, periods: periodsOf(config), now });
+    evaluateHealth(health, from, { config, periods: periodsOf(config), now });
   }
   return health;
 }

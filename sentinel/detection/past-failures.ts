@@ -32,7 +32,7 @@ export function openFailureOf(state: State, server: ServerId): string | null {
  */
 export function localVerdict(state: State, master: ServerId): Evidence | null {
   const localMonitor = localMonitorOf(state, master);
-  const { givenUp } = state.reign;
+  const { givenUp } = state.tenure;
   if (localMonitor === null) return null;
   if (localMonitor === state.config.self) {
     return givenUp !== null && state.now - givenUp.atMs < Math.max(2000, state.config.downAfterMs)

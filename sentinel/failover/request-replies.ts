@@ -9,12 +9,12 @@ import { masterAfter } from './underway.js';
 
 /** How long an operator waits at most for an answer, in ms. A move needs some agreements, and the time to catch up. */
 export function requestTimeoutMs(state: State): number {
-  const { least, most } = REQUEST_TIMEOUTS_MS;
-  return Math.min(most, Math.max(least, 2 * state.config.switchoverTimeoutMs + 8 * agreementMs(state)));
+  const { min, max } = REQUEST_TIMEOUTS_MS;
+  return Math.min(max, Math.max(min, 2 * state.config.switchoverTimeoutMs + 8 * agreementMs(state)));
 }
 
 /** `ts` gives up after a minute. */
-const REQUEST_TIMEOUTS_MS = { least: 10_000, most: 50_000 };
+const REQUEST_TIMEOUTS_MS = { min: 10_000, max: 50_000 };
 
 /** Answers the operator, here or through the monitor that handed the request over. */
 export function answer(state: State, id: string, from: MonitorId | null, outcome: Outcome): void {
@@ -25,7 +25,7 @@ export function answer(state: State, id: string, from: MonitorId | null, outcome
 
 /** Whether the request is being carried out here, by the task that is under way. */
 export function isUnderway(request: PendingRequest): boolean {
-  return request.to === null && request.weighedSinceMs === null;
+  return request.to === null && request.evaluateAfterMs === null;
 }
 
 /** Answers all requests that are being carried out here. */
@@ -36,7 +36,7 @@ export function endRequests(state: State, outcome: Outcome): void {
 /** Voters are bound by a promise for `waitMs`. The requests are judged again when it has ended. */
 export function postponeRequests(state: State, waitMs: number): void {
   for (const request of state.requests.values()) {
-    if (isUnderway(request)) request.weighedSinceMs = state.now + waitMs;
+    if (isUnderway(request)) request.evaluateAfterMs = state.now + waitMs;
   }
 }
 

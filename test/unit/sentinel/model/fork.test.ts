@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { forkOf, type Fork } from '../../../../sentinel/repair/fork.js';
+import { forkOf, type Fork } from '../../../../sentinel/model/position.js';
 import type { Ancestor, Position } from '../../../../sentinel/model/report.js';
 import { at } from '../../../kit/worlds/lab.js';
 

@@ -1,12 +1,30 @@
-import { isVirtualAddressFree } from './virtual-address-free.js';
+import { isLocalServer } from '../members/members.js';
+import { isRuleOn } from '../model/switchable-rules.js';
+import { emit, emitEvent, type State } from '../state/state.js';
 import { newVirtualAddressHold, type VirtualAddressHold } from '../state/virtual-address-state.js';
 import type { Action } from '../model/action.js';
 import type { VirtualAddressResult } from '../model/input.js';
 import { holdsLease, isRegaining, leaseEndMs } from '../lease/lease.js';
-import { isKeptHere } from '../members/members.js';
 import type { Position } from '../model/report.js';
-import { isRuleOn } from '../model/switchable-rules.js';
-import { emit, emitEvent, type State } from '../state/state.js';
+import { hostOf } from '../model/ids.js';
+import type { VirtualAddressNote } from '../model/message.js';
+
+/** Whether this host has none of the virtual addresses: only then may another host have them. */
+export function isVirtualAddressFree(state: State): boolean {
+  return state.virtualAddress.state === 'free' || !isRuleOn(state.config, 'release-address');
+}
+
+/**
+ * Whether a request moves the virtual addresses away from another host. The monitor there keeps them until its lease
+ * ends, and may not hear of the move. So the move needs the votes of a majority whose promises to that monitor have
+ * ended.
+ */
+export function movesRemoteVirtualAddress(state: State, request: string): boolean {
+  const master = state.record.groupState?.master;
+  const change = state.requests.get(request)?.change;
+  if (!state.config.hasVirtualAddress || master === undefined || isLocalServer(state, master)) return false;
+  return change?.kind === 'failover' || (change?.kind === 'order' && change.order[0] !== master);
+}
 
 /** Time from a failed release to the next attempt, in ms. */
 const RELEASE_RETRY_MS = 50;
@@ -15,7 +33,7 @@ const RELEASE_RETRY_MS = 50;
  * Keeps the virtual addresses on the host where the master takes writes, and nowhere else. The local monitor claims them when
  * its server is open, extends the claim with its lease, and removes them before another host can have them.
  */
-export function tendVirtualAddress(state: State): void {
+export function reconcileVirtualAddress(state: State): void {
   if (!state.config.hasVirtualAddress) return;
   noteExpected(state);
   const { virtualAddress: address } = state;
@@ -30,7 +48,7 @@ export function tendVirtualAddress(state: State): void {
 /** Tells the shell once to prepare when a server of this host is to become the master or is being opened. */
 function noteExpected(state: State): void {
   const { groupState } = state.record;
-  const isTarget = groupState !== null && groupState.target !== null && isKeptHere(state, groupState.target);
+  const isTarget = groupState !== null && groupState.target !== null && isLocalServer(state, groupState.target);
   const isExpected = isTarget || state.guard.state === 'opening';
   if (isExpected === state.virtualAddress.isExpected) return;
   state.virtualAddress = { ...state.virtualAddress, isExpected };
@@ -61,8 +79,8 @@ export function onAddressed(
  */
 export function waitsForVirtualAddress(state: State, action: Action): boolean {
   const { leadership } = state;
-  const isMove = leadership.state === 'promoting' && leadership.task.kind === 'switchover';
-  return action === 'promote' && isMove && !isVirtualAddressFree(state);
+  const isSwitchover = leadership.state === 'promoting' && leadership.task.kind === 'switchover';
+  return action === 'promote' && isSwitchover && !isVirtualAddressFree(state);
 }
 
 /** The successor is promoted, but the group state must not name it as master yet. */
@@ -126,4 +144,41 @@ function noteProblem(state: State, reason: string): void {
 
 function become(state: State, change: Partial<VirtualAddressHold> & Pick<VirtualAddressHold, 'state'>): void {
   state.virtualAddress = { ...state.virtualAddress, ...change, sinceMs: state.now };
+}
+
+/** Notes that another machine or program has interfered with an address of this group. */
+export function onVirtualAddressIncident(state: State, { kind, text }: AddressIncident): void {
+  state.virtualAddress = { ...state.virtualAddress, incident: { text, atMs: state.now } };
+  state.isHeartbeatDue = true;
+  emitEvent(state, { kind, text });
+}
+
+/** Another machine has the address, or the address was wrong and has been repaired. */
+interface AddressIncident {
+  readonly kind: 'addressConflict' | 'addressRepaired';
+  readonly text: string;
+}
+
+/** Notes a problem on this host that would make the addresses useless here; null when it is over. */
+export function onVirtualAddressWarning(state: State, text: string | null): void {
+  if (state.virtualAddress.doubt === text) return;
+  state.virtualAddress = { ...state.virtualAddress, doubt: text };
+  state.isHeartbeatDue = true;
+  emitEvent(state, text === null ? { kind: 'addressWarningCleared' } : { kind: 'addressWarning', text });
+}
+
+/** How long an incident is shown, in ms. */
+const INCIDENT_MS = 60_000;
+
+/** What is wrong with the addresses on this host, for all group states. */
+export function virtualAddressNotes(state: State): readonly VirtualAddressNote[] {
+  const { incident, doubt, problem } = state.virtualAddress;
+  const host = hostOf(state.config.self);
+  const notes: VirtualAddressNote[] = [];
+  if (problem !== null) notes.push({ kind: 'virtualAddressProblem', host, reason: problem });
+  if (doubt !== null && doubt !== problem) notes.push({ kind: 'virtualAddressWarning', host, reason: doubt });
+  if (incident !== null && state.now - incident.atMs < INCIDENT_MS) {
+    notes.push({ kind: 'virtualAddressIncident', host, reason: incident.text });
+  }
+  return notes;
 }

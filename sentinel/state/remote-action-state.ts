@@ -3,17 +3,17 @@ import type { Epoch, MonitorId, ServerId } from '../model/ids.js';
 import type { Message } from '../model/message.js';
 
 /** The actions that this monitor asks the local monitors of other servers to do, and those that it is asked for. */
-export interface AskedActions {
+export interface RemoteActions {
   /** Number of the latest request. */
   seq: number;
   /** The requests without an answer, by their number. */
-  readonly open: Map<number, OpenQuestion>;
+  readonly open: Map<number, PendingAction>;
   /** The latest request of each leader to this monitor, with its reply; that is null while the action runs. */
   readonly received: Map<MonitorId, { readonly epoch: Epoch; readonly seq: number; reply: Message | null }>;
 }
 
 /** An action whose end is not known yet. */
-export interface OpenQuestion {
+export interface PendingAction {
   readonly action: Action;
   readonly server: ServerId;
   /** The epoch that this monitor led when it asked; null when it led none. */
@@ -27,6 +27,6 @@ export interface OpenQuestion {
 }
 
 /** No action was asked for. */
-export function newAskedActions(): AskedActions {
+export function newRemoteActions(): RemoteActions {
   return { seq: 0, open: new Map(), received: new Map() };
 }

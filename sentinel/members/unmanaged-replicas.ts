@@ -8,7 +8,7 @@ import { minReplicas, ownRemoval, serversOf } from './members.js';
  * The replicas that the master counts as healthy, but that are no members. A member that announces another address looks
  * the same. So for each linked member that the master does not name, one unknown address is left out.
  */
-export function strangersOf(state: State): readonly ServerId[] {
+export function unmanagedReplicasOf(state: State): readonly ServerId[] {
   const master = state.record.groupState?.master;
   if (master === undefined || state.config.lease === null) return [];
   const servers = serversOf(state);
@@ -24,8 +24,8 @@ export function strangersOf(state: State): readonly ServerId[] {
 
 /** How many healthy replicas the master must require, so that `minReplicas` of them are members. */
 export function requiredReplicas(state: State): number {
-  const least = minReplicas(state);
-  return least === 0 ? 0 : least + strangersOf(state).length;
+  const min = minReplicas(state);
+  return min === 0 ? 0 : min + unmanagedReplicasOf(state).length;
 }
 
 /** Whether this is the server of this removed host, and still follows a member. */

@@ -7,24 +7,24 @@ import { healthOf } from '../state/server-health.js';
 import { emitEvent, type State } from '../state/state.js';
 
 /** Whether clients can write to the master of the group state, as far as this monitor knows. */
-export function isMasterOpen(state: State): boolean {
+export function isMasterWritable(state: State): boolean {
   const { groupState } = state.record;
   if (groupState === null || state.config.lease === null) return true;
   const localMonitor = localMonitorOf(state, groupState.master);
   if (localMonitor === null || !isPresent(state, localMonitor))
-    return saysMaster(state, groupState.master, { isFenced: false });
-  return isOpenBy(state, localMonitor, groupState) && hasReplicas(state, groupState);
+    return reportsMaster(state, groupState.master, { isFenced: false });
+  return isUnfencedBy(state, localMonitor, groupState) && hasReplicas(state, groupState);
 }
 
 /** Whether the local monitor of the master is present, and is still to open it. */
-export function isLocalMonitorOpening(state: State): boolean {
+export function isLocalMonitorUnfencing(state: State): boolean {
   const { groupState } = state.record;
   const localMonitor = groupState === null ? null : localMonitorOf(state, groupState.master);
   return (
     groupState !== null &&
     localMonitor !== null &&
     isPresent(state, localMonitor) &&
-    !isOpenBy(state, localMonitor, groupState)
+    !isUnfencedBy(state, localMonitor, groupState)
   );
 }
 
@@ -33,31 +33,31 @@ export function isLeftFenced(state: State): boolean {
   const { groupState } = state.record;
   return (
     groupState !== null &&
-    saysMaster(state, groupState.master, { isFenced: true }) &&
+    reportsMaster(state, groupState.master, { isFenced: true }) &&
     isLocalMonitorGone(state, groupState.master)
   );
 }
 
-function saysMaster(state: State, server: ServerId, { isFenced }: { isFenced: boolean }): boolean {
+function reportsMaster(state: State, server: ServerId, { isFenced }: { isFenced: boolean }): boolean {
   const { report } = healthOf(state, server);
   return report?.role === 'master' && (report.isFenced === true) === isFenced;
 }
 
 /** How long clients are kept from a new master that takes no writes yet, in ms. */
-export const TELL_TIMEOUT_MS = 1000;
+export const ANNOUNCE_TIMEOUT_MS = 1000;
 
-/** Sends clients to the new master when it takes writes, or after `TELL_TIMEOUT_MS`. */
-export function maybeTellSwitch(state: State): void {
+/** Sends clients to the new master when it takes writes, or after `ANNOUNCE_TIMEOUT_MS`. */
+export function maybeAnnounceMaster(state: State): void {
   const { unreportedSwitch } = state;
   const master = state.record.groupState?.master;
   if (unreportedSwitch === null || master === undefined) return;
-  if (!isMasterOpen(state) && state.now - unreportedSwitch.sinceMs < TELL_TIMEOUT_MS) return;
+  if (!isMasterWritable(state) && state.now - unreportedSwitch.sinceMs < ANNOUNCE_TIMEOUT_MS) return;
   state.unreportedSwitch = null;
   if (unreportedSwitch.from === master) return;
   emitEvent(state, { kind: 'masterChanged', former: unreportedSwitch.from, master }, unreportedSwitch.version);
 }
 
-function isOpenBy(state: State, localMonitor: MonitorId, groupState: GroupState): boolean {
+function isUnfencedBy(state: State, localMonitor: MonitorId, groupState: GroupState): boolean {
   if (localMonitor === state.config.self) return state.guard.state === 'open';
   const beat = state.peers.get(localMonitor)?.heartbeat;
   return (

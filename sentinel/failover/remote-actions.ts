@@ -1,7 +1,7 @@
 import { isImpossible } from '../consensus/epoch-check.js';
 import { leadsEpoch } from '../consensus/heartbeat.js';
 import { probeSoon } from '../detection/probe.js';
-import { isKeptHere, isPresent, localMonitorOf } from '../members/members.js';
+import { isLocalServer, isPresent, localMonitorOf } from '../members/members.js';
 import { actionTimeoutMs, writeMs } from '../members/pace.js';
 import type { AskedAction, ServerAction } from '../model/action.js';
 import type { Effect } from '../model/effect.js';
@@ -10,8 +10,8 @@ import type { Input } from '../model/input.js';
 import type { Act, Message } from '../model/message.js';
 import type { ActRefusal, Setback } from '../model/outcome.js';
 import { isRuleOn } from '../model/switchable-rules.js';
-import type { OpenQuestion } from '../state/asked-actions.js';
-import { endAction } from './end-action.js';
+import type { PendingAction } from '../state/remote-action-state.js';
+import { endAction } from './drive.js';
 import { awaitedAction } from './underway.js';
 import { emit, save, send, type State } from '../state/state.js';
 
@@ -22,10 +22,10 @@ type Performed = Extract<Input, { readonly kind: 'performed' }>;
  * For groups in which a server can be changed only on its own host. Turns each action on another host into a request to
  * the local monitor there. The rest of the core sees no difference: it wants an action, and later hears how it ended.
  */
-export function askLocalMonitors(state: State): void {
+export function delegateActions(state: State): void {
   if (state.config.actsFrom !== 'own-host') return;
   state.effects = state.effects.flatMap((effect) =>
-    isLeadersAction(effect) && !isKeptHere(state, effect.server) ? ask(state, effect) : effect,
+    isLeadersAction(effect) && !isLocalServer(state, effect.server) ? ask(state, effect) : effect,
   );
   maybeAskAgain(state);
 }
@@ -99,7 +99,7 @@ function latestHeard(state: State, localMonitor: MonitorId): Act['heard'] | null
 }
 
 /** Gives up every action whose local monitor is absent, has ended, or did not answer in time. */
-export function giveUpActions(state: State): void {
+export function expireActions(state: State): void {
   for (const [seq, { action, server, localMonitor, untilMs }] of state.asked.open) {
     const hasEnded = localMonitor !== null && state.peers.get(localMonitor)?.hasClosed !== false;
     if (state.now < untilMs && !hasEnded) continue;
@@ -116,19 +116,23 @@ export function onActed(
   from: MonitorId,
   { epoch, seq, result }: Extract<Message, { kind: 'acted' }>,
 ): Performed | null {
-  const asked = takeQuestion(state, from, { epoch, seq });
+  const asked = takePendingAction(state, from, { epoch, seq });
   return asked === null ? null : { kind: 'performed', action: asked.action, server: asked.server, result };
 }
 
 /** The local monitor refuses the action. */
 export function onActRefused(state: State, from: MonitorId, message: Extract<Message, { kind: 'actRefused' }>): void {
-  const asked = takeQuestion(state, from, message);
+  const asked = takePendingAction(state, from, message);
   const setback = { kind: 'localMonitorRefused', refusal: message.refusal } as const;
   if (asked !== null) endAction(state, asked, { kind: 'failed', setback });
 }
 
 /** The question that was answered; it is not open any more. Null when nobody waits for the answer. */
-function takeQuestion(state: State, from: MonitorId, { epoch, seq }: Pick<Act, 'epoch' | 'seq'>): OpenQuestion | null {
+function takePendingAction(
+  state: State,
+  from: MonitorId,
+  { epoch, seq }: Pick<Act, 'epoch' | 'seq'>,
+): PendingAction | null {
   const asked = state.asked.open.get(seq);
   // The numbers begin anew when a monitor restarts, but then it leads another epoch.
   if (asked === undefined || asked.localMonitor !== from || asked.epoch !== epoch) return null;
@@ -166,7 +170,7 @@ export function onPerformedFor(state: State, input: Extract<Input, { readonly ki
 /** Why this monitor refuses the leader's request; null when it agrees. */
 function whyNot(state: State, { epoch, heard, withinMs, action }: Act): ActRefusal | null {
   const { config, now, pace, record } = state;
-  if (!isKeptHere(state, action.server)) return { kind: 'notLocalMonitor', monitor: config.self };
+  if (!isLocalServer(state, action.server)) return { kind: 'notLocalMonitor', monitor: config.self };
   if (isImpossible(state, epoch)) return { kind: 'epochImpossible', epoch };
   if (epoch < record.promised && isRuleOn(config, 'latest-leader-acts')) {
     return { kind: 'epochPromised', epoch: record.promised };

@@ -4,7 +4,7 @@ import type { DurableRecord } from '../model/record.js';
 import type { GroupState } from '../model/group-state.js';
 
 /** A monitor's part in leases: what it promised as a voter, and what it was promised as a local monitor. Times in ms. */
-export interface LeaseBook {
+export interface LeaseState {
   /** Until then this voter may be bound by promises of its last run, which are not on disk. */
   owedUntilMs: number;
   /**
@@ -40,7 +40,7 @@ export interface Given {
  * Begins without promises, except those that the last run may have given. They are taken to be as long as the longest
  * lease on record or, without a record, as the configured one.
  */
-export function newLeaseBook(config: CoreConfig, start: { now: number; record: DurableRecord | null }): LeaseBook {
+export function newLeaseState(config: CoreConfig, start: { now: number; record: DurableRecord | null }): LeaseState {
   const owedMs = start.record?.longestLeaseMs ?? config.lease?.lengthMs ?? 0;
   return {
     owedUntilMs: start.now + owedMs,

@@ -2,10 +2,10 @@ import { isImpossible } from './epoch-check.js';
 import type { Epoch, MonitorId } from '../model/ids.js';
 import { isMember, isPresent, votersOf } from '../members/members.js';
 import type { Heartbeat } from '../model/message.js';
-import { electionMs, noteWritten, patienceMs } from '../members/pace.js';
-import { majorityOf, witnessesNeeded } from '../model/quorum.js';
+import { electionMs, noteWritten, leaderTimeoutMs } from '../members/pace.js';
+import { majorityOf, peersNeededToRecover } from '../model/quorum.js';
 import type { DurableRecord } from '../model/record.js';
-import { emitEvent, save, writeDown, type State } from '../state/state.js';
+import { emitEvent, save, persistRecord, type State } from '../state/state.js';
 import { compareGroupStates } from '../model/group-state.js';
 
 /** How long a monitor that cannot write waits before it tries its disk again, in ms. */
@@ -16,12 +16,12 @@ const PERSIST_RETRY_MS = 1000;
  * one of them was in every majority that it may have helped to form. It then promises at least their highest epoch.
  * Its configuration may still name former voters, so it first learns the group state of the voters that it hears.
  */
-export function maybeRemember(state: State): void {
+export function maybeRecoverState(state: State): void {
   if (!state.isBlank) return;
   const voters = votersOf(state);
-  const heard = voters.filter((voter) => voter !== state.config.self && isWitness(state, voter));
+  const heard = voters.filter((voter) => voter !== state.config.self && isRecoverySource(state, voter));
   const isOutside = !isMember(state, state.config.self);
-  if (heard.length < (isOutside ? majorityOf(voters.length) : witnessesNeeded(voters.length))) return;
+  if (heard.length < (isOutside ? majorityOf(voters.length) : peersNeededToRecover(voters.length))) return;
   const beats = heard.flatMap((voter) => state.peers.get(voter)?.heartbeat ?? []);
   const promised = Math.max(
     state.record.promised,
@@ -44,7 +44,7 @@ export function maybeRemember(state: State): void {
 }
 
 /** Whether the voter is present and has no later group state than this monitor. A later group state may name other voters. */
-function isWitness(state: State, voter: MonitorId): boolean {
+function isRecoverySource(state: State, voter: MonitorId): boolean {
   const version = state.peers.get(voter)?.heartbeat?.version ?? null;
   return isPresent(state, voter) && compareGroupStates(version, state.record.groupState) <= 0;
 }
@@ -54,14 +54,14 @@ function isWitness(state: State, voter: MonitorId): boolean {
  * a later promise, the monitor begins again without memory. If it has already acted on the old state, its group state may
  * differ from the peer's group state of the same version: only an operator can resolve that.
  */
-export function checkMemory(state: State, from: MonitorId, beat: Heartbeat): void {
+export function checkForStaleState(state: State, from: MonitorId, beat: Heartbeat): void {
   const { master, version } = beat;
   const { config, record } = state;
-  const told = reportedBefore(state, beat);
-  if (told > record.promised && !state.isBlank) {
+  const reported = reportedBefore(state, beat);
+  if (reported > record.promised && !state.isBlank) {
     state.isBlank = true;
     state.isHeartbeatDue = true;
-    const epochs = { remembered: told, promised: record.promised };
+    const epochs = { remembered: reported, promised: record.promised };
     emitEvent(state, { kind: 'stateOutdated', monitor: config.self, by: from, ...epochs });
   }
   if (
@@ -75,8 +75,8 @@ export function checkMemory(state: State, from: MonitorId, beat: Heartbeat): voi
 
 /** The highest epoch that this monitor told the peer it had promised and had on disk. */
 function reportedBefore(state: State, { echoes }: Heartbeat): number {
-  const told = echoes.find(({ monitor }) => monitor === state.config.self)?.kept ?? (0 as Epoch);
-  return isImpossible(state, told) ? 0 : told;
+  const reported = echoes.find(({ monitor }) => monitor === state.config.self)?.kept ?? (0 as Epoch);
+  return isImpossible(state, reported) ? 0 : reported;
 }
 
 /** The disk failed: nothing is promised until it works again. */
@@ -96,7 +96,7 @@ export function onPersisted(state: State, written: DurableRecord): void {
   const isVoteForOther = written.promised > state.durable.promised && written.votedFor !== state.config.self;
   state.durable = written;
   noteWritten(state, written);
-  if (isVoteForOther) state.standDownUntilMs = state.now + patienceMs(state);
+  if (isVoteForOther) state.standDownUntilMs = state.now + leaderTimeoutMs(state);
   if (state.muted === null) return;
   if (!isSamePromise(written, state.record)) {
     state.nextPersistAtMs = state.now;
@@ -112,7 +112,7 @@ export function onPersisted(state: State, written: DurableRecord): void {
 export function maybeRetryPersist(state: State): void {
   if (state.nextPersistAtMs === null || state.now < state.nextPersistAtMs) return;
   state.nextPersistAtMs = state.now + PERSIST_RETRY_MS;
-  writeDown(state);
+  persistRecord(state);
 }
 
 /** Whether both records promise the same. The high-water mark does not count: on disk it may be a little older. */

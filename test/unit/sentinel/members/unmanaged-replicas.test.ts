@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { requiredReplicas } from '../../../../sentinel/members/strangers.js';
+import { requiredReplicas } from '../../../../sentinel/members/unmanaged-replicas.js';
 import { notesOf } from '../../../../sentinel/show/notes.js';
 import { Lab, S, reportOf } from '../../../kit/worlds/lab.js';
 

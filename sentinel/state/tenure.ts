@@ -1,13 +1,13 @@
 import type { Evidence } from '../model/message.js';
 
 /** How the present master has fared, as this monitor saw it. It begins anew with each master. Times are monotonic ms. */
-export interface Reign {
+export interface Tenure {
   /** Since when it takes writes without an interruption; null while it does not, or while that does not matter. */
-  wellSinceMs: number | null;
+  healthySinceMs: number | null;
   /** Since when all other servers follow it, too. */
-  wholeSinceMs: number | null;
+  replicatedSinceMs: number | null;
   /** Whether the failover to it has helped. */
-  hasServedWell: boolean;
+  hasProvenStable: boolean;
   /** Its crashes since it was last well for `STABLE_MS`; null without any. */
   crashes: Streak | null;
   /** Whether it has not come back from the last of them. */
@@ -26,7 +26,7 @@ export interface Streak {
 }
 
 /** Nothing is known of the master yet. */
-export function newReign(): Reign {
-  const well = { wellSinceMs: null, wholeSinceMs: null, hasServedWell: false };
+export function newTenure(): Tenure {
+  const well = { healthySinceMs: null, replicatedSinceMs: null, hasProvenStable: false };
   return { ...well, crashes: null, isCrashed: false, openings: null, givenUp: null };
 }
